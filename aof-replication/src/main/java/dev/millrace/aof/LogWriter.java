@@ -18,12 +18,13 @@ final class LogWriter {
   private final SegmentedLog log;
   private final SegmentStore store;
   private final Ledger ledger;
-  private final CRC32C wholeCrc;
   private final CRC32C checkpointCrc = new CRC32C();
   private Segment open;
   private SegmentFile file;
   private long written;
   private long checkpointed;
+  // Of the open segment up to there.
+  private int wholeCrc;
   // A force has failed: what was written since the last good one may be gone from the system's
   // memory without having reached the disk, and the next force would not say so.
   private boolean doubtful;
@@ -31,9 +32,9 @@ final class LogWriter {
   /**
    * Goes on where the log ends.
    *
-   * @param wholeCrc the checksum over what the open segment holds already; taken over
+   * @param wholeCrc the checksum over what the open segment holds already
    */
-  LogWriter(SegmentedLog log, Segment open, CRC32C wholeCrc) throws IOException {
+  LogWriter(SegmentedLog log, Segment open, int wholeCrc) throws IOException {
     this.log = log;
     this.store = log.store();
     this.ledger = log.ledger();
@@ -48,6 +49,11 @@ final class LogWriter {
     return written;
   }
 
+  /** The checksum over all that the open segment holds. */
+  int writtenCrc() {
+    return JoinedCrc.of(wholeCrc, (int) checkpointCrc.getValue(), written - checkpointed);
+  }
+
   /** Writes all remaining bytes; from then on they can be read by anyone. */
   void write(ByteBuffer bytes) throws IOException {
     int first = bytes.position();
@@ -56,7 +62,6 @@ final class LogWriter {
     file.write(bytes, written - open.start());
     // Only after the write: one that found the disk full is repeated with the same bytes.
     checkpointCrc.update(bytes.position(first));
-    wholeCrc.update(bytes.position(first));
     written += end - first;
     log.publishWritten(written);
   }
@@ -107,6 +112,7 @@ final class LogWriter {
             log.nowMillis(),
             selectedDb,
             (int) checkpointCrc.getValue()));
+    wholeCrc = writtenCrc();
     checkpointed = written;
     checkpointCrc.reset();
   }
@@ -132,11 +138,10 @@ final class LogWriter {
     if (!open.isSealed()) {
       sync();
       checkpoint(selectedDb);
-      int crc = (int) wholeCrc.getValue();
       long now = log.nowMillis();
-      ledger.append(new LedgerRecord.Sealed(open.start(), written, now, crc));
+      ledger.append(new LedgerRecord.Sealed(open.start(), written, now, wholeCrc));
       ledger.syncWhereThereIsRoom();
-      open.seal(written, crc, now);
+      open.seal(written, wholeCrc, now);
     }
     SegmentName name = new SegmentName(written);
     // It exists when an earlier attempt found the disk full after this step.
@@ -154,7 +159,7 @@ final class LogWriter {
     file.close();
     file = next;
     open = segment;
-    wholeCrc.reset();
+    wholeCrc = 0;
   }
 
   /** Forces and notes everything, so that the next start finds a log in order. */

@@ -50,7 +50,8 @@ public final class SegmentedLog implements AutoCloseable {
   private volatile boolean listed;
   private boolean closed;
   private @Nullable LogWriter writer;
-  private final java.util.zip.CRC32C openCrc;
+  // Over what the open segment holds, while it has no writer.
+  private int openCrc;
 
   // Replaced whole, by whoever holds the lock; read by all.
   private volatile Segment[] segments;
@@ -87,7 +88,7 @@ public final class SegmentedLog implements AutoCloseable {
     this.bases = found.bases();
     this.history = found.recovery().history();
     this.recovery = found.recovery();
-    this.openCrc = found.openCrc();
+    this.openCrc = (int) found.openCrc().getValue();
     this.written = recovery.end();
     this.durable = recovery.end();
     this.firstHeld = segments[0].start();
@@ -327,7 +328,7 @@ public final class SegmentedLog implements AutoCloseable {
       segments = found.segments().toArray(Segment[]::new);
       bases = found.bases();
       history = found.recovery().history();
-      openCrc.reset();
+      openCrc = (int) found.openCrc().getValue();
       written = found.recovery().end();
       durable = written;
       firstHeld = segments[0].start();
@@ -362,6 +363,9 @@ public final class SegmentedLog implements AutoCloseable {
   void writerClosed() {
     structure.lock();
     try {
+      if (writer != null) {
+        openCrc = writer.writtenCrc();
+      }
       writer = null;
       changed.signalAll();
     } finally {
