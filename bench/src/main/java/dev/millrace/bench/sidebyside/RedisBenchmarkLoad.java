@@ -2,10 +2,12 @@ package dev.millrace.bench.sidebyside;
 
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.ProcessFacts;
+import dev.millrace.bench.servers.TlsServers;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -46,7 +48,7 @@ final class RedisBenchmarkLoad implements Load {
     long requests = work.requests(options.requests());
     long cpuBefore = server.facts().cpuMicros();
     long ownBefore = own.endedChildrenMicros();
-    List<String> fields = benchmark(server.port(), work, requests);
+    List<String> fields = benchmark(server, work, requests);
     double cpuMicros = server.facts().cpuMicros() - cpuBefore;
     return new Sample(
         Double.parseDouble(fields.get(RPS)),
@@ -57,8 +59,9 @@ final class RedisBenchmarkLoad implements Load {
         (double) (own.endedChildrenMicros() - ownBefore) / requests);
   }
 
-  private List<String> benchmark(int port, Work work, long requests)
+  private List<String> benchmark(MeasuredServer server, Work work, long requests)
       throws IOException, InterruptedException {
+    Optional<String> tlsPort = TlsServers.port(server.contender());
     List<String> command = new ArrayList<>(prefix);
     command.addAll(
         List.of(
@@ -66,7 +69,7 @@ final class RedisBenchmarkLoad implements Load {
             "-h",
             "127.0.0.1",
             "-p",
-            Integer.toString(port),
+            tlsPort.orElse(Integer.toString(server.port())),
             "-c",
             Integer.toString(options.connections()),
             "-n",
@@ -80,6 +83,7 @@ final class RedisBenchmarkLoad implements Load {
             "-t",
             work.test(),
             "--csv"));
+    tlsPort.ifPresent(_ -> command.addAll(List.of("--tls", "--insecure")));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     process.getOutputStream().close();
     // The output is a few lines, less than a pipe holds.

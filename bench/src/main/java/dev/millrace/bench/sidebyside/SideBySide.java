@@ -6,6 +6,7 @@ import dev.millrace.bench.servers.Durability;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.Replica;
+import dev.millrace.bench.servers.TlsServers;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -26,9 +27,9 @@ import picocli.CommandLine.Option;
 /**
  * Runs the same load against Millrace and other servers in turn, A B A B …, and prints medians.
  *
- * <p>All servers stay up for all rounds, with the same keys in them; while one is measured the
- * others are idle. The ratio is taken within a round and its median over rounds, so that a machine
- * that is slower for a while does not decide.
+ * <p>All servers are up together, with the same keys in them; while one is measured the others are
+ * idle. The ratio is taken within a round and its median over rounds, so that a machine that is
+ * slower for a while does not decide.
  */
 @Command(
     name = "bench/side-by-side",
@@ -53,6 +54,14 @@ public final class SideBySide implements Callable<Integer> {
       description = "Rounds before those, for the JVM to compile what is hot; not counted.",
       defaultValue = "2")
   private int warmup;
+
+  @Option(
+      names = "--starts",
+      description =
+          "How often all servers are started and warmed up, each time for a share of the rounds:"
+              + " no two starts of a JVM are equally fast.",
+      defaultValue = "1")
+  private int starts;
 
   @Option(
       names = "--tests",
@@ -109,6 +118,9 @@ public final class SideBySide implements Callable<Integer> {
           "What drives the servers: own, redis-benchmark (which knows no xadd), or both in turn.",
       defaultValue = OWN)
   private List<String> loads;
+
+  @Option(names = "--tls", description = "Clients come by TLS. Needs --load redis-benchmark.")
+  private boolean tls;
 
   @Option(
       names = "--constant-rate",
@@ -173,6 +185,7 @@ public final class SideBySide implements Callable<Integer> {
   private final PrintWriter progress = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
   private final int processors = Runtime.getRuntime().availableProcessors();
   private int roundsDone;
+  private long deadline;
 
   /** Runs the comparison. */
   public static void main(String[] arguments) {
@@ -184,14 +197,24 @@ public final class SideBySide implements Callable<Integer> {
     requirePositive("--rounds", rounds);
     requirePositive("--requests", requests);
     requirePositive("--keys", keys);
-    List<Contender> servers = servers();
+    if (starts < 1 || starts > rounds) {
+      throw refused("--starts must be between 1 and --rounds");
+    }
+    if (tls && (loads.contains(OWN) || constantRate > 0 || clusters)) {
+      throw refused(
+          "--tls needs --load redis-benchmark, and goes without --constant-rate and --clusters");
+    }
+    List<Contender> servers = tls ? TlsServers.of(servers()) : servers();
     List<Contender> contenders = withResponder(withClusters(servers));
     List<Work> works = Work.of(tests, pipelines);
     Report report = new Report(contenders);
     if (clientCpus != null) {
       pinThisProcess(clientCpus);
     }
-    compareLoad(contenders, works, report);
+    deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
+    for (int start = 1; !isOver(); start++) {
+      compareLoad(contenders, works, report, rounds * start / starts);
+    }
     if (memoryKeys > 0) {
       for (Contender server : servers) {
         progress.printf("memory per key: %s%n", server.title());
@@ -241,10 +264,10 @@ public final class SideBySide implements Callable<Integer> {
     return all;
   }
 
-  /** With replicas there is none: it has nothing that they could follow. */
+  /** With replicas or TLS there is none: it has no stream, and no certificate. */
   private List<Contender> withResponder(List<Contender> servers) {
     List<Contender> all = new ArrayList<>(servers);
-    if (replicas == 0) {
+    if (replicas == 0 && !tls) {
       Contender.responder()
           .ifPresentOrElse(
               all::add, () -> progress.println("no C compiler: without the fixed reply"));
@@ -265,11 +288,15 @@ public final class SideBySide implements Callable<Integer> {
     return all;
   }
 
-  private void compareLoad(List<Contender> contenders, List<Work> works, Report report)
+  private boolean isOver() {
+    return roundsDone == rounds;
+  }
+
+  /** Starts all servers, warms them up, and plays the rounds up to that one. */
+  private void compareLoad(List<Contender> contenders, List<Work> works, Report report, int last)
       throws IOException, InterruptedException {
     Options options = new Options(connections, requests, keys, valueBytes, zipf);
     List<Load> driving = loads(options);
-    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
     Map<MeasuredServer, List<Replica>> servers = new LinkedHashMap<>();
     try {
       for (Contender contender : contenders) {
@@ -286,16 +313,18 @@ public final class SideBySide implements Callable<Integer> {
         }
         awaitLevel(server, attached);
       }
-      for (int round = 1 - warmup; round <= rounds; round++) {
-        if (round > 1 && System.nanoTime() > deadline) {
-          progress.printf("%d minutes are over%n", minutes);
-          break;
-        }
+      int counted = last - roundsDone;
+      for (int i = -warmup; i < counted && !isOver(); i++) {
+        int round = i < 0 ? 0 : roundsDone + 1;
         for (Load load : driving) {
           playRound(round, works, servers, load, report);
         }
+        if (round > 0 && !isOver() && System.nanoTime() > deadline) {
+          progress.printf("%d minutes are over%n", minutes);
+          rounds = round;
+        }
       }
-      if (constantRate > 0) {
+      if (constantRate > 0 && isOver()) {
         holdRate(works, servers.keySet(), new OwnLoad(options), driving.getFirst(), report);
       }
     } finally {
@@ -431,13 +460,14 @@ public final class SideBySide implements Callable<Integer> {
     lines.add("");
     lines.add(
         String.format(
-            "%d rounds (A B A B …), %d warm-up not counted, since the JVM compiles what is hot in its"
-                + " first seconds;",
-            roundsDone, warmup));
+            "%d rounds (A B A B …); starts: %d, after each %d warm-up not counted, since the JVM"
+                + " compiles what is hot in its first seconds;",
+            roundsDone, starts, warmup));
     lines.add(
         String.format(
-            "%d connections, %d-byte values, %,d %s keys; %s; stock replicas: %d.",
+            "%d %s, %d-byte values, %,d %s keys; %s; stock replicas: %d.",
             connections,
+            tls ? "TLS connections" : "connections",
             valueBytes,
             keys,
             zipf ? "zipf-distributed" : "random",

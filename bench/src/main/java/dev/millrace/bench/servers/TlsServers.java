@@ -1,0 +1,58 @@
+package dev.millrace.bench.servers;
+
+import dev.millrace.process.ServerProcess;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Servers that have a port for TLS beside the plain one, by which they are filled and asked. */
+public final class TlsServers {
+  private static final String PORT = "--tls-port";
+
+  private TlsServers() {}
+
+  /** The same servers with such a port each, and one certificate that {@code openssl} makes. */
+  public static List<Contender> of(List<Contender> servers)
+      throws IOException, InterruptedException {
+    Path directory = ServerProcess.newDirectory("millrace-bench-tls-");
+    makeCertificate(directory);
+    List<Contender> all = new ArrayList<>();
+    for (Contender server : servers) {
+      List<String> directives =
+          List.of(
+              PORT,
+              Integer.toString(ServerProcess.freePort()),
+              "--tls-cert-file",
+              directory.resolve("server.crt").toString(),
+              "--tls-key-file",
+              directory.resolve("server.key").toString(),
+              "--tls-auth-clients",
+              "no");
+      all.add(server.with(server.title(), directives));
+    }
+    return all;
+  }
+
+  /** The port on which a server speaks TLS, if it is one of these. */
+  public static Optional<String> port(Contender server) {
+    int at = server.own().indexOf(PORT);
+    return at < 0 ? Optional.empty() : Optional.of(server.own().get(at + 1));
+  }
+
+  private static void makeCertificate(Path directory) throws IOException, InterruptedException {
+    String command =
+        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout server.key -out server.crt";
+    Process openssl =
+        new ProcessBuilder(command.split(" ", -1))
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .start();
+    String said = new String(openssl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    if (openssl.waitFor() != 0) {
+      throw new IOException("openssl made no certificate: " + said);
+    }
+  }
+}
