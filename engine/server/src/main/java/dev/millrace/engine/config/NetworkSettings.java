@@ -58,6 +58,9 @@ public final class NetworkSettings {
   /** Ours: which system interface the I/O threads use. */
   public final ChoiceDirective<IoTransport> ioTransport;
 
+  /** Ours: microseconds after a request for which threads may wait awake for the next. */
+  public final NumberDirective ioPollTime;
+
   NetworkSettings(Declarations declare) {
     bind = declare.value("bind", new ListFormats.Bind(), List.of("*", "-::*"), MANY_ARGUMENTS);
     bindSourceAddr = declare.text("bind-source-addr", "");
@@ -87,5 +90,6 @@ public final class NetworkSettings {
     ioThreads = declare.integer("io-threads", 1, 1, 128, IMMUTABLE);
     ioThreadsDoReads = declare.bool("io-threads-do-reads", false, IMMUTABLE);
     ioTransport = declare.choice("io-transport", IoTransport.AUTO);
+    ioPollTime = declare.integer("io-poll-time", 100, 0, 10_000);
   }
 }

@@ -16,14 +16,18 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class Gathering {
   /** A client is slowed down by at most one part in so many. */
-  private static final int PARTS = 16;
+  private static final int PARTS = 8;
 
-  private static final long PAUSE_NANOS_MAX = 50_000;
+  private static final long PAUSE_NANOS_MAX = 100_000;
 
   /** Longer times count as this: a client that went to lunch says nothing of the others. */
   private static final long NANOS_MAX = 20_000_000;
 
-  private static final long QUIET_NANOS = 30_000;
+  /** With more clients than these a thread that is woken finds enough to be worth it. */
+  private static final int CLIENTS_POLLED_FOR = 16;
+
+  /** All looks, in the unit of {@link #crowdedLooks}. */
+  private static final int ALL_LOOKS = 1 << 16;
 
   /** Each new figure counts for one part in two to the power of this. */
   private static final int SMOOTHING = 6;
@@ -36,6 +40,9 @@ final class Gathering {
   private long betweenArrivals = NANOS_MAX;
   private long betweenRequestsOfAClient;
 
+  /** The share of the last looks that found more than one client. */
+  private int crowdedLooks;
+
   /**
    * A look at the sockets found requests.
    *
@@ -45,6 +52,7 @@ final class Gathering {
   void looked(long now, int clients) {
     long each = Math.min(NANOS_MAX, (now - lastLook) / clients);
     betweenArrivals += (each - betweenArrivals) >> SMOOTHING;
+    crowdedLooks += ((clients > 1 ? ALL_LOOKS : 0) - crowdedLooks) >> SMOOTHING;
     lastLook = now;
   }
 
@@ -56,7 +64,16 @@ final class Gathering {
 
   /** Whether requests come so seldom that a look at the sockets hardly ever finds two. */
   boolean isQuiet() {
-    return betweenArrivals > QUIET_NANOS;
+    return crowdedLooks < ALL_LOOKS / 8 && pauseNanos() == 0;
+  }
+
+  /**
+   * Whether a few clients ask so often that the next request may come within that time, once no
+   * thread has to be woken for it: which about halves the time from one to the next.
+   */
+  boolean areFewAndQuick(long nanos) {
+    return betweenArrivals < 2 * nanos
+        && betweenRequestsOfAClient <= CLIENTS_POLLED_FOR * betweenArrivals;
   }
 
   /** For how long to wait now; 0 for not at all. */

@@ -1,5 +1,6 @@
 package dev.millrace.engine.net;
 
+import dev.millrace.engine.net.TurningLoop.Look;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RecentCommands;
 import dev.millrace.engine.protocol.ReplyBuffer;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: its event loop; {@link #offer}, {@link #wake} and the counters any thread.
  */
-final class LoopMailbox implements Runnable {
+final class LoopMailbox implements TurningLoop.Turn {
   private static final int CHUNK = 1024;
 
   /** Messages handled before the loop looks at its sockets again. */
@@ -38,7 +39,11 @@ final class LoopMailbox implements Runnable {
   private final CommandLookup lookup;
   private final MpscUnboundedVarHandleArrayQueue<Object> queue =
       new MpscUnboundedVarHandleArrayQueue<>(CHUNK);
-  private final AtomicBoolean scheduled = new AtomicBoolean();
+
+  /** Whether the loop will look here without being told: it is awake, or being woken. */
+  private final AtomicBoolean attended = new AtomicBoolean();
+
+  private final Runnable wakeUp = () -> {};
   private volatile boolean stopping;
 
   private final ArrayDeque<Intake> refused = new ArrayDeque<>();
@@ -52,9 +57,9 @@ final class LoopMailbox implements Runnable {
   private final AtomicLong reads = new AtomicLong();
   private final AtomicLong writes = new AtomicLong();
 
-  LoopMailbox(EventLoop loop, RequestSink sink, CommandLookup commands) {
+  LoopMailbox(EventLoop loop, Offering offering, CommandLookup commands) {
     this.loop = loop;
-    this.offering = new Offering(loop, sink);
+    this.offering = offering;
     this.lookup = new RecentCommands(commands);
   }
 
@@ -68,11 +73,11 @@ final class LoopMailbox implements Runnable {
     queue.offer(message);
   }
 
-  /** Makes the loop look, unless it was told already. Any thread. */
+  /** Makes the loop look, unless it will anyway. Any thread. */
   void wake() {
-    if (!queue.isEmpty() && !scheduled.get() && scheduled.compareAndSet(false, true)) {
+    if (!queue.isEmpty() && !attended.get() && attended.compareAndSet(false, true)) {
       try {
-        loop.execute(this);
+        loop.execute(wakeUp);
       } catch (RejectedExecutionException stopped) {
         drainAfterStop();
       }
@@ -80,17 +85,28 @@ final class LoopMailbox implements Runnable {
   }
 
   @Override
-  public void run() {
-    // Before the first look: whoever offers after our last look must find it false and wake us.
-    scheduled.set(false);
+  public Look take() {
+    attended.setRelease(true);
+    offering.looked(!queue.isEmpty());
+    if (drain()) {
+      offering.replied();
+      return Look.GLANCE;
+    }
+    if (offering.staysAwake()) {
+      return Look.GLANCE;
+    }
+    // Before the last look: whoever offers after that must find it false and wake us.
+    attended.set(false);
+    return queue.isEmpty() ? Look.WAIT : Look.GLANCE;
+  }
+
+  /** Handles a burst of messages; false when there was none. */
+  private boolean drain() {
     int handled = 0;
     Object message;
     while (handled < BURST && (message = queue.poll()) != null) {
       handle(message);
       handled++;
-    }
-    if (unflushedCount > 0) {
-      offering.repliesWritten();
     }
     for (int i = 0; i < unflushedCount; i++) {
       Intake intake = unflushed[i];
@@ -100,7 +116,7 @@ final class LoopMailbox implements Runnable {
       }
     }
     unflushedCount = 0;
-    wake();
+    return handled > 0;
   }
 
   private void handle(Object message) {
@@ -180,13 +196,18 @@ final class LoopMailbox implements Runnable {
     return stopping;
   }
 
-  /** Unmaps the free batches. On the loop. */
-  void unmapFree() {
+  /** Does what was asked for so far, and unmaps the free batches. On the loop, before it ends. */
+  void finish() {
+    int bursts = Math.ceilDiv(queue.size(), BURST);
+    while (bursts > 0 && drain()) {
+      bursts--;
+    }
     batches.clear();
   }
 
   /** The loop has ended: whoever offers now clears up himself, one at a time. */
   synchronized void drainAfterStop() {
+    attended.set(false);
     Object message;
     while ((message = queue.poll()) != null) {
       switch (message) {
@@ -203,7 +224,6 @@ final class LoopMailbox implements Runnable {
         }
       }
     }
-    scheduled.set(false);
   }
 
   @SuppressWarnings(

@@ -2,8 +2,6 @@ package dev.millrace.engine.net;
 
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -53,9 +51,7 @@ public final class NetworkPreparation {
     Transport transport = Transport.of(choice);
     Refusal.prepare();
     PooledByteBufAllocator.DEFAULT.directBuffer(1).release();
-    EventLoopGroup group =
-        new MultiThreadIoEventLoopGroup(
-            1, new DefaultThreadFactory("io-start", true), transport.handlers());
+    EventLoopGroup group = TurningLoop.group("io-start", 1, transport.handlers());
     try {
       transport.prepare(group);
     } finally {

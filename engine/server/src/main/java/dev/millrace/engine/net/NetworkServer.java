@@ -10,8 +10,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.IoEventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -70,6 +68,7 @@ public final class NetworkServer {
   private volatile boolean restrictNew;
   private volatile boolean localOnly;
   private volatile long outputPauseBytes;
+  private volatile long pollNanos;
   private int keepAliveSeconds;
   private volatile Traffic trafficBefore = Traffic.NONE;
 
@@ -83,12 +82,12 @@ public final class NetworkServer {
     this.keepAliveSeconds = options.keepAliveSeconds();
     NetworkPreparation.await();
     this.transport = Transport.of(options.transport());
-    this.group =
-        new MultiThreadIoEventLoopGroup(
-            options.ioThreads(), new DefaultThreadFactory("io", true), transport.handlers());
+    this.group = TurningLoop.group("io", options.ioThreads(), transport.handlers());
     List<LoopMailbox> all = new ArrayList<>();
     for (EventExecutor executor : group) {
-      LoopMailbox mailbox = new LoopMailbox((EventLoop) executor, sink, lookup);
+      TurningLoop loop = (TurningLoop) executor;
+      LoopMailbox mailbox = new LoopMailbox(loop, new Offering(sink, () -> pollNanos), lookup);
+      loop.between(mailbox);
       mailboxOf.put(mailbox.loop, mailbox);
       all.add(mailbox);
     }
@@ -251,6 +250,13 @@ public final class NetworkServer {
         || peer.getAddress().isLoopbackAddress();
   }
 
+  /** For how long after a request threads may wait awake for the next: see {@link Polling}. */
+  public void pollMicros(long micros) {
+    // On one processor whoever is to send it does not run meanwhile.
+    pollNanos =
+        Runtime.getRuntime().availableProcessors() > 1 ? TimeUnit.MICROSECONDS.toNanos(micros) : 0;
+  }
+
   /** Changes {@link NetworkOptions#outputPauseBytes}. */
   public void outputPauseBytes(long bytes) {
     outputPauseBytes = bytes;
@@ -329,9 +335,8 @@ public final class NetworkServer {
     if (tls != null) {
       tls.dropHandshakes();
     }
-    wakeLoops();
     for (LoopMailbox mailbox : mailboxes) {
-      mailbox.loop.execute(mailbox::unmapFree);
+      mailbox.loop.execute(mailbox::finish);
     }
     Future<?> _ =
         group.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();

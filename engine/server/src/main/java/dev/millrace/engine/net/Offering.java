@@ -1,12 +1,11 @@
 package dev.millrace.engine.net;
 
-import io.netty.channel.EventLoop;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
 
 /**
  * Offers the batches of one event loop to the sink, and tells it of them: once for all that a look
  * at the sockets brought, and where others are likely to follow at once, for those too ({@link
- * Gathering}).
+ * Gathering}). Between the requests of a few quick clients it keeps both awake ({@link Polling}).
  *
  * <p>Owned by: its event loop.
  */
@@ -19,95 +18,105 @@ final class Offering {
   private static final int COMMANDS_UNTOLD =
       Runtime.getRuntime().availableProcessors() > 2 ? 64 : 1024;
 
+  /** The same for long commands. */
+  private static final int BYTES_UNTOLD = 64 * 1024;
+
   /** Having heard fewer clients the loop may wait for others before it tells of them. */
   private static final int CLIENTS_FEW = 16;
 
-  /** What the sink is yet to be told. */
-  private enum Telling {
-    NOTHING,
-    /** Something was offered; more may be worth a moment. */
-    OFFERED,
-    /** That moment is over. */
-    GATHERED
-  }
-
-  private final EventLoop loop;
   private final RequestSink sink;
+  private final LongSupplier pollNanos;
   private final Gathering gathering = new Gathering();
-  private final Runnable tell = this::tell;
-  private Telling telling = Telling.NOTHING;
-  private int commandsUntold;
-  private int clientsUntold;
-  private long lookedAt;
-  private boolean repliesUnsent;
+  private final Polling polling = new Polling(System.nanoTime());
 
-  Offering(EventLoop loop, RequestSink sink) {
-    this.loop = loop;
+  private int commandsUntold;
+  private long bytesUntold;
+  private int clientsHeard;
+  private long firstHeardAt;
+
+  /**
+   * Nothing is offered yet.
+   *
+   * @param pollNanos for how long after a request threads may poll
+   */
+  Offering(RequestSink sink, LongSupplier pollNanos) {
     this.sink = sink;
+    this.pollNanos = pollNanos;
   }
 
   /** Offers a batch; false when the sink has no room. */
   boolean offer(RequestBatch batch) {
     int commands = batch.count();
+    int bytes = batch.filled();
     Intake intake = batch.connection().intake();
     if (!sink.offer(batch)) {
       return false;
     }
-    if (telling == Telling.NOTHING) {
-      lookedAt = System.nanoTime();
-      repliesUnsent = false;
+    if (clientsHeard == 0) {
+      firstHeardAt = System.nanoTime();
     }
     commandsUntold += commands;
-    clientsUntold++;
-    gathering.request(intake.sinceLastRequest(lookedAt));
-    if (commandsUntold >= COMMANDS_UNTOLD) {
-      commandsUntold = 0;
-      sink.offered();
-    } else if (telling == Telling.NOTHING && gathering.isQuiet()) {
-      // To look for others first would have this one wait for a call to the system.
-      tellNow();
-    } else if (telling == Telling.NOTHING) {
-      telling = Telling.OFFERED;
-      tellSoon();
+    bytesUntold += bytes;
+    clientsHeard++;
+    gathering.request(intake.sinceLastRequest(firstHeardAt));
+    // One that is likely to stay alone does not wait for the end of the look, a call to the system.
+    if (commandsUntold >= COMMANDS_UNTOLD
+        || bytesUntold >= BYTES_UNTOLD
+        || (clientsHeard == 1 && gathering.isQuiet())) {
+      tell();
     }
     return true;
   }
 
-  /** Replies were handed to the transport, which sends them when the loop turns to its sockets. */
-  void repliesWritten() {
-    repliesUnsent = true;
+  /**
+   * The loop has looked at its sockets: tells of what that brought, unless it waits for more.
+   *
+   * @param repliesWait whether the loop has something to do meanwhile
+   */
+  void looked(boolean repliesWait) {
+    if (clientsHeard == 0) {
+      return;
+    }
+    long now = System.nanoTime();
+    long left = clientsHeard < CLIENTS_FEW ? gathering.pauseNanos() - (now - firstHeardAt) : 0;
+    if (left <= 0) {
+      endGathering(now);
+    } else if (!repliesWait) {
+      gathering.pause(left);
+    }
   }
 
-  private void tellSoon() {
-    try {
-      loop.execute(tell);
-    } catch (RejectedExecutionException stopped) {
-      telling = Telling.GATHERED;
-      tell();
+  /** The loop has been given replies. */
+  void replied() {
+    polling.replied(System.nanoTime());
+  }
+
+  /** Whether the loop must not sleep, for it has yet to tell, or polls. */
+  @SuppressWarnings("ThreadPriorityCheck") // whom it waits for may need this very processor
+  boolean staysAwake() {
+    if (clientsHeard > 0) {
+      return true;
     }
+    boolean polls = polling.goesOn(System.nanoTime());
+    if (polls) {
+      Thread.yield();
+    }
+    return polls;
+  }
+
+  private void endGathering(long now) {
+    gathering.looked(firstHeardAt, clientsHeard);
+    clientsHeard = 0;
+    long nanos = pollNanos.getAsLong();
+    if (gathering.areFewAndQuick(nanos) && polling.begin(firstHeardAt, now + nanos)) {
+      sink.expectMore(now + nanos);
+    }
+    tell();
   }
 
   private void tell() {
-    long pause =
-        telling == Telling.OFFERED && clientsUntold < CLIENTS_FEW ? gathering.pauseNanos() : 0;
-    if (pause > 0) {
-      if (repliesUnsent) {
-        repliesUnsent = false;
-      } else {
-        gathering.pause(pause);
-        telling = Telling.GATHERED;
-      }
-      tellSoon();
-      return;
-    }
-    tellNow();
-  }
-
-  private void tellNow() {
-    gathering.looked(lookedAt, clientsUntold);
-    telling = Telling.NOTHING;
     commandsUntold = 0;
-    clientsUntold = 0;
+    bytesUntold = 0;
     sink.offered();
   }
 }

@@ -18,6 +18,9 @@ public interface RequestSink {
    */
   void offered();
 
+  /** More is likely to be offered before this moment of {@link System#nanoTime}. */
+  void expectMore(long untilNanos);
+
   /** A client has connected. To refuse it, answer an error and close. */
   boolean connected(Connection connection);
 

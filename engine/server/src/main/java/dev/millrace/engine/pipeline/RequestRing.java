@@ -55,6 +55,7 @@ public final class RequestRing {
   private final BooleanSupplier somethingToDo = this::hasWork;
   private final BooleanSupplier controlToDo = this::hasControl;
   private volatile boolean woken;
+  private volatile long pollUntilNanos = System.nanoTime();
 
   // The executor's own: the next sequence to take.
   private long next;
@@ -81,6 +82,11 @@ public final class RequestRing {
   /** Wakes the executor, if it sleeps, for what was offered. Any thread. */
   public void wakeForBatches() {
     wait.signalAllWhenBlocking();
+  }
+
+  /** Has the executor wait awake until this moment of {@link System#nanoTime}. Any thread. */
+  public void pollUntil(long nanos) {
+    pollUntilNanos = nanos;
   }
 
   /** Runs {@code task} on the executor thread between two batches, soon. Any thread. */
@@ -119,8 +125,24 @@ public final class RequestRing {
    * @param batchesToo false when no batch can be taken now, so that only control tasks wake it
    */
   public void await(long deadlineNanos, boolean batchesToo) {
-    wait.await(batchesToo ? somethingToDo : controlToDo, deadlineNanos);
+    if (!batchesToo) {
+      wait.await(controlToDo, deadlineNanos);
+    } else if (!findsWorkAwake(deadlineNanos)) {
+      wait.await(somethingToDo, deadlineNanos);
+    }
     woken = false;
+  }
+
+  @SuppressWarnings("ThreadPriorityCheck") // the event loop may need this very processor
+  private boolean findsWorkAwake(long deadlineNanos) {
+    while (!hasWork()) {
+      long now = System.nanoTime();
+      if (now - pollUntilNanos >= 0 || now - deadlineNanos >= 0) {
+        return false;
+      }
+      Thread.yield();
+    }
+    return true;
   }
 
   /**

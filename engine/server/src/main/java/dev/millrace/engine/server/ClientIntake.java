@@ -68,6 +68,11 @@ final class ClientIntake implements RequestSink {
   }
 
   @Override
+  public void expectMore(long untilNanos) {
+    ring.pollUntil(untilNanos);
+  }
+
+  @Override
   public boolean connected(Connection connection) {
     ring.submitConnection(() -> admit(connection));
     return true;

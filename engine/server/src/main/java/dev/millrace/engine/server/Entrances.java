@@ -85,6 +85,8 @@ final class Entrances {
     tls.watch();
     config.network.tcpKeepalive.onChange(
         () -> network.keepAliveSeconds(config.network.tcpKeepalive.intValue()));
+    network.pollMicros(config.network.ioPollTime.value());
+    config.network.ioPollTime.onChange(() -> network.pollMicros(config.network.ioPollTime.value()));
     config.network.protectedMode.onChange(this::protect);
     access.onOpennessChange(() -> {
       network.restrictNewConnections(!access.isOpen());

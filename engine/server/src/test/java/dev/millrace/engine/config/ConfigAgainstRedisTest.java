@@ -45,6 +45,7 @@ class ConfigAgainstRedisTest {
           "consensus-group",
           "consensus-timeout",
           "consensus-stale-reads",
+          "io-poll-time",
           "io-transport");
 
   @TempDir Path directory;

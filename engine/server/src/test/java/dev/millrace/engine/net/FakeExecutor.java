@@ -94,6 +94,11 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
   }
 
   @Override
+  public void expectMore(long untilNanos) {
+    // Its thread waits as the ring has it wait.
+  }
+
+  @Override
   public boolean connected(Connection connection) {
     return put(new Hello(connection));
   }

@@ -26,13 +26,13 @@ class GatheringTest {
   }
 
   @Test
-  void manyClientsWithoutPipelinesShouldBeWaitedForWithoutSlowingAnyByMoreThanASixteenth() {
-    assertThat(pauseWith(50, 480, 2)).isBetween(28_000L, 30_000L);
+  void manyClientsWithoutPipelinesShouldBeWaitedForWithoutSlowingAnyByMoreThanAnEighth() {
+    assertThat(pauseWith(50, 480, 2)).isBetween(58_000L, 60_000L);
   }
 
   @Test
-  void nobodyShouldWaitLongerThanFiftyMicroseconds() {
-    assertThat(pauseWith(5000, 50_000, 3)).isEqualTo(50_000);
+  void nobodyShouldWaitLongerThanAHundredMicroseconds() {
+    assertThat(pauseWith(5000, 50_000, 3)).isEqualTo(100_000);
   }
 
   @Test
@@ -63,12 +63,32 @@ class GatheringTest {
       gathering.request(i % 50 == 0 ? TimeUnit.MINUTES.toNanos(1) : 500_000);
       gathering.looked(i * 10_000L, 1);
     }
-    assertThat(gathering.pauseNanos()).isBetween(31_000L, 50_000L);
+    assertThat(gathering.pauseNanos()).isBetween(62_000L, 100_000L);
   }
 
   @Test
   void itShouldStopWaitingWhenMostClientsHaveLeft() {
     assertThat(pauseWith(50, 480, 2)).isPositive();
     assertThat(pauseWith(2, 60, 1)).isZero();
+  }
+
+  @Test
+  void requestsThatTakeLongShouldNotCountAsQuietWhileManyWait() {
+    pauseWith(50, 5000, 20);
+    assertThat(gathering.isQuiet()).isFalse();
+  }
+
+  @Test
+  void onlyAFewQuickClientsShouldBePolledFor() {
+    assertThat(gathering.areFewAndQuick(100_000)).as("at first").isFalse();
+    pauseWith(1, 90, 1);
+    assertThat(gathering.areFewAndQuick(100_000)).as("one quick client").isTrue();
+    assertThat(gathering.areFewAndQuick(0)).as("io-poll-time 0").isFalse();
+    pauseWith(8, 130, 2);
+    assertThat(gathering.areFewAndQuick(100_000)).as("eight").isTrue();
+    pauseWith(50, 480, 2);
+    assertThat(gathering.areFewAndQuick(100_000)).as("fifty").isFalse();
+    pauseWith(1, 500, 1);
+    assertThat(gathering.areFewAndQuick(100_000)).as("one that is far away").isFalse();
   }
 }

@@ -1,0 +1,85 @@
+package dev.millrace.engine.net;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** When threads stay awake between requests, with the time given from outside. */
+class PollingTest {
+  private static final long MICROS = 1000;
+  private static final long LIMIT = 100 * MICROS;
+  private static final int REQUESTS = 100_000;
+
+  // The clock wraps around on the way, as System.nanoTime may.
+  private long now = Long.MAX_VALUE - 1_000_000 * MICROS;
+  private final Polling polling = new Polling(now);
+
+  /** Lets time pass, with a look every few microseconds for as long as the loop polls. */
+  private void pass(long micros) {
+    long end = now + micros * MICROS;
+    while (now - end < 0 && polling.goesOn(now)) {
+      now += 5 * MICROS;
+    }
+    now = end;
+  }
+
+  /** A client asks, is answered and thinks; returns whether the loop polled for it. */
+  private boolean request(long replyMicrosIfPolled, long thinkMicros) {
+    boolean polled = polling.begin(now, now + LIMIT);
+    pass(polled ? replyMicrosIfPolled : 40);
+    polling.replied(now);
+    pass(thinkMicros);
+    return polled;
+  }
+
+  private long polledOfMany(long replyMicrosIfPolled, long thinkMicros) {
+    long polled = 0;
+    for (int i = 0; i < REQUESTS; i++) {
+      polled += request(replyMicrosIfPolled, thinkMicros) ? 1 : 0;
+    }
+    return polled;
+  }
+
+  @Test
+  void aQuickClientShouldNeverFindTheServerAsleep() {
+    assertThat(polledOfMany(10, 30)).isEqualTo(REQUESTS);
+  }
+
+  @Test
+  void itShouldEndAtTheDeadlineHoweverManyRepliesCome() {
+    assertThat(polling.goesOn(now)).as("before any request").isFalse();
+    assertThat(polling.begin(now, now + LIMIT)).isTrue();
+    polling.replied(now + LIMIT - 2);
+    assertThat(polling.goesOn(now + LIMIT - 1)).isTrue();
+    polling.replied(now + LIMIT);
+    assertThat(polling.goesOn(now + LIMIT)).isFalse();
+  }
+
+  @Test
+  void aClientThatAlwaysComesTooLateShouldCostAThirtiethOfTheTimeAtMost() {
+    long start = now;
+    long polled = polledOfMany(10, 150);
+    assertThat(polled * LIMIT).isBetween(LIMIT, (now - start) / 30);
+  }
+
+  @Test
+  void anExecutorThatLosesItsProcessorByYieldingShouldLoseAThirtiethOfTheTimeAtMost() {
+    long start = now;
+    long polled = polledOfMany(3000, 30);
+    assertThat(polled * 3000 * MICROS).isBetween(LIMIT, (now - start) / 30);
+  }
+
+  @Test
+  void oneSlowCommandAndOneLongPauseShouldBeForgiven() {
+    assertThat(request(2000, 30)).isTrue();
+    assertThat(request(10, 60_000_000)).isTrue();
+    assertThat(request(10, 30)).isTrue();
+  }
+
+  @Test
+  void itShouldBeginAgainWithinHalfASecondWhenTheMachineIsFree() {
+    assertThat(polledOfMany(50_000, 30)).isLessThan(REQUESTS / 1000);
+    pass(500_000);
+    assertThat(polledOfMany(10, 30)).isEqualTo(REQUESTS);
+  }
+}
