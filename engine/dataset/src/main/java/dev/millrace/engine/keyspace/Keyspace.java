@@ -1,6 +1,7 @@
 package dev.millrace.engine.keyspace;
 
 import dev.millrace.engine.memory.KeyHashing;
+import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.memory.SlabAllocator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -301,6 +302,14 @@ public final class Keyspace implements AutoCloseable {
     return inspection;
   }
 
+  /**
+   * Lends the bytes of a large string: they stay as they are until they are given back, whatever
+   * becomes of the key. Null when they have to be copied instead.
+   */
+  public @Nullable Loan lendString(long entry) {
+    return Entry.encoding(entry) == Entry.BLOB ? memory.lend(Entry.valueAddress(entry)) : null;
+  }
+
   /** What waits to be freed. */
   public LazyFree lazyFree() {
     return lazyFree;
@@ -334,6 +343,7 @@ public final class Keyspace implements AutoCloseable {
 
   /** Frees what waits to be freed, for at most about that long; returns whether more remains. */
   public boolean lazyFreeSlice(long budgetNanos) {
+    memory.settleLoans();
     return lazyFree.slice(budgetNanos);
   }
 

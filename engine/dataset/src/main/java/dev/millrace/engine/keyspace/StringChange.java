@@ -27,6 +27,7 @@ final class StringChange {
     long oldLength = Entry.valueLength(entry);
     long length = Math.max(oldLength, newLength);
     if (Entry.encoding(entry) == Entry.BLOB) {
+      leaveToBorrowers(entry, oldLength);
       growBlob(entry, oldLength, length);
       return entry;
     }
@@ -63,6 +64,16 @@ final class StringChange {
     }
     Memory.fill(blob + oldLength, length - oldLength, (byte) 0);
     return store.withBlob(entry, blob, length);
+  }
+
+  /** Whoever is still being sent the string gets it as it was: the entry goes on with a copy. */
+  private void leaveToBorrowers(long entry, long length) {
+    long blob = Entry.valueAddress(entry);
+    if (store.memory().isLent(blob)) {
+      long copy = store.createBlob(blob, length, store.memory().usableBytes(blob));
+      store.putBlob(entry, copy, length);
+      store.memory().free(blob);
+    }
   }
 
   private void growBlob(long entry, long oldLength, long length) {

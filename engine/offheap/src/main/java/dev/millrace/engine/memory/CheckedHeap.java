@@ -55,10 +55,10 @@ final class CheckedHeap {
     return usableBytesFor(bytes) + GUARD_BYTES;
   }
 
-  long allocate(long bytes, boolean table) {
+  long allocate(long bytes, BlockUse use) {
     requireOwner();
     long usable = usableBytesFor(bytes);
-    long block = allocator.rawAllocate(rawBytesFor(bytes), table);
+    long block = allocator.rawAllocate(rawBytesFor(bytes), use);
     if (LargeBlocks.isLarge(block)) {
       // As long as may be used in the end, so that widening finds the room it promises.
       Shadow shadow = Shadow.single(this, block, usable);

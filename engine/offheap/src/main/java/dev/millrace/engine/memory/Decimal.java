@@ -92,6 +92,15 @@ public final class Decimal {
       Memory.putByte(to, (byte) ('0' + value));
       return to + 1;
     }
+    if (value >= 0 && value < 100) {
+      int tens = (int) value / 10;
+      Memory.putShort(to, (short) ('0' + tens | ('0' + (int) value - 10 * tens) << 8));
+      return to + 2;
+    }
+    return writeAny(to, value);
+  }
+
+  private static long writeAny(long to, long value) {
     long end = to + length(value);
     // Counting below zero, for the smallest long has no positive counterpart.
     long rest = value < 0 ? value : -value;

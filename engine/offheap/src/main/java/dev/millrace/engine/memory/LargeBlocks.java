@@ -31,6 +31,7 @@ final class LargeBlocks {
   private final PreparedPages prepared;
   private final SharedRegions shared = new SharedRegions();
   private final Chain mappings = new Chain(LINKS);
+  private final Loans loans = new Loans(this::release, this::unmapUnlent);
   private long reservedBytes;
 
   LargeBlocks(PreparedPages prepared) {
@@ -55,19 +56,24 @@ final class LargeBlocks {
     return reservedBytes;
   }
 
-  /** Allocates a block of zeros. */
-  long allocate(long bytes) {
+  long allocate(long bytes, BlockUse use) {
     long pageBytes = pageBytesFor(bytes);
-    return pageBytes > SharedRegions.PLACE_BYTES_MAX ? map(pageBytes) : place(pageBytes);
+    boolean alone =
+        use == BlockUse.TABLE
+            ? pageBytes >= Pages.HUGE_PAGE_BYTES
+            : pageBytes > SharedRegions.PLACE_BYTES_MAX;
+    return alone ? map(pageBytes) : place(pageBytes, use);
   }
 
-  /** Allocates a block of zeros that will be read here and there: huge pages make that faster. */
-  long allocateTable(long bytes) {
-    long pageBytes = pageBytesFor(bytes);
-    return pageBytes >= Pages.HUGE_PAGE_BYTES ? map(pageBytes) : place(pageBytes);
+  Loans loans() {
+    return loans;
   }
 
   void free(long block) {
+    loans.free(block);
+  }
+
+  private void release(long block) {
     long base = block - HEADER_BYTES;
     long pageBytes = rawLong(base);
     reservedBytes -= pageBytes;
@@ -81,6 +87,7 @@ final class LargeBlocks {
 
   /** Grows or shrinks a block in place where there is room, else moves it. */
   long reallocate(long block, long bytes) {
+    assert !loans.isLent(block) : "a block that is lent stays as it is";
     long base = block - HEADER_BYTES;
     long oldPageBytes = rawLong(base);
     long pageBytes = pageBytesFor(bytes);
@@ -89,7 +96,7 @@ final class LargeBlocks {
     }
     long place = rawLong(base + PLACE);
     if (!suits(place, pageBytes)) {
-      long moved = allocate(bytes);
+      long moved = allocate(bytes, BlockUse.OVERWRITTEN);
       Memory.rawCopy(block, moved, Math.min(oldPageBytes, pageBytes) - HEADER_BYTES);
       free(block);
       return moved;
@@ -118,16 +125,24 @@ final class LargeBlocks {
     shared.trim();
   }
 
+  /** Unmaps everything; the mappings of blocks that are lent when the last of them is back. */
   void unmapAll() {
+    unmapUnlent();
+    reservedBytes = 0;
+    loans.holderLeft();
+  }
+
+  private void unmapUnlent() {
     long base = mappings.first();
     while (base != 0) {
       long next = mappings.after(base);
-      Pages.unmap(base, rawLong(base));
+      if (!loans.isAnyLent(base, rawLong(base))) {
+        mappings.remove(base);
+        Pages.unmap(base, rawLong(base));
+      }
       base = next;
     }
-    mappings.clear();
-    shared.unmapAll();
-    reservedBytes = 0;
+    shared.unmapAllBut(loans);
   }
 
   /**
@@ -147,10 +162,10 @@ final class LargeBlocks {
         : pageBytes <= place && SharedRegions.placeBytesFor(pageBytes) > place / SMALLEST_PART;
   }
 
-  private long place(long pageBytes) {
+  private long place(long pageBytes, BlockUse use) {
     long base;
     try {
-      base = shared.take(pageBytes);
+      base = shared.take(pageBytes, use);
     } catch (OutOfMemoryError e) {
       // Where the system counts address space as memory it may refuse a region, and not the block.
       return mapped(Pages.mapAligned(pageBytes, SlabHeap.SLAB_BYTES), pageBytes);

@@ -171,7 +171,7 @@ public final class Memory {
   }
 
   static void rawCopy(long from, long to, long bytes) {
-    MemorySegment.copy(ALL, from, ALL, to, bytes);
+    UNSAFE.copyMemory(from, to, bytes);
   }
 
   /** Copies {@code bytes} bytes; the ranges may overlap. */
@@ -180,7 +180,7 @@ public final class Memory {
       CheckedMemory.require(from, bytes);
       CheckedMemory.require(to, bytes);
     }
-    MemorySegment.copy(ALL, from, ALL, to, bytes);
+    rawCopy(from, to, bytes);
   }
 
   public static void fill(long address, long bytes, byte value) {

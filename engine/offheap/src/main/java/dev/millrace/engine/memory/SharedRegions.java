@@ -66,14 +66,14 @@ final class SharedRegions {
   }
 
   /**
-   * Takes a place that holds so many bytes. It begins at a multiple of 256 KiB and reads as zeros.
+   * Takes a place that holds so many bytes. It begins at a multiple of 256 KiB.
    *
    * @throws OutOfMemoryError when the system maps no more
    */
-  long take(long bytes) {
+  long take(long bytes, BlockUse use) {
     int kind = kindFor(bytes);
     if (kind < KINDS_KEPT && kept[kind] != 0) {
-      return takeKept(kind, bytes);
+      return takeKept(kind, bytes, use);
     }
     long region = withRoom[kind].first();
     if (region == 0) {
@@ -94,14 +94,16 @@ final class SharedRegions {
     return region + index * (PLACE_BYTES_MIN << kind);
   }
 
-  private long takeKept(int kind, long bytes) {
+  private long takeKept(int kind, long bytes, BlockUse use) {
     long place = kept[kind];
     long touched = keptBytes[kind];
     kept[kind] = 0;
     if (touched > bytes) {
       Pages.discard(place + bytes, touched - bytes);
     }
-    Memory.rawFill(place, Math.min(touched, bytes), (byte) 0);
+    if (use != BlockUse.OVERWRITTEN) {
+      Memory.rawFill(place, Math.min(touched, bytes), (byte) 0);
+    }
     return place;
   }
 
@@ -158,15 +160,17 @@ final class SharedRegions {
     }
   }
 
-  /** Unmaps everything, places in use included. */
-  void unmapAll() {
+  /** Unmaps all regions of which nothing is lent, places in use included. None is taken after. */
+  void unmapAllBut(Loans loans) {
     long region = all.first();
     while (region != 0) {
       long next = all.after(region);
-      Pages.unmap(region, REGION_BYTES);
+      if (!loans.isAnyLent(region, REGION_BYTES)) {
+        all.remove(region);
+        Pages.unmap(region, REGION_BYTES);
+      }
       region = next;
     }
-    all.clear();
     Arrays.fill(kept, 0);
     for (Chain chain : withRoom) {
       chain.clear();

@@ -50,16 +50,16 @@ public final class SlabAllocator implements AutoCloseable {
    * @throws OutOfMemoryError when the system has no more
    */
   public long allocate(long bytes) {
-    return allocate(bytes, false);
+    return allocate(bytes, BlockUse.OVERWRITTEN);
   }
 
-  private long allocate(long bytes, boolean table) {
+  private long allocate(long bytes, BlockUse use) {
     requireLength(bytes);
     long block;
     if (Memory.CHECKED) {
-      block = checkedHeap().allocate(bytes, table);
+      block = checkedHeap().allocate(bytes, use);
     } else {
-      block = rawAllocate(bytes, table);
+      block = rawAllocate(bytes, use);
     }
     usedBytes += accountedBytes(bytes);
     return block;
@@ -67,14 +67,14 @@ public final class SlabAllocator implements AutoCloseable {
 
   /** Allocates a block of zeros. A large one is not touched by it: the pages are zero already. */
   public long allocateZeroed(long bytes) {
-    return zeroed(allocate(bytes, false), bytes);
+    return zeroed(allocate(bytes, BlockUse.ZEROS), bytes);
   }
 
   /**
    * As {@link #allocateZeroed}, for what will be read here and there: huge pages make it faster.
    */
   public long allocateTable(long bytes) {
-    return zeroed(allocate(bytes, true), bytes);
+    return zeroed(allocate(bytes, BlockUse.TABLE), bytes);
   }
 
   private static long zeroed(long block, long bytes) {
@@ -103,6 +103,27 @@ public final class SlabAllocator implements AutoCloseable {
       usedBytes -= sizeOf(address);
       rawFree(address);
     }
+  }
+
+  /**
+   * Lends a large block to be read by another thread. It stays where it is until it is given back,
+   * even if it is freed meanwhile or the allocator closed; while it {@link #isLent} the owner must
+   * neither write to it nor reallocate it.
+   *
+   * @return null when the block is a small one, or too many are lent
+   */
+  public @Nullable Loan lend(long block) {
+    return LargeBlocks.isLarge(block) ? large.loans().lend(block) : null;
+  }
+
+  /** Whether somebody may still read a block that was lent to him. */
+  public boolean isLent(long block) {
+    return large.loans().isLent(block);
+  }
+
+  /** Returns to the system the blocks that were freed while they were lent, and are back. */
+  public void settleLoans() {
+    large.loans().settle();
   }
 
   /**
@@ -292,11 +313,11 @@ public final class SlabAllocator implements AutoCloseable {
     }
   }
 
-  long rawAllocate(long bytes, boolean table) {
+  long rawAllocate(long bytes, BlockUse use) {
     if (bytes <= SizeClass.MAX_BYTES) {
       return slabs.allocate(SizeClass.of(bytes));
     }
-    return table ? large.allocateTable(bytes) : large.allocate(bytes);
+    return large.allocate(bytes, use);
   }
 
   void rawFree(long address) {

@@ -30,7 +30,9 @@ public final class SpareRegions implements AutoCloseable {
         return region;
       }
     }
-    return new Region(bytes > BYTES_MAX ? bytes : Long.highestOneBit(bytes - 1) << 1);
+    // A little more, so that it serves those of nearly the same length as well.
+    long step = Math.max(1, Long.highestOneBit(bytes) / 8);
+    return new Region(bytes > BYTES_MAX ? bytes : Math.ceilDiv(bytes, step) * step);
   }
 
   /** Takes a region that nobody uses any more. */

@@ -45,7 +45,7 @@ class LargeBlocksTest {
       boolean growing = step / 1000 % 2 == 0;
       if (live.isEmpty() || dice < (growing ? 50 : 25)) {
         long bytes = randomBytes(random);
-        Block block = new Block(blocks.allocate(bytes), bytes, random.nextLong());
+        Block block = new Block(blocks.allocate(bytes, BlockUse.ZEROS), bytes, random.nextLong());
         assertThat(LargeBlocks.isLarge(block.address)).isTrue();
         assertThat(Memory.rawLong(block.address)).isZero();
         assertThat(Memory.rawLong(lastLong(block))).isZero();
@@ -112,7 +112,7 @@ class LargeBlocksTest {
     long before = mappings();
     long[] places = new long[200_000];
     for (int i = 0; i < places.length; i++) {
-      places[i] = regions.take(33 * KIB + random.nextLong(267 * KIB));
+      places[i] = regions.take(33 * KIB + random.nextLong(267 * KIB), BlockUse.ZEROS);
     }
     assertThat(places).doesNotHaveDuplicates();
     assertThat(mappings() - before).isLessThan(1200);
@@ -120,11 +120,11 @@ class LargeBlocksTest {
     for (int i = 0; i < places.length; i++) {
       if (random.nextInt(10) > 0) {
         regions.giveBack(places[i], Pages.PAGE_BYTES);
-        places[i] = regions.take(33 * KIB);
+        places[i] = regions.take(33 * KIB, BlockUse.ZEROS);
       }
     }
     assertThat(mappings() - before).isLessThan(1200);
-    regions.unmapAll();
+    regions.unmapAllBut(blocks.loans());
     assertThat(mappings() - before).isLessThan(10);
   }
 
@@ -137,10 +137,10 @@ class LargeBlocksTest {
   @ParameterizedTest
   @ValueSource(longs = {40 * KIB, 200 * KIB, 250 * KIB})
   void aBlockShouldTakeThePlaceAndMemoryOfTheOneFreedLastAndReadZeros(long bytes) {
-    long freed = blocks.allocate(200 * KIB);
+    long freed = blocks.allocate(200 * KIB, BlockUse.ZEROS);
     Memory.rawFill(freed, 200 * KIB, (byte) 7);
     blocks.free(freed);
-    long block = blocks.allocate(bytes);
+    long block = blocks.allocate(bytes, BlockUse.ZEROS);
     assertThat(block).isEqualTo(freed);
     long grown = blocks.reallocate(block, 250 * KIB);
     for (long at = 0; at < 250 * KIB; at += Long.BYTES) {
@@ -150,7 +150,7 @@ class LargeBlocksTest {
 
   @Test
   void shouldGrowAValueAppendedToWithMovingItOnlyWhenItHasDoubled() {
-    long block = blocks.allocate(33 * KIB);
+    long block = blocks.allocate(33 * KIB, BlockUse.ZEROS);
     int moves = 0;
     for (long bytes = 34 * KIB; bytes < 12 * MIB; bytes += KIB) {
       long grown = blocks.reallocate(block, bytes);
@@ -163,7 +163,7 @@ class LargeBlocksTest {
   @Test
   void shouldMoveWhatHasShrunkToAShorterPlaceSoThatManySuchStillShareAMapping() {
     for (int i = 0; i < 200; i++) {
-      long block = blocks.allocate(i % 2 == 0 ? 7 * MIB : 12 * MIB);
+      long block = blocks.allocate(i % 2 == 0 ? 7 * MIB : 12 * MIB, BlockUse.ZEROS);
       Memory.rawPutLong(block, i);
       long shrunk = blocks.reallocate(block, 40 * KIB);
       assertThat(Memory.rawLong(shrunk)).isEqualTo(i);

@@ -1,5 +1,6 @@
 package dev.millrace.engine.protocol;
 
+import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import io.netty.buffer.ByteBuf;
@@ -12,13 +13,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A piece of reply on its way from the executor to a socket, and the message that carries it there.
  * Its bytes lie off-heap; the network reads them through one buffer made with it and used for ever.
- * When the network releases that buffer, sent or not, this goes back to its pool by itself.
+ * When the network releases that buffer, sent or not, this goes back by itself to where it came
+ * from.
  *
  * <p>Owned by: the executor while it is filled; the event loop from {@link ReplySink#send} on.
  */
-public final class ReplyBuffer {
-  private final ReplyPool pool;
-  private final Region region;
+public abstract sealed class ReplyBuffer {
+  private final long address;
+  private final int capacity;
   private final Wire wire;
 
   int length;
@@ -27,20 +29,20 @@ public final class ReplyBuffer {
   private @Nullable RequestBuffer completes;
   private boolean closeAfter;
 
-  ReplyBuffer(ReplyPool pool, int bytes) {
-    this.pool = pool;
-    this.region = new Region(bytes);
-    this.wire = new Wire(this, region.view());
+  private ReplyBuffer(long address, int capacity) {
+    this.address = address;
+    this.capacity = capacity;
+    this.wire = new Wire(this, Memory.view(address, capacity));
   }
 
   /** Address of the first byte. */
   public long address() {
-    return region.address();
+    return address;
   }
 
   /** Bytes it can hold. */
   public int capacity() {
-    return (int) region.bytes();
+    return capacity;
   }
 
   /** Bytes it holds. */
@@ -108,7 +110,7 @@ public final class ReplyBuffer {
    * while the network does not read this one yet.
    */
   public boolean absorb(ReplyBuffer other) {
-    if (length + other.length > capacity()) {
+    if (this instanceof Lent || other instanceof Lent || length + other.length > capacity()) {
       return false;
     }
     Memory.copy(other.address(), address() + length, other.length);
@@ -157,14 +159,49 @@ public final class ReplyBuffer {
     closeAfter = false;
     next = null;
     length = 0;
-    pool.give(this);
+    goHome();
     if (target != null) {
       target.released(bytes);
     }
   }
 
-  void unmap() {
-    region.close();
+  abstract void goHome();
+
+  /** One with memory of its own, which is used again. */
+  static final class Pooled extends ReplyBuffer {
+    private final ReplyPool pool;
+    private final Region region;
+
+    Pooled(ReplyPool pool, Region region) {
+      super(region.address(), (int) region.bytes());
+      this.pool = pool;
+      this.region = region;
+    }
+
+    @Override
+    void goHome() {
+      pool.give(this);
+    }
+
+    void unmap() {
+      region.close();
+    }
+  }
+
+  /** A large value, where the dataset has it. Nothing is ever written to it. */
+  static final class Lent extends ReplyBuffer {
+    private final Loan loan;
+
+    Lent(Loan loan, int bytes) {
+      super(loan.block(), bytes);
+      this.loan = loan;
+      length = bytes;
+    }
+
+    @Override
+    void goHome() {
+      loan.giveBack();
+    }
   }
 
   /**

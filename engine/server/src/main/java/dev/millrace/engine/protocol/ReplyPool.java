@@ -1,5 +1,7 @@
 package dev.millrace.engine.protocol;
 
+import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.protocol.ReplyBuffer.Pooled;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jctools.queues.varhandle.MpscVarHandleArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -36,15 +38,15 @@ public final class ReplyPool implements AutoCloseable {
    */
   ReplyBuffer take(long bytes) {
     boolean fits = bytes <= SMALL_BYTES;
-    ReplyBuffer free = (fits ? small : large).take();
+    Pooled free = (fits ? small : large).take();
     if (free == null) {
-      free = new ReplyBuffer(this, fits ? SMALL_BYTES : LARGE_BYTES);
+      free = new Pooled(this, new Region(fits ? SMALL_BYTES : LARGE_BYTES));
       mapped.incrementAndGet();
     }
     return free;
   }
 
-  void give(ReplyBuffer buffer) {
+  void give(Pooled buffer) {
     Shelf shelf = buffer.capacity() == SMALL_BYTES ? small : large;
     if (closed || !shelf.returned.offer(buffer)) {
       unmap(buffer);
@@ -64,7 +66,7 @@ public final class ReplyPool implements AutoCloseable {
     large.unmapAll();
   }
 
-  private void unmap(ReplyBuffer buffer) {
+  private void unmap(Pooled buffer) {
     buffer.unmap();
     mapped.decrementAndGet();
   }
@@ -73,31 +75,31 @@ public final class ReplyPool implements AutoCloseable {
    * The free buffers of one size: the last one back is the first out, for its bytes are in cache.
    */
   private final class Shelf {
-    final MpscVarHandleArrayQueue<ReplyBuffer> returned;
-    private @Nullable ReplyBuffer top;
+    final MpscVarHandleArrayQueue<Pooled> returned;
+    private @Nullable Pooled top;
 
     Shelf(int kept) {
       returned = new MpscVarHandleArrayQueue<>(kept);
     }
 
-    @Nullable ReplyBuffer take() {
+    @Nullable Pooled take() {
       if (top == null) {
-        ReplyBuffer back;
+        Pooled back;
         while ((back = returned.poll()) != null) {
           back.next = top;
           top = back;
         }
       }
-      ReplyBuffer taken = top;
+      Pooled taken = top;
       if (taken != null) {
-        top = taken.next;
+        top = (Pooled) taken.next;
         taken.next = null;
       }
       return taken;
     }
 
     void unmapAll() {
-      ReplyBuffer free;
+      Pooled free;
       while ((free = take()) != null) {
         unmap(free);
       }

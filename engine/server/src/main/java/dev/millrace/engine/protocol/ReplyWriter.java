@@ -1,12 +1,11 @@
 package dev.millrace.engine.protocol;
 
 import dev.millrace.engine.memory.Decimal;
+import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.memory.RealText;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the replies of one client, RESP2 or RESP3, into pooled buffers. It holds buffers only from
@@ -18,62 +17,23 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: executor thread.
  */
-public final class ReplyWriter {
+public final class ReplyWriter extends ReplyChain {
   private static final byte[] NULL_BULK = ascii("$-1\r\n");
   private static final byte[] NULL_ARRAY = ascii("*-1\r\n");
   private static final byte[] NULL_RESP3 = ascii("_\r\n");
-  private static final byte[] OK = ascii("+OK\r\n");
-
-  /** Room for the longest header: a type byte, 20 digits, CRLF. */
-  private static final int HEADER_BYTES = 24;
+  private static final long OK = '+' | 'O' << 8 | 'K' << 16 | '\r' << 24 | (long) '\n' << 32;
+  private static final int OK_BYTES = 5;
 
   /** Room for a number of 64 bits with a sign and a point. */
   private static final int FIXED_BYTES = 48;
 
-  /** Says how much may be written before it is sent. */
-  @FunctionalInterface
-  public interface Bound {
-    /** Whether so many bytes may wait here; asked once per buffer. */
-    boolean admits(long bytesPending);
-  }
-
-  private final ReplyPool pool;
-  private final ReplySink sink;
-  private @Nullable Bound bound;
-  private boolean overflowed;
   private int protocol = 2;
   private long errors;
   private String lastError = "";
-
-  private @Nullable ReplyBuffer head;
-  private @Nullable ReplyBuffer tail;
-  private long at;
-  private long limit;
-  private long sealedBytes;
-
-  // Collections whose length is not known yet: where the header will go, innermost last.
-  private @Nullable ReplyBuffer[] openBuffer = new @Nullable ReplyBuffer[4];
-  private int[] openPosition = new int[4];
-  private int openCount;
   private long partsFrom;
 
   public ReplyWriter(ReplyPool pool, ReplySink sink) {
-    this.pool = pool;
-    this.sink = sink;
-  }
-
-  /** Sets how much may be written between two flushes (L7); without it, any amount. */
-  public void bound(Bound value) {
-    bound = value;
-  }
-
-  /**
-   * True when more was written than the bound admits. What was written is gone by then, what is
-   * written from now on is dropped: the client cannot be told anything any more. A command that
-   * writes without an end looks here.
-   */
-  public boolean isOverflowed() {
-    return overflowed;
+    super(pool, sink);
   }
 
   private static byte[] ascii(String s) {
@@ -93,92 +53,11 @@ public final class ReplyWriter {
     return protocol;
   }
 
-  /** Bytes written and not flushed. Also a mark for {@link #truncate}. */
-  public long bytesPending() {
-    return tail == null ? 0 : sealedBytes + (at - tail.address());
-  }
-
-  /**
-   * Unwrites everything after a mark taken at a command boundary, collections left open included:
-   * {@code CLIENT REPLY OFF}, a command that must stay silent or fails halfway.
-   */
-  public void truncate(long mark) {
-    assert overflowed || mark <= bytesPending();
-    while (openCount > 0) {
-      openCount--;
-      openBuffer[openCount] = null;
-    }
-    if (overflowed || mark == bytesPending()) {
-      return;
-    }
-    seal();
-    ReplyBuffer last = null;
-    long before = 0;
-    ReplyBuffer b = head;
-    while (b != null && before + b.length <= mark && before < mark) {
-      before += b.length;
-      last = b;
-      b = b.next;
-    }
-    if (b != null && before < mark) {
-      b.length = (int) (mark - before);
-      last = b;
-      b = b.next;
-    }
-    if (last == null) {
-      head = null;
-      tail = null;
-      sealedBytes = 0;
-      at = 0;
-      limit = 0;
-    } else {
-      last.next = null;
-      tail = last;
-      sealedBytes = mark - last.length;
-      at = last.address() + last.length;
-      limit = last.address() + last.capacity();
-    }
-    if (b != null) {
-      b.discardChain();
-    }
-  }
-
-  /**
-   * Takes what was written, unsent: to be sent later (the reply gate) or read by the server itself.
-   * Null when there is nothing.
-   */
-  public @Nullable ReplyBuffer take() {
-    assert openCount == 0 : "a collection is still open";
-    seal();
-    ReplyBuffer first = head;
-    head = null;
-    tail = null;
-    at = 0;
-    limit = 0;
-    sealedBytes = 0;
-    if (overflowed && first != null) {
-      first.discardChain();
-      return null;
-    }
-    return first;
-  }
-
-  /**
-   * Sends what was written. With nothing written and nothing else to say this does nothing.
-   *
-   * @param completes the batch that is done with; null when the executor keeps it or there is none
-   * @param closeAfter whether the connection closes once this was sent
-   */
-  public void flush(@Nullable RequestBuffer completes, boolean closeAfter) {
-    ReplyBuffer first = take();
-    if (first != null || completes != null || closeAfter) {
-      sink.send(first, completes, closeAfter);
-    }
-  }
-
   /** {@code +OK}. */
   public void ok() {
-    raw(OK);
+    room(Long.BYTES);
+    Memory.putLong(at, OK);
+    at += OK_BYTES;
   }
 
   /** A status line. */
@@ -211,6 +90,18 @@ public final class ReplyWriter {
   public void bulk(long address, long length) {
     header((byte) '$', length);
     raw(address, length);
+    crlf();
+  }
+
+  /** A bulk string that is sent from where it lies, and given back once it is sent or dropped. */
+  public void bulk(Loan value, int length) {
+    try {
+      header((byte) '$', length);
+      append(value, length);
+    } catch (MemoryRefusedError refused) {
+      value.giveBack();
+      throw refused;
+    }
     crlf();
   }
 
@@ -391,45 +282,12 @@ public final class ReplyWriter {
     crlf();
   }
 
-  /** Bytes that are RESP already. */
-  public void raw(byte[] bytes) {
-    int from = 0;
-    while (from < bytes.length) {
-      int n = (int) Math.min(bytes.length - from, spaceFor(bytes.length - from));
-      Memory.put(at, bytes, from, n);
-      at += n;
-      from += n;
-    }
-  }
-
-  /** Bytes that are RESP already, from memory. */
-  public void raw(long address, long length) {
-    long from = address;
-    long left = length;
-    while (left > 0) {
-      long n = Math.min(left, spaceFor(left));
-      Memory.copy(from, at, n);
-      at += n;
-      from += n;
-      left -= n;
-    }
-  }
-
   /**
    * Begins a collection whose length is known only at its end: write the elements, then one of
    * {@link #endArray}, {@link #endMap}, {@link #endSet}, {@link #endPush}. May be nested.
    */
   public void begin() {
-    room(HEADER_BYTES);
-    if (openCount == openPosition.length) {
-      openBuffer = Arrays.copyOf(openBuffer, openCount * 2);
-      openPosition = Arrays.copyOf(openPosition, openCount * 2);
-    }
-    ReplyBuffer current = Objects.requireNonNull(tail);
-    openBuffer[openCount] = current;
-    openPosition[openCount] = (int) (at - current.address());
-    openCount++;
-    at += HEADER_BYTES;
+    openGap();
   }
 
   /** Ends the innermost open collection as an array of that many elements. */
@@ -452,29 +310,9 @@ public final class ReplyWriter {
     end(protocol == 2 ? (byte) '*' : (byte) '>', elements);
   }
 
-  /**
-   * Writes the header into the gap that {@link #begin} left, and moves what follows it in the same
-   * buffer down over the rest of the gap. Later buffers stay as they are.
-   */
+  /** Writes the header into the gap that {@link #begin} left. */
   private void end(byte type, long n) {
-    openCount--;
-    ReplyBuffer buffer = Objects.requireNonNull(openBuffer[openCount]);
-    openBuffer[openCount] = null;
-    if (overflowed) {
-      return;
-    }
-    long gap = buffer.address() + openPosition[openCount];
-    long content = gap + HEADER_BYTES;
-    long end = buffer == tail ? at : buffer.address() + buffer.length;
-    long headerEnd = writeHeader(gap, type, n);
-    Memory.copy(content, headerEnd, end - content);
-    long shift = content - headerEnd;
-    if (buffer == tail) {
-      at -= shift;
-    } else {
-      buffer.length -= (int) shift;
-      sealedBytes -= shift;
-    }
+    closeGap(isOverflowed() ? 0 : writeHeader(gap(), type, n));
   }
 
   private void number(byte[] text) {
@@ -525,75 +363,5 @@ public final class ReplyWriter {
     room(2);
     Memory.putShort(at, (short) ('\n' << 8 | '\r'));
     at += 2;
-  }
-
-  private void put(byte b) {
-    Memory.putByte(at, b);
-    at++;
-  }
-
-  /** Makes sure that so few bytes lie in one piece. */
-  private void room(int bytes) {
-    if (limit - at < bytes) {
-      next(bytes);
-    }
-  }
-
-  /** Free bytes at the current place, a new buffer for {@code wanted} bytes when there are none. */
-  private long spaceFor(long wanted) {
-    if (at == limit) {
-      next(wanted);
-    }
-    return limit - at;
-  }
-
-  private void next(long wanted) {
-    seal();
-    if (tail != null) {
-      if (overflowed || (bound != null && !bound.admits(sealedBytes + tail.length))) {
-        overflow(tail);
-        return;
-      }
-      sealedBytes += tail.length;
-    }
-    ReplyBuffer fresh = pool.take(wanted);
-    if (tail == null) {
-      head = fresh;
-    } else {
-      tail.next = fresh;
-    }
-    tail = fresh;
-    at = fresh.address();
-    limit = at + fresh.capacity();
-  }
-
-  /** Drops what is written and not sent, and all that is to come: the client is being closed. */
-  public void drop() {
-    overflowed = true;
-    if (tail != null) {
-      overflow(tail);
-    }
-  }
-
-  /** Gives back all buffers but one, over which is written again and again. */
-  private void overflow(ReplyBuffer last) {
-    overflowed = true;
-    ReplyBuffer b = Objects.requireNonNull(head);
-    while (b != last) {
-      ReplyBuffer following = Objects.requireNonNull(b.next);
-      b.next = null;
-      b.discardChain();
-      b = following;
-    }
-    head = last;
-    sealedBytes = 0;
-    at = last.address();
-    limit = at + last.capacity();
-  }
-
-  private void seal() {
-    if (tail != null) {
-      tail.length = (int) (at - tail.address());
-    }
   }
 }

@@ -28,6 +28,7 @@ public class RequestBuffer implements AutoCloseable {
   /** Bytes a buffer begins with; the pages behind it are touched only as bytes arrive. */
   public static final int INITIAL_BYTES = 128 * 1024;
 
+  private static final int GROWS_AT_ONCE_BYTES = 4 * INITIAL_BYTES;
   private static final int INITIAL_ARGUMENTS = 2048;
   private static final int INITIAL_COMMANDS = 64;
 
@@ -172,6 +173,10 @@ public class RequestBuffer implements AutoCloseable {
    * The same object every time.
    */
   public final ByteBuffer space(int bytes) {
+    if (expected > capacity && expected <= GROWS_AT_ONCE_BYTES && filled >= INITIAL_BYTES / 4) {
+      // It will have to grow, and now there is less to move.
+      ensureRoom(expected - filled);
+    }
     ensureRoom(bytes);
     return view.limit(filled + bytes).position(filled);
   }

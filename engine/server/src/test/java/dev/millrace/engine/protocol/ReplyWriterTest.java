@@ -4,7 +4,10 @@ import static dev.millrace.engine.protocol.Decoded.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.memory.Decimal;
+import dev.millrace.engine.memory.Loan;
+import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.SlabAllocator;
 import java.io.ByteArrayOutputStream;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplyWriterTest {
+  private static final int LENT_BYTES = 50_000;
   private static final ReplySink NOWHERE =
       new ReplySink() {
         @Override
@@ -213,5 +217,55 @@ class ReplyWriterTest {
     out.truncate(mark);
     out.error("ERR no");
     assertThat(written()).isEqualTo("+OK\r\n-ERR no\r\n");
+  }
+
+  @Test
+  void aValueThatIsLentShouldStandBetweenItsNeighbours() {
+    withLentValue(loan -> {
+      out.begin();
+      out.ok();
+      out.bulk(loan, LENT_BYTES);
+      out.endArray(2);
+      long mark = out.bytesPending();
+      out.integer(1);
+      out.truncate(mark);
+      assertThat(written())
+          .isEqualTo("*2\r\n+OK\r\n$50000\r\n" + "v".repeat(LENT_BYTES) + "\r\n")
+          .hasSize((int) mark);
+    });
+  }
+
+  @Test
+  void aValueThatIsLentShouldGoBackWhenItsReplyIsUnwritten() {
+    withLentValue(loan -> {
+      out.ok();
+      long mark = out.bytesPending();
+      out.bulk(loan, LENT_BYTES);
+      out.truncate(mark);
+      assertThat(written()).isEqualTo("+OK\r\n");
+    });
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, LENT_BYTES})
+  void l7_aValueThatIsLentShouldCountForTheBound(int bytesMax) {
+    out.bound(pending -> pending <= bytesMax);
+    withLentValue(loan -> {
+      out.bulk(loan, LENT_BYTES);
+      assertThat(out.isOverflowed()).isTrue();
+      out.bulk("x".repeat(LENT_BYTES));
+    });
+  }
+
+  /** Whatever is done with it, it must be back afterwards, and unchanged. */
+  private static void withLentValue(Consumer<Loan> use) {
+    try (SlabAllocator memory = new SlabAllocator()) {
+      long value = memory.allocate(LENT_BYTES);
+      Memory.fill(value, LENT_BYTES, (byte) 'v');
+      use.accept(Objects.requireNonNull(memory.lend(value)));
+      assertThat(memory.isLent(value)).isFalse();
+      assertThat(Memory.bytes(value, LENT_BYTES)).isEqualTo(bytes("v".repeat(LENT_BYTES)));
+      memory.free(value);
+    }
   }
 }

@@ -107,7 +107,7 @@ final class GetCommands implements CommandGroup {
   private void get(Call call) {
     long entry = find(call, 1);
     StringValue.require(entry);
-    StringValue.reply(call.reply(), entry);
+    StringValue.reply(call, entry);
   }
 
   private void mGet(Call call) {
@@ -116,14 +116,14 @@ final class GetCommands implements CommandGroup {
     for (int i = 1; i < call.argc(); i++) {
       long entry = find(call, i);
       boolean isString = entry != 0 && Entry.type(entry) == Entry.STRING;
-      StringValue.reply(reply, isString ? entry : 0);
+      StringValue.reply(call, isString ? entry : 0);
     }
   }
 
   private void getDel(Call call) {
     long entry = find(call, 1);
     StringValue.require(entry);
-    StringValue.reply(call.reply(), entry);
+    StringValue.reply(call, entry);
     if (entry != 0) {
       delete(call, entry);
     }
@@ -139,7 +139,7 @@ final class GetCommands implements CommandGroup {
     }
     boolean expires = options.expiry != Expiry.NONE;
     long expireAt = expires ? options.expireAtMillis(call) : Database.NO_EXPIRY;
-    StringValue.reply(call.reply(), entry);
+    StringValue.reply(call, entry);
     Database database = call.database();
     if (expires && !options.expiry.relative && isPast(call, expireAt)) {
       delete(call, entry);

@@ -205,7 +205,7 @@ final class SetCommands implements CommandGroup {
     if (options.wantsOld) {
       long entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
       StringValue.require(entry);
-      StringValue.reply(call.reply(), entry);
+      StringValue.reply(call, entry);
       found = entry != 0;
     } else if (options.onlyIfAbsent || options.onlyIfPresent) {
       found = exists(call, 1);
@@ -243,7 +243,7 @@ final class SetCommands implements CommandGroup {
   private void getSet(Call call) {
     long entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
     StringValue.require(entry);
-    StringValue.reply(call.reply(), entry);
+    StringValue.reply(call, entry);
     store(call, 1, 2, Database.NO_EXPIRY);
     call.changed();
     call.effect(3)

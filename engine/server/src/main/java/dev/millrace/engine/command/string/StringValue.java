@@ -1,11 +1,16 @@
 package dev.millrace.engine.command.string;
 
+import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.protocol.ReplyWriter;
 
 /** What all string commands do with an entry. Stateless; executor thread. */
 public final class StringValue {
+  /** The network counts what it is given at once in 31 bits. */
+  private static final long LENT_BYTES_MAX = 1L << 30;
+
   private StringValue() {}
 
   /**
@@ -20,13 +25,28 @@ public final class StringValue {
   }
 
   /** Replies the entry's string, or null for no entry. */
-  static void reply(ReplyWriter reply, long entry) {
+  static void reply(Call call, long entry) {
+    ReplyWriter reply = call.reply();
     if (entry == 0) {
       reply.nullBulk();
     } else if (Entry.isInt(entry)) {
       reply.bulkInteger(Entry.longValue(entry));
+    } else if (Entry.encoding(entry) == Entry.BLOB) {
+      replyLarge(call, entry);
     } else {
       reply.bulk(Entry.valueAddress(entry), Entry.valueLength(entry));
+    }
+  }
+
+  /** Without a copy, unless the server may read the reply itself: in scripts and transactions. */
+  private static void replyLarge(Call call, long entry) {
+    long length = Entry.valueLength(entry);
+    boolean forSocket = call.client().connection() != null && !call.client().mayNotBlock();
+    Loan loan = forSocket && length <= LENT_BYTES_MAX ? call.keyspace().lendString(entry) : null;
+    if (loan == null) {
+      call.reply().bulk(Entry.valueAddress(entry), length);
+    } else {
+      call.reply().bulk(loan, (int) length);
     }
   }
 }
