@@ -55,19 +55,34 @@ final class Bucket {
     return Memory.getLong(bucket + ((long) index << 3));
   }
 
-  /**
-   * The first entry of this bucket alone that has the fingerprint: most likely the one looked for;
-   * 0 when none has.
-   */
-  static long likely(long bucket, long fingerprint) {
-    int slots = slots(bucket);
-    for (int i = 1; i <= slots; i++) {
-      long slot = slot(bucket, i);
-      if ((slot ^ fingerprint) >>> FINGERPRINT_SHIFT == 0 && slot != 0) {
-        return slot & ADDRESS_MASK;
-      }
+  /** An entry of this chain that has the fingerprint: most likely the one looked for; or 0. */
+  static long likely(long head, long fingerprint) {
+    long bucket = head;
+    long entry = likelyIn(bucket, fingerprint);
+    while (entry == 0 && isChained(bucket)) {
+      bucket = child(bucket);
+      entry = likelyIn(bucket, fingerprint);
     }
-    return 0;
+    return entry;
+  }
+
+  /** Looks at all slots, without a branch: no processor can guess which one it will be. */
+  private static long likelyIn(long bucket, long fingerprint) {
+    long unlessChild = Memory.getInt(bucket + CHAINED) - 1L;
+    long least = rank(slot(bucket, SLOTS) & unlessChild, fingerprint);
+    for (int i = 1; i < SLOTS; i++) {
+      least = Math.min(least, rank(slot(bucket, i), fingerprint));
+    }
+    long entry = least - Long.MAX_VALUE;
+    return entry >>> FINGERPRINT_SHIFT == 0 ? entry : 0;
+  }
+
+  /**
+   * Of a slot with this fingerprint only the address is left, which is less than what is left of
+   * any other. The sum makes that the order of signed numbers, and puts 0 last.
+   */
+  private static long rank(long slot, long fingerprint) {
+    return (slot ^ fingerprint) + Long.MAX_VALUE;
   }
 
   static void visit(long head, EntryVisitor visitor) {

@@ -64,6 +64,10 @@ public final class LatencyMonitor implements CallObserver {
   private final Map<String, Event> events = new TreeMap<>();
   private final IdentityHashMap<Command, LatencyHistogram> histograms = new IdentityHashMap<>();
 
+  // A pipeline mostly repeats its command.
+  private @Nullable Command lastCommand;
+  private @Nullable LatencyHistogram lastHistogram;
+
   /** Nothing seen yet. */
   public LatencyMonitor(ServerSettings settings, LongSupplier clockMillis) {
     this.settings = settings;
@@ -73,10 +77,11 @@ public final class LatencyMonitor implements CallObserver {
   @Override
   public void ran(Client client, Request request, Command command, long nanos) {
     if (settings.latencyTracking.value()) {
-      LatencyHistogram histogram = histograms.get(command);
-      if (histogram == null) {
-        histogram = new LatencyHistogram();
-        histograms.put(command, histogram);
+      LatencyHistogram histogram = lastHistogram;
+      if (histogram == null || command != lastCommand) {
+        histogram = histograms.computeIfAbsent(command, _ -> new LatencyHistogram());
+        lastHistogram = histogram;
+        lastCommand = command;
       }
       histogram.record(nanos);
     }
@@ -125,5 +130,6 @@ public final class LatencyMonitor implements CallObserver {
   /** CONFIG RESETSTAT: histograms begin anew. */
   public void reset() {
     histograms.clear();
+    lastHistogram = null;
   }
 }

@@ -28,7 +28,8 @@ public final class Command implements KnownCommand {
   private final byte[] nameBytes;
   private final int arity;
   private final Set<CommandFlag> flags;
-  private final Set<Trait> traits;
+  private final long flagBits;
+  private final long traitBits;
   private final Set<String> categories;
   private final List<KeySpec> keySpecs;
   private final List<String> tips;
@@ -84,7 +85,8 @@ public final class Command implements KnownCommand {
     this.nameBytes = builder.name.getBytes(java.nio.charset.StandardCharsets.US_ASCII);
     this.arity = builder.arity;
     this.flags = Set.copyOf(builder.flags);
-    this.traits = EnumSet.copyOf(builder.traits);
+    this.flagBits = bitsOf(builder.flags);
+    this.traitBits = bitsOf(builder.traits);
     this.keySpecs = List.copyOf(builder.keySpecs);
     this.tips = List.copyOf(builder.tips);
     this.group = builder.group;
@@ -199,11 +201,25 @@ public final class Command implements KnownCommand {
   }
 
   public boolean has(CommandFlag flag) {
-    return flags.contains(flag);
+    return (flagBits & bitOf(flag)) != 0;
   }
 
   public boolean has(Trait trait) {
-    return traits.contains(trait);
+    return (traitBits & bitOf(trait)) != 0;
+  }
+
+  private static long bitsOf(Set<? extends Enum<?>> marks) {
+    long bits = 0;
+    for (Enum<?> mark : marks) {
+      bits |= bitOf(mark);
+    }
+    return bits;
+  }
+
+  @SuppressWarnings("EnumOrdinal") // never stored or sent
+  private static long bitOf(Enum<?> mark) {
+    assert mark.ordinal() < Long.SIZE;
+    return 1L << mark.ordinal();
   }
 
   /** Whether others may have {@code request}, one of this command, run in the midst of a script. */

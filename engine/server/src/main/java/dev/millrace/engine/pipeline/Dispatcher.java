@@ -41,8 +41,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
   private final Call call;
   private final Effects effects;
   private final Effects.Sink sink;
-  private final List<Gatekeeper> gatekeepers;
-  private final List<CallObserver> observers;
+  private final Gatekeeper[] gatekeepers;
+  private final CallObserver[] observers;
   private final Request queued = new Request();
   private final Request served = new Request();
   private final Attempted attempted = new Attempted();
@@ -94,8 +94,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     this.sink = sink;
     this.statistics = statistics;
     this.unexpectedErrors = new UnexpectedErrors(statistics);
-    this.gatekeepers = List.copyOf(gatekeepers);
-    this.observers = List.copyOf(observers);
+    this.gatekeepers = gatekeepers.toArray(new Gatekeeper[0]);
+    this.observers = observers.toArray(new CallObserver[0]);
   }
 
   /**
@@ -314,8 +314,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     } else {
       client.reply().error(text);
     }
-    for (int i = 0; i < observers.size(); i++) {
-      observers.get(i).refused(client, request, command);
+    for (CallObserver observer : observers) {
+      observer.refused(client, request, command);
     }
   }
 
@@ -341,8 +341,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     assert handler != null;
     statistics.commandStarted();
     if (command.showsItself()) {
-      for (int i = 0; i < observers.size(); i++) {
-        observers.get(i).begins(client, request, command);
+      for (CallObserver observer : observers) {
+        observer.begins(client, request, command);
       }
     }
     boolean failed = work(client, request, command, handler, nowMillis);
@@ -350,8 +350,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     if (client.blocker() instanceof KeyWait wait) {
       command.statistics().ran(endNanos - startNanos, false);
       wait.spent(endNanos - startNanos);
-      for (int i = 0; i < observers.size(); i++) {
-        observers.get(i).waits(client, request, command);
+      for (CallObserver observer : observers) {
+        observer.waits(client, request, command);
       }
       return endNanos;
     }
@@ -401,8 +401,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
   }
 
   private void ended(Client client, Request request, Command command, long nanos) {
-    for (int i = 0; i < observers.size(); i++) {
-      observers.get(i).ran(client, request, command, nanos);
+    for (CallObserver observer : observers) {
+      observer.ran(client, request, command, nanos);
     }
   }
 
@@ -451,8 +451,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
   }
 
   private @Nullable String refusal(Command command, Asked asked) {
-    for (int i = 0; i < gatekeepers.size(); i++) {
-      String refusal = gatekeepers.get(i).refusal(command, asked);
+    for (Gatekeeper gatekeeper : gatekeepers) {
+      String refusal = gatekeeper.refusal(command, asked);
       if (refusal != null) {
         return refusal;
       }
@@ -498,8 +498,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     }
     long nanos = System.nanoTime() - startNanos;
     command.statistics().ran(nanos, failed);
-    for (int i = 0; i < observers.size(); i++) {
-      observers.get(i).ranInScript(client, request, command, nanos);
+    for (CallObserver observer : observers) {
+      observer.ranInScript(client, request, command, nanos);
     }
   }
 

@@ -37,6 +37,9 @@ public final class Executor implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Executor.class);
   private static final int BATCHES_PER_ROUND = 64;
 
+  /** A command of no more has too few keys to gain by loading them together. */
+  private static final int FEW_ARGUMENTS = 4;
+
   /**
    * After so many commands a round ends and its replies go out, so that the I/O threads and the
    * clients have something to do while the next ones run.
@@ -338,6 +341,9 @@ public final class Executor implements Runnable {
       if (command != null && mustPrepare(client, current, command)) {
         return at;
       }
+      if (current.argc() > FEW_ARGUMENTS && command != null) {
+        loadKeys(client, current, command);
+      }
       client.nextCommand(next + 1);
       long mark = client.reply().bytesPending();
       long errors = client.reply().errors();
@@ -368,6 +374,12 @@ public final class Executor implements Runnable {
       client.closeAfterReply();
     }
     return at;
+  }
+
+  private void loadKeys(Client client, Request current, Command command) {
+    if (command.lastKey() == -1 && !betweenKeys) {
+      lookAhead.loadKeys(current, command, client.database());
+    }
   }
 
   /** L1: a replica that has us answer something would take the reply for a part of the stream. */

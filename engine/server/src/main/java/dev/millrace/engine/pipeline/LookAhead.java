@@ -1,8 +1,10 @@
 package dev.millrace.engine.pipeline;
 
+import dev.millrace.engine.command.Command;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.struct.Dict;
 
@@ -21,7 +23,11 @@ public final class LookAhead {
   /** Commands looked at together; a processor has about as many loads under way at once. */
   public static final int GROUP = 16;
 
+  /** Keys of one command that are loaded ahead: more would not stay in the caches. */
+  private static final int KEYS_MAX = 1024;
+
   private final Keyspace keyspace;
+  private final long[] keyHashes = new long[KEYS_MAX];
 
   // The entries that were found, and nothing else since.
   private final long[] entries = new long[GROUP];
@@ -85,13 +91,35 @@ public final class LookAhead {
     int end = Math.min(batch.count(), from + GROUP);
     for (int i = from; i < end; i++) {
       long hash = batch.keyHash(i);
-      long entry = hash == 0 ? 0 : database.likely(hash);
-      if (entry != 0) {
-        entries[found] = entry;
-        found++;
-        if (found == GROUP) {
-          endEntries();
-        }
+      if (hash != 0) {
+        addEntry(database.likely(hash));
+      }
+    }
+  }
+
+  /** Before a command with a list of keys runs (MGET, MSET, DEL): loads the entries of those. */
+  public void loadKeys(Request request, Command command, int databaseIndex) {
+    Database database = keyspace.database(databaseIndex);
+    int count = 0;
+    for (int i = command.firstKey(); i < request.argc() && count < KEYS_MAX; i += command.step()) {
+      keyHashes[count] = keyspace.hash(request.address(i), request.length(i));
+      count++;
+    }
+    for (int i = 0; i < count; i++) {
+      database.prefetch(keyHashes[i]);
+    }
+    for (int i = 0; i < count; i++) {
+      addEntry(database.likely(keyHashes[i]));
+    }
+    endEntries();
+  }
+
+  private void addEntry(long entry) {
+    if (entry != 0) {
+      entries[found] = entry;
+      found++;
+      if (found == GROUP) {
+        endEntries();
       }
     }
   }

@@ -26,6 +26,7 @@ import dev.millrace.engine.memory.Memory;
 public final class RequestDecoder {
   private static final long NOT_A_NUMBER = Long.MAX_VALUE;
   private static final int NONE = -1;
+  private static final long CRLF = '\n' << 8 | '\r';
   private static final int SHORT_DIGITS = 9;
 
   private final CommandLookup lookup;
@@ -168,6 +169,54 @@ public final class RequestDecoder {
   }
 
   private boolean readArguments(RequestBuffer in) {
+    if (bulkLength == NONE) {
+      readShortArguments(in);
+    }
+    return argumentsLeft == 0 || readAnyArguments(in);
+  }
+
+  /**
+   * Takes arguments for as long as they are whole, canonical and shorter than a hundred bytes, as
+   * most are: the header of such a one is a single load, and no limit is that low.
+   */
+  private void readShortArguments(RequestBuffer in) {
+    long base = in.base();
+    int filled = in.filled();
+    int at = position;
+    long left = argumentsLeft;
+    while (left > 0 && filled - at >= Long.BYTES) {
+      long header = Memory.getLong(base + at);
+      int first = ((int) header >>> 8 & 0xff) - '0';
+      int second = ((int) header >>> 16 & 0xff) - '0';
+      int length;
+      int start;
+      if ((header & 0xffff00ffL) == ('$' | CRLF << 16) && first >= 0 && first <= 9) {
+        length = first;
+        start = at + 4;
+      } else if ((header & 0xffff0000ffL) == ('$' | CRLF << 24) && isTwoDigits(first, second)) {
+        length = 10 * first + second;
+        start = at + 5;
+      } else {
+        break;
+      }
+      if (filled - start < length + 2 || Memory.getShort(base + start + length) != CRLF) {
+        break;
+      }
+      in.addArgument(start, length);
+      at = start + length + 2;
+      left--;
+    }
+    if (left < argumentsLeft) {
+      moveTo(at);
+      argumentsLeft = left;
+    }
+  }
+
+  private static boolean isTwoDigits(int first, int second) {
+    return first >= 1 && first <= 9 && second >= 0 && second <= 9;
+  }
+
+  private boolean readAnyArguments(RequestBuffer in) {
     while (argumentsLeft > 0) {
       if (bulkLength == NONE && !readLength(in)) {
         return false;
@@ -178,7 +227,7 @@ public final class RequestDecoder {
         return false;
       }
       in.addArgument(position, (int) bulkLength);
-      canonical &= Memory.getShort(in.base() + end - 2) == ('\n' << 8 | '\r');
+      canonical &= Memory.getShort(in.base() + end - 2) == CRLF;
       moveTo((int) end);
       bulkLength = NONE;
       argumentsLeft--;

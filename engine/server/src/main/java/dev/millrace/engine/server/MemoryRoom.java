@@ -39,7 +39,8 @@ final class MemoryRoom {
 
   /** By what clients took when they were counted last. */
   long bytes() {
-    return beside(clients.countedBytes());
+    // Asked before each command, and mostly there is no limit.
+    return config.memory.maxmemory.value() == 0 ? Long.MAX_VALUE : beside(clients.countedBytes());
   }
 
   /** By what they take now, but for what {@code running} has sent and is being carried out. */

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -106,6 +107,23 @@ class RequestDecoderTest {
       assertThat(parts)
           .as("seed %d round %d cuts %s", seed, round, Arrays.toString(cuts))
           .isEqualTo(whole);
+    }
+  }
+
+  @Test
+  void shortArgumentsThatArriveWholeShouldBeReadAsThoseThatComeByteByByte() {
+    for (int length : new int[] {0, 1, 9, 10, 99, 100}) {
+      byte[] sound = bytes("*2\r\n$" + length + "\r\n" + "7".repeat(length) + "\r\n$3\r\nkey\r\n");
+      int[] everywhere = IntStream.range(1, sound.length).toArray();
+      for (int at : new int[] {4, 5, 6, 7, 8, sound.length - 11, sound.length - 10}) {
+        for (byte other : bytes("$/019:-\r\n\0\u00b1")) {
+          byte[] stream = sound.clone();
+          stream[at] = other;
+          assertThat(Decoded.of(stream, 1024, decoder()))
+              .as("length %d, byte %d is %d", length, at, other)
+              .isEqualTo(Decoded.of(stream, 1024, decoder(), everywhere));
+        }
+      }
     }
   }
 
