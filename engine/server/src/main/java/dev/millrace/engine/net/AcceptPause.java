@@ -1,7 +1,10 @@
 package dev.millrace.engine.net;
 
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +26,16 @@ final class AcceptPause extends ChannelDuplexHandler {
 
   private long complainedNanos = System.nanoTime() - COMPLAIN_NANOS;
   private boolean paused;
+
+  /** Gives each listening channel one of its own. */
+  static ChannelHandler onEachListener() {
+    return new ChannelInitializer<Channel>() {
+      @Override
+      protected void initChannel(Channel listener) {
+        listener.pipeline().addLast(new AcceptPause());
+      }
+    };
+  }
 
   @Override
   public void read(ChannelHandlerContext ctx) {

@@ -176,13 +176,7 @@ public final class NetworkServer {
         .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
         .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
         .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(RECEIVE_BYTES))
-        .handler(
-            new ChannelInitializer<Channel>() {
-              @Override
-              protected void initChannel(Channel listener) {
-                listener.pipeline().addLast(new AcceptPause());
-              }
-            })
+        .handler(AcceptPause.onEachListener())
         .childHandler(
             new ChannelInitializer<Channel>() {
               @Override

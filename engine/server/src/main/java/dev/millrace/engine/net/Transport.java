@@ -158,6 +158,8 @@ enum Transport {
   /** Initialises what a listening channel is made of. */
   void prepare(EventLoopGroup group) {
     Channel channel = new ReflectiveChannelFactory<>(serverChannel).newChannel();
+    // Netty reads the annotations of handlers, and the first that it reads have classes generated.
+    channel.pipeline().addLast(AcceptPause.onEachListener());
     group.register(channel).syncUninterruptibly();
     channel.close().syncUninterruptibly();
   }
