@@ -10,14 +10,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Voters among each other. */
-@Timeout(180)
+@Timeout(300)
 @Tag("server")
 class VotersTest {
+  private static final String NO_MAJORITY = "TRYAGAIN the voters do not decide: no majority";
+
   private static String lead(VoterProcess at, int epoch, String node) {
     try (RespClient client = at.connect()) {
       return RespClient.render(
@@ -43,6 +46,26 @@ class VotersTest {
     }
   }
 
+  /** For what may be answered with TRYAGAIN at first, or has yet to reach a voter. */
+  private static void soon(ThrowingRunnable assertion) {
+    await().atMost(Duration.ofSeconds(60)).untilAsserted(assertion);
+  }
+
+  private static VoterProcess alone() throws Exception {
+    int port = ServerProcess.freePort();
+    return new VoterProcess(port, VoterProcess.address(port));
+  }
+
+  @Test
+  void shouldNotAddAVoterThatHasVotedElsewhere() throws Exception {
+    try (VoterProcess ours = alone();
+        VoterProcess stranger = alone()) {
+      soon(() -> assertThat(change(ours, "ADD", stranger)).contains("has votes of its own"));
+
+      assertThat(list(ours)).isEqualTo("[" + VoterProcess.address(ours.port()) + "]");
+    }
+  }
+
   @Test
   void shouldAgreeWithoutOneOfThemAndTakeAnotherInItsPlace() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
@@ -52,10 +75,8 @@ class VotersTest {
       for (int port : ports) {
         voters.add(new VoterProcess(port, all));
       }
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .untilAsserted(() -> assertThat(lead(voters.get(0), 1, "a")).startsWith("[granted"));
-      assertThat(lead(voters.get(1), 1, "b")).startsWith("[refused, id, 1");
+      soon(() -> assertThat(lead(voters.get(0), 1, "a")).startsWith("[granted"));
+      soon(() -> assertThat(lead(voters.get(1), 1, "b")).startsWith("[refused, id, 1"));
       // One that knows nothing yet may have lost its disk, and does not count for a majority.
       await()
           .atMost(Duration.ofSeconds(60))
@@ -75,9 +96,7 @@ class VotersTest {
       for (VoterProcess lost : List.copyOf(voters)) {
         lost.kill();
         VoterProcess other = voters.get((voters.indexOf(lost) + 1) % voters.size());
-        await()
-            .atMost(Duration.ofSeconds(30))
-            .untilAsserted(() -> assertThat(lead(other, 3, "a")).startsWith("[granted"));
+        soon(() -> assertThat(lead(other, 3, "a")).startsWith("[granted"));
         lost.restart();
       }
 
@@ -85,26 +104,27 @@ class VotersTest {
       VoterProcess fourth = new VoterProcess(port, all + " " + VoterProcess.address(port));
       voters.add(fourth);
       assertThat(list(fourth)).isEqualTo("[]");
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .untilAsserted(() -> assertThat(change(voters.get(0), "ADD", fourth)).isEqualTo("OK"));
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .untilAsserted(() -> assertThat(known(fourth)).startsWith("[granted, id, 3"));
+      voters.get(1).kill();
+      voters.get(2).kill();
+      soon(() -> assertThat(lead(voters.get(0), 3, "a")).contains(NO_MAJORITY));
+      // Its own list proves nothing, even where that is as asked for.
+      soon(() -> assertThat(change(voters.get(0), "REMOVE", fourth)).contains(NO_MAJORITY));
+      // This gets as far as telling the new one of the others, and must not bar the next try.
+      soon(() -> assertThat(change(voters.get(0), "ADD", fourth)).contains(NO_MAJORITY));
+      voters.get(1).restart();
+      voters.get(2).restart();
+      soon(() -> assertThat(change(voters.get(0), "ADD", fourth)).isEqualTo("OK"));
+      soon(() -> assertThat(known(fourth)).startsWith("[granted, id, 3"));
       VoterProcess first = voters.get(0);
-      assertThat(change(voters.get(1), "REMOVE", first)).isEqualTo("OK");
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .untilAsserted(() ->
-              assertThat(list(fourth))
-                  .contains(VoterProcess.address(fourth.port()))
-                  .doesNotContain(VoterProcess.address(first.port())));
+      soon(() -> assertThat(change(voters.get(1), "REMOVE", first)).isEqualTo("OK"));
+      soon(() ->
+          assertThat(list(fourth))
+              .contains(VoterProcess.address(fourth.port()))
+              .doesNotContain(VoterProcess.address(first.port())));
       first.kill();
       fourth.kill();
       fourth.restart();
-      await()
-          .atMost(Duration.ofSeconds(30))
-          .untilAsserted(() -> assertThat(lead(fourth, 3, "a")).startsWith("[granted"));
+      soon(() -> assertThat(lead(fourth, 3, "a")).startsWith("[granted"));
     } finally {
       voters.forEach(VoterProcess::close);
     }

@@ -15,18 +15,20 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.client.RaftClientConfigKeys;
+import org.apache.ratis.client.api.GroupManagementApi;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
-import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.exceptions.RaftRetryFailureException;
 import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.server.RaftServer;
@@ -34,6 +36,7 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
+import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +60,11 @@ final class RaftVoters implements AutoCloseable {
 
   private static final int ELECTION_MILLIS_MIN = 1000;
   private static final int ELECTION_MILLIS_MAX = 2000;
-  private static final int REQUEST_MILLIS = 1500;
+  private static final int MOTION_MILLIS = 1500;
+
+  /** A new voter has its storage to make, in a JVM that has only just started. */
+  private static final int CHANGE_MILLIS = 5000;
+
   private static final int RETRIES = 15;
   private static final int RETRY_MILLIS = 100;
   private static final int SNAPSHOT_EACH = 1000;
@@ -109,7 +116,6 @@ final class RaftVoters implements AutoCloseable {
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
     RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("1MB"));
     RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("64KB"));
-    RaftClientConfigKeys.Rpc.setRequestTimeout(properties, millis(REQUEST_MILLIS));
     TlsSettings tls = config.tls;
     if (tls.replication.value()) {
       GrpcConfigKeys.TLS.setConf(parameters, tlsOf(tls, config.persistence.directory()));
@@ -151,7 +157,11 @@ final class RaftVoters implements AutoCloseable {
   }
 
   private static RaftGroup groupOf(List<ReplicaOf> voters) {
-    return RaftGroup.valueOf(ALL, voters.stream().map(RaftVoters::peer).toList());
+    return RaftGroup.valueOf(ALL, peersOf(voters));
+  }
+
+  private static List<RaftPeer> peersOf(List<ReplicaOf> voters) {
+    return voters.stream().map(RaftVoters::peer).toList();
   }
 
   /** All voters there are; none as long as this one was not added to them. */
@@ -185,73 +195,113 @@ final class RaftVoters implements AutoCloseable {
    * @throws IOException when they cannot, for want of a majority; it may still be decided
    */
   Answer put(Motion motion) throws IOException {
+    return RegisterMachine.answer(
+        decided(() -> client().io().send(RegisterMachine.message(motion))).getMessage());
+  }
+
+  private static RaftClientReply decided(CheckedSupplier<RaftClientReply, IOException> request)
+      throws IOException {
     try {
-      return RegisterMachine.answer(sent(client(all()).io().send(RegisterMachine.message(motion))));
+      RaftClientReply reply = request.get();
+      if (!reply.isSuccess()) {
+        throw new IOException("the voters do not agree: " + reply.getException());
+      }
+      return reply;
     } catch (RaftRetryFailureException e) {
       throw new IOException("no majority of them can be reached", e);
     }
   }
 
-  private static Message sent(RaftClientReply reply) throws IOException {
-    if (!reply.isSuccess()) {
-      throw new IOException("the voters do not agree: " + reply.getException());
+  /** Adds a voter that was started and is none yet. After a failure it may be asked for again. */
+  void add(ReplicaOf voter) throws IOException {
+    List<ReplicaOf> present = present();
+    List<ReplicaOf> more = Stream.concat(present.stream(), Stream.of(voter)).distinct().toList();
+    try (RaftClient by = newClient(more, CHANGE_MILLIS)) {
+      if (!present.contains(voter)) {
+        introduce(by.getGroupManagementApi(idOf(voter)), voter, present);
+      }
+      change(by, present, more);
     }
-    return reply.getMessage();
   }
 
-  /** Adds a voter that was started and is none yet. */
-  void add(ReplicaOf voter) throws IOException {
-    List<ReplicaOf> more = new ArrayList<>(all());
-    if (!more.contains(voter)) {
-      RaftGroup present = groupOf(more);
-      more.add(voter);
-      RaftClient all = client(more);
-      RaftClientReply told = all.getGroupManagementApi(idOf(voter)).add(present);
+  /** Tells a new voter whom it is going to hear from, unless an earlier try has. */
+  private static void introduce(GroupManagementApi at, ReplicaOf voter, List<ReplicaOf> present)
+      throws IOException {
+    if (!at.list().getGroupIds().contains(ALL)) {
+      RaftClientReply told = at.add(groupOf(present));
       if (!told.isSuccess()) {
         throw new IOException(voter.text() + " does not join: " + told.getException());
       }
-      change(all, more);
+    } else if (couldVoteWithout(present, voter, at.info(ALL).getGroup())) {
+      // Raft would take entries of that other log for ours where term and index are the same.
+      throw new IOException(
+          voter.text() + " has votes of its own: start it on an empty directory while these run");
     }
+  }
+
+  private static boolean couldVoteWithout(List<ReplicaOf> us, ReplicaOf voter, RaftGroup its) {
+    List<RaftPeer> others = new ArrayList<>(its.getPeers());
+    boolean isAlone = others.remove(peer(voter)) && others.isEmpty();
+    return isAlone || !peersOf(us).containsAll(others);
   }
 
   /** Removes one. */
   void remove(ReplicaOf voter) throws IOException {
-    List<ReplicaOf> fewer = new ArrayList<>(all());
-    if (fewer.remove(voter)) {
-      change(client(all()), fewer);
+    List<ReplicaOf> present = present();
+    try (RaftClient by = newClient(present, CHANGE_MILLIS)) {
+      change(by, present, present.stream().filter(each -> !each.equals(voter)).toList());
     }
   }
 
-  private static void change(RaftClient by, List<ReplicaOf> voters) throws IOException {
-    RaftClientReply reply =
-        by.admin().setConfiguration(voters.stream().map(RaftVoters::peer).toList());
-    if (!reply.isSuccess()) {
-      throw new IOException("the voters do not agree: " + reply.getException());
-    }
+  /**
+   * What this voter knows may be behind, or not be decided yet. So the leader is asked even where
+   * nothing seems to change, and refuses where the voters are others than {@code from}.
+   */
+  private static void change(RaftClient by, List<ReplicaOf> from, List<ReplicaOf> to)
+      throws IOException {
+    SetConfigurationRequest.Arguments change =
+        SetConfigurationRequest.Arguments.newBuilder()
+            .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
+            .setServersInCurrentConf(peersOf(from))
+            .setServersInNewConf(peersOf(to))
+            .build();
+    decided(() -> by.admin().setConfiguration(change));
   }
 
-  private synchronized RaftClient client(List<ReplicaOf> voters) throws IOException {
+  private List<ReplicaOf> present() throws IOException {
+    List<ReplicaOf> voters = all();
+    if (voters.isEmpty()) {
+      throw new IOException("this voter was not added to the others yet");
+    }
+    return voters;
+  }
+
+  /** The one for motions, which is closed when the voters change: so a change has its own. */
+  private synchronized RaftClient client() throws IOException {
+    List<ReplicaOf> voters = present();
     RaftClient known = client;
     if (known != null && clientOf.equals(voters)) {
       return known;
     }
-    if (voters.isEmpty()) {
-      throw new IOException("this voter was not added to the others yet");
-    }
     if (known != null) {
       known.close();
     }
-    RaftClient made =
-        RaftClient.newBuilder()
-            .setProperties(properties)
-            .setParameters(parameters)
-            .setRaftGroup(groupOf(voters))
-            .setRetryPolicy(
-                RetryPolicies.retryUpToMaximumCountWithFixedSleep(RETRIES, millis(RETRY_MILLIS)))
-            .build();
+    RaftClient made = newClient(voters, MOTION_MILLIS);
     client = made;
-    clientOf = List.copyOf(voters);
+    clientOf = voters;
     return made;
+  }
+
+  private RaftClient newClient(List<ReplicaOf> voters, int requestMillis) {
+    RaftProperties its = new RaftProperties(properties);
+    RaftClientConfigKeys.Rpc.setRequestTimeout(its, millis(requestMillis));
+    return RaftClient.newBuilder()
+        .setProperties(its)
+        .setParameters(parameters)
+        .setRaftGroup(groupOf(voters))
+        .setRetryPolicy(
+            RetryPolicies.retryUpToMaximumCountWithFixedSleep(RETRIES, millis(RETRY_MILLIS)))
+        .build();
   }
 
   @Override
