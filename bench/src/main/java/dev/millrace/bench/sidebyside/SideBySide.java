@@ -22,7 +22,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /**
  * Runs the same load against Millrace and other servers in turn, A B A B …, and prints medians.
@@ -182,14 +184,21 @@ public final class SideBySide implements Callable<Integer> {
   @Option(names = "--chart", description = "Draws the ratios into this SVG file.")
   private @Nullable Path chart;
 
+  @Spec private CommandSpec spec;
+
+  private final Contender millrace;
   private final PrintWriter progress = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
   private final int processors = Runtime.getRuntime().availableProcessors();
   private int roundsDone;
   private long deadline;
 
+  SideBySide(Contender millrace) {
+    this.millrace = millrace;
+  }
+
   /** Runs the comparison. */
-  public static void main(String[] arguments) {
-    System.exit(new CommandLine(new SideBySide()).execute(arguments));
+  public static void main(String[] arguments) throws IOException {
+    System.exit(new CommandLine(new SideBySide(Contender.millrace())).execute(arguments));
   }
 
   @Override
@@ -232,19 +241,19 @@ public final class SideBySide implements Callable<Integer> {
     return 0;
   }
 
-  private static void requirePositive(String option, long value) {
+  private void requirePositive(String option, long value) {
     if (value < 1) {
       throw refused(option + " must be at least 1");
     }
   }
 
-  private static CommandLine.ParameterException refused(String why) {
-    return new CommandLine.ParameterException(new CommandLine(new SideBySide()), why);
+  private CommandLine.ParameterException refused(String why) {
+    return new CommandLine.ParameterException(spec.commandLine(), why);
   }
 
-  private List<Contender> servers() throws IOException {
+  private List<Contender> servers() {
     List<Contender> all = new ArrayList<>();
-    all.add(Contender.millrace());
+    all.add(millrace);
     all.add(Contender.redis("Redis", redisServer.toString()));
     for (String each : also) {
       try {
