@@ -60,6 +60,7 @@ final class Intake extends ChannelInboundHandlerAdapter {
   private boolean flushPending;
   private boolean closing;
   private long lastRequestNanos;
+  private long lastReplyBytes;
 
   /** Closed by us, in the midst of whatever the client had sent. */
   private boolean cutOff;
@@ -173,6 +174,11 @@ final class Intake extends ChannelInboundHandlerAdapter {
     long since = now - lastRequestNanos;
     lastRequestNanos = now;
     return since;
+  }
+
+  /** How much the executor sent it the last time. */
+  long lastReplyBytes() {
+    return lastReplyBytes;
   }
 
   /** Does whatever can be done now. May be called at any time. */
@@ -290,7 +296,8 @@ final class Intake extends ChannelInboundHandlerAdapter {
   void write(ReplyBuffer first) {
     RequestBatch completed = (RequestBatch) first.completes();
     boolean closeAfter = first.closeAfter();
-    mailbox.countWritten(first.chainBytes());
+    lastReplyBytes = first.chainBytes();
+    mailbox.countWritten(lastReplyBytes);
     ChannelHandlerContext ctx = context();
     if (ctx.channel().isActive()) {
       unsent.write(ctx, first);

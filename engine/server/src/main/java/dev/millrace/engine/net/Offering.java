@@ -18,7 +18,7 @@ final class Offering {
   private static final int COMMANDS_UNTOLD =
       Runtime.getRuntime().availableProcessors() > 2 ? 64 : 1024;
 
-  /** The same for long commands. */
+  /** The same for bytes to be copied. A client's reply is taken to be as long as its last. */
   private static final int BYTES_UNTOLD = 64 * 1024;
 
   /** Having heard fewer clients the loop may wait for others before it tells of them. */
@@ -56,7 +56,7 @@ final class Offering {
       firstHeardAt = System.nanoTime();
     }
     commandsUntold += commands;
-    bytesUntold += bytes;
+    bytesUntold += bytes + intake.lastReplyBytes();
     clientsHeard++;
     gathering.request(intake.sinceLastRequest(firstHeardAt));
     // One that is likely to stay alone does not wait for the end of the look, a call to the system.
