@@ -83,7 +83,6 @@ public final class MillraceServer {
   }
 
   private static int serve(Config config, ServerParts parts) throws InterruptedException {
-    makeRoomForTls(config);
     NetworkPreparation.begin(NetworkDirectives.transport(config.network));
     StopSignals.ignoreOthers();
     Server server;
@@ -124,16 +123,6 @@ public final class MillraceServer {
     }
     server.awaitEnd();
     return 0;
-  }
-
-  /**
-   * Java's TLS leaves kilobytes of garbage for each request. A collection of the whole heap has the
-   * young generation grow to its limit ({@code config/server.flags}), and is quick this early.
-   */
-  private static void makeRoomForTls(Config config) {
-    if (config.tls.port.value() != 0) {
-      System.gc();
-    }
   }
 
   /** The system ends a process that grows beyond its group's limit, without a word. */
