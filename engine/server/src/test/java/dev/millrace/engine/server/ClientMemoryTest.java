@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.RespError;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -113,8 +114,12 @@ class ClientMemoryTest {
       small.call("MULTI");
       small.call("SET", "k", VALUE);
       large.call("MULTI");
-      for (int i = 0; i < 6; i++) {
-        large.send("SET", "k", VALUE);
+      try {
+        for (int i = 0; i < 6; i++) {
+          large.send("SET", "k", VALUE);
+        }
+      } catch (UncheckedIOException closedAlready) {
+        // The limit is passed before the last of them, and the server may be the quicker.
       }
       await().until(() -> line(server, "large").isEmpty());
 
