@@ -76,7 +76,7 @@ class VotersTest {
         voters.add(new VoterProcess(port, all));
       }
       soon(() -> assertThat(lead(voters.get(0), 1, "a")).startsWith("[granted"));
-      soon(() -> assertThat(lead(voters.get(1), 1, "b")).startsWith("[refused, id, 1"));
+      assertThat(lead(voters.get(1), 1, "b")).startsWith("[refused, id, 1");
       // One that knows nothing yet may have lost its disk, and does not count for a majority.
       await()
           .atMost(Duration.ofSeconds(60))
