@@ -4,6 +4,7 @@ import dev.millrace.aof.JournalState;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.replication.MasterLink;
 import dev.millrace.engine.server.CopyTakeover.Exchange;
 import java.io.IOException;

@@ -4,6 +4,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.replication.MasterLink;
 import java.io.IOException;
 

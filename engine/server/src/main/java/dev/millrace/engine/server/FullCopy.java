@@ -2,6 +2,7 @@ package dev.millrace.engine.server;
 
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.replication.DamagedCopyException;
 import dev.millrace.engine.replication.MasterLink;
 import dev.millrace.engine.snapshot.KeyspaceLoader;

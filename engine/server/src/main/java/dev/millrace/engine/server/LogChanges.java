@@ -4,6 +4,7 @@ import dev.millrace.aof.JournalState;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.RequestRing;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

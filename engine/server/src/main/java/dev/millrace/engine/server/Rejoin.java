@@ -3,6 +3,7 @@ package dev.millrace.engine.server;
 import dev.millrace.backlog.ForkPoint;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.replication.MasterLink;
 import dev.millrace.engine.replication.MasterLink.Position;
 import dev.millrace.engine.replication.MasterPast;

@@ -4,6 +4,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.replication.Failover;
 import dev.millrace.engine.replication.MasterLink;
 import dev.millrace.engine.replication.MasterPast;

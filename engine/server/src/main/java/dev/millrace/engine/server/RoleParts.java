@@ -5,6 +5,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.replication.MasterLinkSettings;
 

@@ -11,6 +11,7 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.engine.replication.MasterLink;
 import java.io.IOException;

@@ -14,6 +14,7 @@ import dev.millrace.engine.part.SharedParts;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.Executor;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.ReplyGate;
 import dev.millrace.engine.pipeline.RequestRing;

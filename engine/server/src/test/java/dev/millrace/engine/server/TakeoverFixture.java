@@ -6,6 +6,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.persistence.DiskLogSettings;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.replication.MasterLink;
 import java.io.IOException;

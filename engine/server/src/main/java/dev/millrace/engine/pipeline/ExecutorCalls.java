@@ -1,24 +1,23 @@
-package dev.millrace.engine.server;
+package dev.millrace.engine.pipeline;
 
-import dev.millrace.engine.pipeline.RequestRing;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
 /**
- * Has the executor do something for a thread that waits for it.
+ * Runs work on the executor for a thread that waits for the result.
  *
  * <p>Threads: any but the executor.
  */
-final class ExecutorCalls {
+public final class ExecutorCalls {
   private final RequestRing requests;
 
-  ExecutorCalls(RequestRing requests) {
+  public ExecutorCalls(RequestRing requests) {
     this.requests = requests;
   }
 
-  /** Runs {@code work} after all that was submitted before, and says what it returned. */
-  <T> T call(Supplier<T> work) throws InterruptedException {
+  /** Runs {@code work} after all that was submitted before, and returns its result. */
+  public <T> T call(Supplier<T> work) throws InterruptedException {
     CompletableFuture<T> result = new CompletableFuture<>();
     requests.submit(() -> {
       try {
@@ -35,16 +34,16 @@ final class ExecutorCalls {
     }
   }
 
-  /** Runs {@code work} likewise, and waits until it is done. */
-  void run(Runnable work) throws InterruptedException {
+  /** Runs {@code work} on the executor, and waits until it is done. */
+  public void run(Runnable work) throws InterruptedException {
     call(() -> {
       work.run();
       return true;
     });
   }
 
-  /** Runs {@code work} likewise, and does not wait. */
-  void submit(Runnable work) {
+  /** Runs {@code work} on the executor, and does not wait. */
+  public void submit(Runnable work) {
     requests.submit(work);
   }
 }
