@@ -246,7 +246,7 @@ public final class ClusterCommands implements CommandGroup {
 
   /** A Valkey 8 master tells its replicas so whose a slot is, which changes no data. */
   private static void setSlot(Call call) {
-    if (!call.client().isObeyed()) {
+    if (!call.client().isMasterOrInternal()) {
       refuse(call);
     }
   }

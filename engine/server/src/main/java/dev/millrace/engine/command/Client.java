@@ -80,7 +80,7 @@ public final class Client {
   private String libraryVersion = "";
   private boolean killed;
   private boolean unblocked;
-  private boolean obeyed;
+  private boolean masterOrInternal;
   private @Nullable String master;
 
   private @Nullable RequestBatch batch;
@@ -251,13 +251,13 @@ public final class Client {
     this.unblocked = value;
   }
 
-  /** True for the client that stands for the log or a master: what it says is never refused. */
-  public boolean isObeyed() {
-    return obeyed;
+  /** True for the master link and internal clients, such as AOF replay: they are never refused. */
+  public boolean isMasterOrInternal() {
+    return masterOrInternal;
   }
 
-  public void obeyed(boolean value) {
-    this.obeyed = value;
+  public void masterOrInternal(boolean value) {
+    this.masterOrInternal = value;
   }
 
   /** The address of the master this client stands for; null for every other client. */

@@ -129,7 +129,7 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     Transaction transaction = client.transaction();
     Command judged = command.judged(request);
     String refusal = forbidden(client, request, command);
-    if (refusal == null && slots != null && !client.isObeyed()) {
+    if (refusal == null && slots != null && !client.isMasterOrInternal()) {
       String elsewhere = slots.redirection(client, request, command);
       if (elsewhere != null) {
         redirect(client, command, elsewhere);
@@ -249,14 +249,14 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     if (client.transaction().isOpen() && command.has(CommandFlag.NO_MULTI)) {
       return "ERR Command not allowed inside a transaction";
     }
-    return client.isObeyed() || client.user().mayDoAll()
+    return client.isMasterOrInternal() || client.user().mayDoAll()
         ? null
         : access.refusal(client, request, command);
   }
 
   private @Nullable String refusal(
       Client client, Request request, Command command, Command judged) {
-    if (client.isObeyed()) {
+    if (client.isMasterOrInternal()) {
       return null;
     }
     String closed =
@@ -464,7 +464,7 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
   public @Nullable String denial(Client caller, Request request, Command command) {
     String denied =
         caller.user().mayDoAll() ? null : access.refusalInScript(caller, request, command);
-    return denied != null || slots == null || caller.isObeyed()
+    return denied != null || slots == null || caller.isMasterOrInternal()
         ? denied
         : slots.refusalInScript(caller, request, command);
   }
@@ -476,7 +476,7 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
 
   @Override
   public int slot(Client caller, Request request, Command command) {
-    return slots == null || caller.isObeyed() ? -1 : slots.slot(caller, request, command);
+    return slots == null || caller.isMasterOrInternal() ? -1 : slots.slot(caller, request, command);
   }
 
   @Override

@@ -99,7 +99,7 @@ final class Dataset implements AutoCloseable {
     Client client =
         new Client(id, null, new ReplyWriter(replies, new DroppedReplies()), clock.getAsLong());
     client.authenticate(true);
-    client.obeyed(true);
+    client.masterOrInternal(true);
     return client;
   }
 
