@@ -468,7 +468,7 @@ public final class SegmentedLog implements AutoCloseable {
   private void awaitSegmentAt(long offset) throws IOException {
     while (Arrays.stream(segments).noneMatch(s -> s.start() == offset)) {
       if (closed || writer == null || offset < segments[0].start()) {
-        throw new IOException("no segment begins at " + offset + ", and none will");
+        throw new IOException("no segment starts at offset " + offset + ", and none will be created");
       }
       try {
         var _ = changed.await(1, TimeUnit.SECONDS);

@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Dispatcher implements TransactionRunner, ScriptRunner {
   private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
-  private static final String MEMORY_REFUSED = "OOM the system gives no memory for this command.";
+  private static final String MEMORY_REFUSED =
+      "OOM the operating system refused to allocate memory for this command.";
   private static final byte[] MAINT_NOTIFICATIONS =
       "maint_notifications".getBytes(StandardCharsets.US_ASCII);
 

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Test;
 class MemoryRefusedTest {
   private static final SystemCall PRLIMIT = SystemCall.returningInt("prlimit");
   private static final int RLIMIT_AS = 9;
-  private static final String REFUSED = "OOM the system gives no memory for this command.";
+  private static final String REFUSED =
+      "OOM the operating system refused to allocate memory for this command.";
 
   @Test
   void shouldRefuseACommandThatTheSystemHasNoMemoryForAndServeTheOthers() throws IOException {
