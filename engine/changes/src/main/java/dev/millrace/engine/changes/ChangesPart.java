@@ -7,8 +7,8 @@ import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.Declarations.Trait;
 import dev.millrace.engine.config.NumberDirective;
 import dev.millrace.engine.config.TextDirective;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.Surroundings;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -47,10 +47,10 @@ public final class ChangesPart implements ServerPart {
   }
 
   @Override
-  public void settle(Surroundings server) {
+  public void settle(PartContext server) {
     if (interceptor != null && key != null && retention != null) {
       reader = new Reader(server, key.bytes(), retention::value);
-      interceptor.serve(server.clients(), server.stream()::offset, reader);
+      interceptor.serve(server.clients(), server.replication()::offset, reader);
       reader.start();
     }
   }

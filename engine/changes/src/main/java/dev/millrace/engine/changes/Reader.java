@@ -10,7 +10,7 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.part.OwnDataset;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class Reader implements AutoCloseable {
   /** Saving the groups takes at most this part of the time. */
   private static final int SAVING_PARTS = 10;
 
-  private final Surroundings server;
+  private final PartContext server;
   private final byte[] name;
   private final LongSupplier retentionBytes;
   private final GroupsFile file;
@@ -96,7 +96,7 @@ final class Reader implements AutoCloseable {
    * @param name under which the changes are shown
    * @param retentionBytes how much of the log is kept for groups at most
    */
-  Reader(Surroundings server, byte[] name, LongSupplier retentionBytes) {
+  Reader(PartContext server, byte[] name, LongSupplier retentionBytes) {
     this.server = server;
     this.name = name;
     this.retentionBytes = retentionBytes;
@@ -181,7 +181,7 @@ final class Reader implements AutoCloseable {
 
   /** The log there is; null while there is none, as at the very start. */
   private @Nullable Session session() throws IOException {
-    SegmentedLog log = server.stream().log().log();
+    SegmentedLog log = server.replication().log().log();
     Session before = session;
     if (log == null
         || (before != null && before.log() == log && before.history().equals(log.history().id()))) {
@@ -324,8 +324,8 @@ final class Reader implements AutoCloseable {
       server
           .executor()
           .execute(() -> {
-            if (server.stream().hasRoom()) {
-              server.stream().force();
+            if (server.replication().hasRoom()) {
+              server.replication().force();
             }
           });
     }

@@ -6,7 +6,7 @@ import dev.millrace.engine.cluster.state.Link;
 import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.net.BindName;
-import dev.millrace.engine.part.Surroundings.NodeLayers;
+import dev.millrace.engine.part.PartContext.NodeLayers;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;

@@ -16,7 +16,7 @@ import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.part.Membership;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.SlotCheck;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.pubsub.MessageRoute;
@@ -50,7 +50,7 @@ final class ClusterNode implements Membership, AutoCloseable {
 
   /** What there is from when the server is. */
   private record Joined(
-      Surroundings server,
+      PartContext server,
       Copies copies,
       Imports imports,
       MigrationCommand migration,
@@ -91,12 +91,12 @@ final class ClusterNode implements Membership, AutoCloseable {
     return Objects.requireNonNull(joined);
   }
 
-  private Surroundings server() {
+  private PartContext server() {
     return joined().server;
   }
 
   /** There is a server by now, and its port for the other nodes can be had. */
-  void settle(Surroundings server) throws IOException {
+  void settle(PartContext server) throws IOException {
     if (!settings.hasBusPort()) {
       throw new IOException(
           "Redis port number too high. Cluster communication port is 10,000 port numbers higher"

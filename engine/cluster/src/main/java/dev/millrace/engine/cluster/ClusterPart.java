@@ -2,8 +2,8 @@ package dev.millrace.engine.cluster;
 
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.part.Membership;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.Surroundings;
 import dev.millrace.engine.pipeline.Periodic;
 import java.io.IOException;
 import java.util.List;
@@ -29,7 +29,7 @@ public final class ClusterPart implements ServerPart {
   }
 
   @Override
-  public void settle(Surroundings server) throws IOException {
+  public void settle(PartContext server) throws IOException {
     if (node != null) {
       node.settle(server);
     }

@@ -8,7 +8,7 @@ import dev.millrace.engine.cluster.wire.Body;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.memory.SlotHashing;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.replication.MasterLink;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +31,7 @@ final class ServerHost implements Host {
   private final Frame channel = new Frame();
   private final Frame text = new Frame();
   private final BitSet left = new BitSet();
-  private @Nullable Surroundings surroundings;
+  private @Nullable PartContext surroundings;
   private final BitSet lost = new BitSet();
   private @Nullable Copies copies;
   private Consumer<BitSet> whenLeft = gone -> {};
@@ -42,7 +42,7 @@ final class ServerHost implements Host {
    * @param others copies of other masters' keys
    * @param left told of slots that this shard has no more
    */
-  void settle(Surroundings server, Copies others, Consumer<BitSet> left) {
+  void settle(PartContext server, Copies others, Consumer<BitSet> left) {
     surroundings = server;
     copies = others;
     whenLeft = left;
@@ -52,13 +52,13 @@ final class ServerHost implements Host {
     return Objects.requireNonNull(copies);
   }
 
-  private Surroundings server() {
+  private PartContext server() {
     return Objects.requireNonNull(surroundings);
   }
 
   @Override
   public long offset() {
-    return server().stream().offset();
+    return server().replication().offset();
   }
 
   @Override

@@ -9,7 +9,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.member.Member;
 import dev.millrace.engine.consensus.member.Papers;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
   private static final int TICKS_BETWEEN_LOOKS_AT_CLUSTER = 3;
   private static final int TICKS_BETWEEN_TRIES = 50;
 
-  private final Surroundings server;
+  private final PartContext server;
   private final Config config;
   private final VoterLine voters;
   private final BackgroundThread files;
@@ -39,7 +39,7 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
   private long shown = Long.MAX_VALUE;
   private volatile String name = "";
 
-  ConsensusNode(Surroundings server) {
+  ConsensusNode(PartContext server) {
     this.server = server;
     config = server.config();
     voters = new VoterLine(server);
@@ -51,7 +51,7 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
   }
 
   private void begin() {
-    SegmentedLog log = server.stream().log().log();
+    SegmentedLog log = server.replication().log().log();
     boolean isWhole = log != null && !log.recovery().fresh() && !log.recovery().lacksEnd();
     files.run(
         () -> file.begin(isWhole),
@@ -100,7 +100,7 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
     long offset = present == null ? Long.MAX_VALUE : present.agreed();
     if (offset >= 0 && offset != shown) {
       shown = offset;
-      server.stream().agreedUpTo(offset);
+      server.replication().agreedUpTo(offset);
     }
     return offset;
   }

@@ -4,8 +4,8 @@ import dev.millrace.engine.admin.InfoSection;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.Surroundings;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.Periodic;
 import java.util.List;
@@ -24,7 +24,7 @@ public final class ConsensusPart implements ServerPart {
       Set.of("replicaof", "slaveof", "failover", "cluster|failover", "cluster|replicate");
 
   private boolean isOn;
-  private @Nullable Surroundings server;
+  private @Nullable PartContext server;
   private @Nullable ConsensusNode node;
 
   @Override
@@ -33,7 +33,7 @@ public final class ConsensusPart implements ServerPart {
   }
 
   @Override
-  public void settle(Surroundings around) {
+  public void settle(PartContext around) {
     if (isOn) {
       server = around;
       node = new ConsensusNode(around);

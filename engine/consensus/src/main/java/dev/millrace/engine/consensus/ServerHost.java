@@ -7,7 +7,7 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.member.Follower;
 import dev.millrace.engine.consensus.member.Host;
 import dev.millrace.engine.consensus.member.Papers;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.replication.MasterLink;
 import dev.millrace.engine.replication.Replica;
 import java.util.ArrayList;
@@ -27,7 +27,7 @@ final class ServerHost implements Host {
   private static final String UNCOMMITTED =
       "UNCOMMITTED This node does not know whether it still leads, nor whether this will last.";
 
-  private final Surroundings server;
+  private final PartContext server;
   private final Supplier<String> localHost;
   private final PapersFile file;
   private final OffExecutor files;
@@ -39,7 +39,7 @@ final class ServerHost implements Host {
    *
    * @param localHost the address by which others reach this machine, where none is announced
    */
-  ServerHost(Surroundings server, Supplier<String> localHost, PapersFile file, OffExecutor files) {
+  ServerHost(PartContext server, Supplier<String> localHost, PapersFile file, OffExecutor files) {
     this.server = server;
     this.localHost = localHost;
     this.file = file;
@@ -76,12 +76,12 @@ final class ServerHost implements Host {
 
   @Override
   public long end() {
-    return server.stream().offset();
+    return server.replication().offset();
   }
 
   @Override
   public long durable() {
-    return server.stream().durableOffset();
+    return server.replication().durableOffset();
   }
 
   @Override
@@ -96,7 +96,7 @@ final class ServerHost implements Host {
 
   @Override
   public boolean isDiskLost() {
-    JournalState state = server.stream().log().state();
+    JournalState state = server.replication().log().state();
     return state == JournalState.DISK_FULL || state == JournalState.FAILED;
   }
 
@@ -156,13 +156,13 @@ final class ServerHost implements Host {
 
   @Override
   public long askFollowers() {
-    return server.stream().askForAcknowledgements();
+    return server.replication().askForAcknowledgements();
   }
 
   @Override
   public List<Follower> followers() {
     List<Follower> named = new ArrayList<>();
-    for (Replica replica : server.stream().replicas().attached()) {
+    for (Replica replica : server.replication().replicas().attached()) {
       if (replica.state() == Replica.State.ONLINE && !replica.nodeName().isEmpty()) {
         named.add(new Acknowledged(replica));
       }

@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus;
 
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.replication.MasterConnection;
 import dev.millrace.engine.replication.ReplicationCounters;
 import java.io.IOException;
@@ -22,7 +22,7 @@ public final class VoterConnection implements AutoCloseable {
   private final MasterConnection connection;
   private volatile int patienceSeconds = CONNECT_SECONDS;
 
-  private VoterConnection(ReplicaOf voter, Surroundings server) throws IOException {
+  private VoterConnection(ReplicaOf voter, PartContext server) throws IOException {
     Config config = server.config();
     connection =
         new MasterConnection(
@@ -34,7 +34,7 @@ public final class VoterConnection implements AutoCloseable {
   }
 
   /** Connects, and says who we are. */
-  public static VoterConnection to(ReplicaOf voter, Surroundings server) throws IOException {
+  public static VoterConnection to(ReplicaOf voter, PartContext server) throws IOException {
     VoterConnection made = new VoterConnection(voter, server);
     boolean done = false;
     try {

@@ -4,7 +4,7 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Motion;
 import dev.millrace.engine.consensus.member.Voters;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ final class VoterLine implements Voters, AutoCloseable {
 
   private record Question(List<String> words, Told then) {}
 
-  private final Surroundings server;
+  private final PartContext server;
   private final List<ReplicaOf> voters;
   private final BlockingQueue<Question> questions = new ArrayBlockingQueue<>(QUESTIONS_MAX);
   private final Thread thread;
@@ -44,7 +44,7 @@ final class VoterLine implements Voters, AutoCloseable {
 
   private volatile String localHost = "";
 
-  VoterLine(Surroundings server) {
+  VoterLine(PartContext server) {
     this.server = server;
     this.voters = server.config().consensus.voters.value();
     thread = Thread.ofPlatform().daemon().name("to-voters").start(this::run);

@@ -6,8 +6,8 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.LineRefusedException;
 import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.Surroundings;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.sentinel.watch.ConfigurationError;
 import dev.millrace.engine.sentinel.watch.Sentinel;
@@ -57,7 +57,7 @@ public final class SentinelPart implements ServerPart {
   }
 
   @Override
-  public void settle(Surroundings server) throws IOException {
+  public void settle(PartContext server) throws IOException {
     String file = server.config().file();
     if (file == null) {
       throw new IOException("a Sentinel keeps what it decides in its file: name one");

@@ -2,7 +2,7 @@ package dev.millrace.engine.sentinel;
 
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.sentinel.watch.Connection;
 import dev.millrace.engine.sentinel.watch.World;
@@ -33,7 +33,7 @@ final class ThisWorld implements World {
   private final Frame channel = new Frame();
   private final Frame message = new Frame();
   private final Programs programs = new Programs();
-  private @Nullable Surroundings surroundings;
+  private @Nullable PartContext surroundings;
   private @Nullable StateFile file;
 
   /** Names of scripts are relative to this directory, and they run there. */
@@ -42,14 +42,14 @@ final class ThisWorld implements World {
   }
 
   /** There is a server by now, whose configuration file is this. */
-  void settle(Surroundings server, Path path) {
+  void settle(PartContext server, Path path) {
     surroundings = server;
     hosts.settle(server.executor());
     programs.settle(server.executor());
     file = new StateFile(path, server.file(), new BackgroundThread(server.executor()));
   }
 
-  private Surroundings server() {
+  private PartContext server() {
     return Objects.requireNonNull(surroundings);
   }
 

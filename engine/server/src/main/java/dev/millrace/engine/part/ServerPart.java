@@ -50,7 +50,7 @@ public interface ServerPart {
    *
    * @throws IOException when the server cannot start like that: why
    */
-  default void settle(Surroundings server) throws IOException {}
+  default void settle(PartContext server) throws IOException {}
 
   /** Its commands, which are found as every other's are. */
   default List<CommandGroup> commands() {

@@ -81,7 +81,7 @@ public final class ServerParts {
   }
 
   /** Gives all what is around the dataset. */
-  public void settle(Surroundings server) throws IOException {
+  public void settle(PartContext server) throws IOException {
     for (ServerPart part : all) {
       part.settle(server);
     }

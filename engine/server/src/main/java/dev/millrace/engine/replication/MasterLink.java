@@ -74,7 +74,7 @@ public final class MasterLink implements Runnable, AutoCloseable {
   }
 
   /** What the link needs of its server. Called on the link's thread. */
-  public interface Follower extends MasterPast.Reader {
+  public interface Follower extends MasterHistory.Reader {
     /** What is to be asked for, once everything received has been applied. */
     Position position(MasterLink link) throws InterruptedException;
 
@@ -403,7 +403,7 @@ public final class MasterLink implements Runnable, AutoCloseable {
 
   /** Asks for what is missing; false when the master cannot say yet. */
   private boolean resync(MasterConnection open) throws IOException, InterruptedException {
-    Position position = MasterPast.positionBeside(open, this, follower);
+    Position position = MasterHistory.positionBeside(open, this, follower);
     if (position == null) {
       return false;
     }

@@ -190,7 +190,7 @@ public final class MillraceCommand implements CommandGroup {
     call.reply().ok();
   }
 
-  /** What {@link MasterPast} reads. */
+  /** What {@link MasterHistory} reads. */
   private void history(Call call) {
     ReplicationHistory history = replication.get().history();
     call.reply().map(1 + history.earlier().size());

@@ -19,7 +19,7 @@ final class ApplyParts implements AutoCloseable {
 
   final Delay delay;
   final DatasetPosition position;
-  final Reception reception;
+  final MasterStreamQueue reception;
   final RollbackProgress rollback = new RollbackProgress();
   final MasterFacts facts;
   private final MasterStream applier;
@@ -66,7 +66,7 @@ final class ApplyParts implements AutoCloseable {
             dataset.clock,
             isBaseAwaited);
     position = new DatasetPosition(stream.stream, applier, delay);
-    reception = new Reception(link, applier, delay, position, stream.stream, clients);
+    reception = new MasterStreamQueue(link, applier, delay, position, stream.stream, clients);
     facts =
         new MasterFacts(
             config.replication,

@@ -9,7 +9,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigRewriter;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.part.OwnCommands;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.ReplyGate;
 import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.pubsub.Messaging;
@@ -66,21 +66,20 @@ final class ClientParts implements AutoCloseable {
   }
 
   /** What a part of the server may use of this and of what is around it. */
-  Surroundings surroundings(
+  PartContext surroundings(
       Executor executor,
       TlsDirectives tls,
       OwnCommands commands,
       Role role,
       Replication replication,
       ReplyGate replies) {
-    return new Surroundings(
+    return new PartContext(
         config,
         clients,
         messaging.pubSub(),
         executor,
         tls.layer(config.tls.replication),
-        new Surroundings.NodeLayers(
-            tls.layer(config.tls.cluster), tls.entrance(config.tls.cluster)),
+        new PartContext.NodeLayers(tls.layer(config.tls.cluster), tls.entrance(config.tls.cluster)),
         () -> new ConfigRewriter(config, Users.lines(config, access), false),
         keyspace,
         commands,

@@ -29,7 +29,7 @@ final class CopyTakeover {
 
   private final CurrentLink link;
   private final Loading loading;
-  private final Reception reception;
+  private final MasterStreamQueue reception;
   private final DatasetPosition position;
   private final DatasetExchange datasets;
   private final LogKeeper keeper;
@@ -46,7 +46,7 @@ final class CopyTakeover {
   CopyTakeover(
       CurrentLink link,
       Loading loading,
-      Reception reception,
+      MasterStreamQueue reception,
       DatasetPosition position,
       DatasetExchange datasets,
       LogKeeper keeper,

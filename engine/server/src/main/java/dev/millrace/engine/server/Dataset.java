@@ -4,9 +4,9 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.DeletionPropagation;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.KeyWaiters;
-import dev.millrace.engine.command.UnaskedDeletions;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.KeyspaceClock;
@@ -81,7 +81,7 @@ final class Dataset implements AutoCloseable {
     asking = newObeyedClient(0);
     Command none = Command.named("none").arity(1).handledBy(each -> {}).build();
     call = new Call(keyspace, watches, waiters, effects, internal, none);
-    UnaskedDeletions.tell(keyspace, types.hashes(), effects, call);
+    DeletionPropagation.tell(keyspace, types.hashes(), effects, call);
   }
 
   /** An empty keyspace, of the same form for everybody who may exchange his with another. */

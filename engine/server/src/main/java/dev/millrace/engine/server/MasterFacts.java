@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 final class MasterFacts {
   private final ReplicationSettings settings;
   private final CurrentLink current;
-  private final Reception reception;
+  private final MasterStreamQueue reception;
   private final DatasetPosition position;
   private final Delay delay;
   private final ReplicationStream stream;
@@ -25,7 +25,7 @@ final class MasterFacts {
   MasterFacts(
       ReplicationSettings settings,
       CurrentLink current,
-      Reception reception,
+      MasterStreamQueue reception,
       DatasetPosition position,
       Delay delay,
       ReplicationStream stream,

@@ -88,7 +88,7 @@ public final class MillraceServer {
     Server server;
     AtomicBoolean started = new AtomicBoolean();
     try {
-      LogSettings.apply(config);
+      ServerLogSettings.apply(config);
       Banner.log(config);
       config.remarks().forEach(LOG::info);
       warnOfLimit(config);
@@ -101,7 +101,7 @@ public final class MillraceServer {
               supervision,
               () -> Runtime.getRuntime().halt(1),
               () -> new Thread(() -> System.exit(0), "exit").start());
-      LogSettings.role(config.mode(), server.link::isSet);
+      ServerLogSettings.role(config.mode(), server.link::isSet);
       Runtime.getRuntime().addShutdownHook(new Thread(new Stopping(server, started), "shutdown"));
       server.stopSignals().heed();
       server.start();

@@ -4,9 +4,9 @@ import dev.millrace.backlog.ForkPoint;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.replication.MasterHistory;
 import dev.millrace.engine.replication.MasterLink;
 import dev.millrace.engine.replication.MasterLink.Position;
-import dev.millrace.engine.replication.MasterPast;
 import java.io.IOException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ final class Rejoin {
   private final Supplier<ReplicationHistory> history;
   private final Rollback rollback;
   // What the master said last, and a fork that could not be reached.
-  private volatile @Nullable MasterPast master;
+  private volatile @Nullable MasterHistory master;
   private volatile @Nullable ForkPoint missed;
 
   /**
@@ -47,7 +47,7 @@ final class Rejoin {
    * @param here where our stream stands
    * @return {@code here} when there is nothing better; null when the master is to be asked later
    */
-  @Nullable Position meet(MasterLink link, Position here, MasterPast past)
+  @Nullable Position meet(MasterLink link, Position here, MasterHistory past)
       throws InterruptedException {
     master = past;
     ReplicationHistory ours = executor.call(history);
@@ -88,7 +88,7 @@ final class Rejoin {
   }
 
   /** It has the same stream, and less of it: nothing has parted. */
-  private static @Nullable Position behind(Position here, MasterPast past) {
+  private static @Nullable Position behind(Position here, MasterHistory past) {
     if (!past.isReplica()) {
       // A master that has lost an end of its own without telling so: who knows what it wrote since.
       return here;
@@ -102,7 +102,7 @@ final class Rejoin {
 
   /** What a master continues that now goes under this ID, as far as it has told. Any thread. */
   ReplicationHistory historyOf(ReplicationId id) {
-    MasterPast told = master;
+    MasterHistory told = master;
     return told != null && told.history().id().equals(id)
         ? told.history()
         : ReplicationHistory.ofMaster(id);

@@ -6,8 +6,8 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.replication.Failover;
+import dev.millrace.engine.replication.MasterHistory;
 import dev.millrace.engine.replication.MasterLink;
-import dev.millrace.engine.replication.MasterPast;
 import dev.millrace.engine.replication.Role;
 import java.io.IOException;
 import java.util.Optional;
@@ -27,7 +27,7 @@ final class ReplicaRole implements Role, MasterLink.Follower {
   private final StreamOwnership stream;
   private final LinkMaker links;
   private final CurrentLink link;
-  private final Reception reception;
+  private final MasterStreamQueue reception;
   private final DatasetPosition position;
   private final Loading loading;
   private final FullCopies copies;
@@ -47,7 +47,7 @@ final class ReplicaRole implements Role, MasterLink.Follower {
       StreamOwnership stream,
       LinkMaker links,
       CurrentLink link,
-      Reception reception,
+      MasterStreamQueue reception,
       DatasetPosition position,
       Loading loading,
       FullCopies copies,
@@ -181,7 +181,7 @@ final class ReplicaRole implements Role, MasterLink.Follower {
 
   @Override
   public MasterLink.@Nullable Position meet(
-      MasterLink from, MasterLink.Position here, MasterPast master) throws InterruptedException {
+      MasterLink from, MasterLink.Position here, MasterHistory master) throws InterruptedException {
     MasterLink.Position wanted = rejoin.meet(from, here, master);
     // Where it stayed, its dataset may have had to go.
     return here.equals(wanted) ? position(from) : wanted;

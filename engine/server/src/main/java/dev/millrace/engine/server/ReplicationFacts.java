@@ -8,7 +8,7 @@ import dev.millrace.engine.admin.InfoWriter;
 import dev.millrace.engine.admin.ReplicationStatus;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.replication.Failover;
-import dev.millrace.engine.replication.MasterPast;
+import dev.millrace.engine.replication.MasterHistory;
 import dev.millrace.engine.replication.MillraceCommand;
 import dev.millrace.engine.replication.Replica;
 import dev.millrace.engine.replication.Replication;
@@ -117,7 +117,7 @@ final class ReplicationFacts implements ReplicationStatus {
   @Override
   public void writeLog(InfoWriter out) {
     ReplicationCounters sent = replication.counters();
-    out.field(MasterPast.IDS_FIELD, 1 + replication.history().earlier().size());
+    out.field(MasterHistory.IDS_FIELD, 1 + replication.history().earlier().size());
     SegmentedLog open = log.log();
     if (open != null) {
       OffsetRange held = open.held();

@@ -29,7 +29,7 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
         || System.getProperty("logback.configurationFile") != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
-    LogLine line = new LogLine();
+    ServerLogLayout line = new ServerLogLayout();
     line.setContext(context);
     line.start();
     LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
@@ -50,7 +50,7 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
     ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.WARN);
     root.addAppender(out);
-    LogSettings.areInForce();
+    ServerLogSettings.areInForce();
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
@@ -72,7 +72,7 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
    * @throws IOException when the file cannot be written
    */
   static void moveTo(Path file) throws IOException {
-    LogFile appender = new LogFile(file, new LogLine());
+    ServerLogFile appender = new ServerLogFile(file, new ServerLogLayout());
     appender.setContext(context());
     appender.start();
     ch.qos.logback.classic.Logger root = context().getLogger(Logger.ROOT_LOGGER_NAME);

@@ -12,8 +12,8 @@ import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.persistence.DiskLogSettings;
 import dev.millrace.engine.replication.ConfiguredLink;
+import dev.millrace.engine.replication.MasterHistory;
 import dev.millrace.engine.replication.MasterLink;
-import dev.millrace.engine.replication.MasterPast;
 import dev.millrace.engine.replication.ReplicationCounters;
 import dev.millrace.engine.replication.StreamIntake;
 import java.io.IOException;
@@ -174,7 +174,8 @@ public final class StreamBackup implements MasterLink.Follower, AutoCloseable {
   }
 
   @Override
-  public MasterLink.Position meet(MasterLink asking, MasterLink.Position here, MasterPast master) {
+  public MasterLink.Position meet(
+      MasterLink asking, MasterLink.Position here, MasterHistory master) {
     return here;
   }
 

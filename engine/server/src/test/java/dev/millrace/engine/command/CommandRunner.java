@@ -129,7 +129,7 @@ public final class CommandRunner implements AutoCloseable {
     Session internal = new Session(0);
     waiters = new KeyWaiters(keyspace, memory, new Clients());
     call = new Call(keyspace, watches, waiters, effects, internal.client, nothing());
-    UnaskedDeletions.tell(keyspace, types.hashes(), effects, call);
+    DeletionPropagation.tell(keyspace, types.hashes(), effects, call);
     dispatcher =
         new Dispatcher(call, effects, this::record, new Statistics(), List.of(), List.of());
     scriptEngine = new ScriptEngine(table, pool, this::dispatcher, () -> 5_000, List::of);

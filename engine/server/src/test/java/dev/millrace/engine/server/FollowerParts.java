@@ -42,7 +42,7 @@ final class FollowerParts implements AutoCloseable {
   final Delay delay;
   final CurrentLink link = new CurrentLink();
   final DatasetPosition position;
-  final Reception reception;
+  final MasterStreamQueue reception;
 
   /** The words that were applied, in order. */
   final List<String> applied = new ArrayList<>();
@@ -89,7 +89,7 @@ final class FollowerParts implements AutoCloseable {
             () -> nowMillis,
             () -> false);
     position = new DatasetPosition(stream, applier, delay);
-    reception = new Reception(link, applier, delay, position, stream, clients);
+    reception = new MasterStreamQueue(link, applier, delay, position, stream, clients);
   }
 
   /** What takes snapshots of it. */

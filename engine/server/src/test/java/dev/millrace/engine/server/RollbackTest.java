@@ -15,9 +15,9 @@ import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.part.ServerPart;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.part.SharedParts;
+import dev.millrace.engine.replication.MasterHistory;
 import dev.millrace.engine.replication.MasterLink;
 import dev.millrace.engine.replication.MasterLink.Position;
-import dev.millrace.engine.replication.MasterPast;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -86,18 +86,18 @@ class RollbackTest extends TakeoverFixture {
   }
 
   /** A master that has left our ID at an offset. */
-  private static MasterPast successor(long sharedUpTo) {
+  private static MasterHistory successor(long sharedUpTo) {
     ReplicationHistory past =
         new ReplicationHistory(MASTERS, List.of(new Earlier(SHARED, sharedUpTo)), false);
-    return new MasterPast(past, 0, sharedUpTo + 1000, false);
+    return new MasterHistory(past, 0, sharedUpTo + 1000, false);
   }
 
   /** Meets it on a thread of its own, as a link does. */
-  private CompletableFuture<Position> meet(MasterPast master) {
+  private CompletableFuture<Position> meet(MasterHistory master) {
     return meet(link, master);
   }
 
-  private CompletableFuture<Position> meet(MasterLink link, MasterPast master) {
+  private CompletableFuture<Position> meet(MasterLink link, MasterHistory master) {
     Position here = here();
     return CompletableFuture.supplyAsync(() -> {
       try {
@@ -209,10 +209,10 @@ class RollbackTest extends TakeoverFixture {
   void nothingShouldBeGivenUpForAMasterThatCannotGoOnFromThere() throws IOException {
     SegmentedLog log = openLog();
     hear("one");
-    MasterPast master = successor(parts.stream.offset());
+    MasterHistory master = successor(parts.stream.offset());
     hear("ahead");
     CompletableFuture<Position> met =
-        meet(new MasterPast(master.history(), master.offset(), master.offset(), false));
+        meet(new MasterHistory(master.history(), master.offset(), master.offset(), false));
     finish(met);
     assertThat(met).isCompletedWithValue(here());
     assertThat(keeper.isStill(log)).isTrue();
@@ -237,7 +237,7 @@ class RollbackTest extends TakeoverFixture {
         new ReplicationHistory(SHARED, List.of(new Earlier(older, end)), false));
     ReplicationHistory past =
         new ReplicationHistory(MASTERS, List.of(new Earlier(older, end + 50)), false);
-    CompletableFuture<Position> met = meet(new MasterPast(past, 0, end + 100, false));
+    CompletableFuture<Position> met = meet(new MasterHistory(past, 0, end + 100, false));
     finish(met);
     assertThat(met).isCompletedWithValue(new Position(older, end, false));
     assertThat(rejoin.historyOf(MASTERS)).isEqualTo(past);
@@ -250,10 +250,10 @@ class RollbackTest extends TakeoverFixture {
     hear("one");
     long behind = parts.stream.offset() - 5;
     ReplicationHistory same = ReplicationHistory.ofMaster(SHARED);
-    CompletableFuture<Position> replica = meet(new MasterPast(same, 0, behind, true));
+    CompletableFuture<Position> replica = meet(new MasterHistory(same, 0, behind, true));
     finish(replica);
     assertThat(replica).isCompletedWithValue(null);
-    CompletableFuture<Position> master = meet(new MasterPast(same, 0, behind, false));
+    CompletableFuture<Position> master = meet(new MasterHistory(same, 0, behind, false));
     finish(master);
     assertThat(master).isCompletedWithValue(here());
     assertThat(cuts()).isZero();

@@ -4,8 +4,8 @@ import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.Declarations.Trait;
 import dev.millrace.engine.config.NumberDirective;
 import dev.millrace.engine.config.TextDirective;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.Surroundings;
 import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,7 @@ public final class WebPart implements ServerPart {
   }
 
   @Override
-  public void settle(Surroundings around) throws IOException {
+  public void settle(PartContext around) throws IOException {
     // Whoever starts a server in a program may have declared no directives of parts.
     int wanted = port == null ? 0 : port.intValue();
     if (wanted != 0) {

@@ -5,7 +5,7 @@ import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.replication.MasterLinkSettings;
 import java.util.ArrayDeque;
@@ -28,7 +28,7 @@ public final class Imports {
   private static final int FIELDS = 12;
 
   private final Cluster cluster;
-  private final Surroundings server;
+  private final PartContext server;
   private final Supplier<SlotFinder> finders;
   private final MasterLinkSettings settings;
   private final Copies copies;
@@ -42,8 +42,7 @@ public final class Imports {
    * @param copies of slots that are on their way
    * @param finders one for each thread
    */
-  public Imports(
-      Cluster cluster, Surroundings server, Copies copies, Supplier<SlotFinder> finders) {
+  public Imports(Cluster cluster, PartContext server, Copies copies, Supplier<SlotFinder> finders) {
     this.cluster = cluster;
     this.server = server;
     this.finders = finders;
@@ -54,7 +53,7 @@ public final class Imports {
 
   /** Where this node's own stream stands. */
   long offset() {
-    return server.stream().offset();
+    return server.replication().offset();
   }
 
   /** Ten times a second, once there is a dataset. */

@@ -2,8 +2,8 @@ package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.replication.DamagedCopyException;
+import dev.millrace.engine.replication.MasterHistory;
 import dev.millrace.engine.replication.MasterLink;
-import dev.millrace.engine.replication.MasterPast;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
@@ -76,7 +76,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
 
   /** Who is ahead of a successor of the source copies everything anew. */
   @Override
-  public MasterLink.Position meet(MasterLink link, MasterLink.Position here, MasterPast master) {
+  public MasterLink.Position meet(MasterLink link, MasterLink.Position here, MasterHistory master) {
     return here;
   }
 

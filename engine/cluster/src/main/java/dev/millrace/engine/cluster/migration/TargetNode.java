@@ -5,7 +5,7 @@ import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.keyspace.EvictionPolicy;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RequestBuffer;
 import java.util.BitSet;
@@ -31,7 +31,7 @@ final class TargetNode {
 
   private final boolean fromReplica;
   private final Cluster cluster;
-  private final Surroundings server;
+  private final PartContext server;
   private final Copies copies;
 
   // The executor's own. Whether the source's dataset is here, and all is done that has come since;
@@ -45,7 +45,7 @@ final class TargetNode {
    *
    * @param fromReplica whether a replica of the source is to be read from, where it has one
    */
-  TargetNode(Cluster cluster, Surroundings server, Copies copies, boolean fromReplica) {
+  TargetNode(Cluster cluster, PartContext server, Copies copies, boolean fromReplica) {
     this.fromReplica = fromReplica;
     this.cluster = cluster;
     this.server = server;
@@ -140,7 +140,7 @@ final class TargetNode {
 
   /** Whether journal and replicas can follow. Executor thread. */
   boolean hasRoom() {
-    return server.stream().hasRoom();
+    return server.replication().hasRoom();
   }
 
   /**

@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus.voter;
 
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.VoterConnection;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -12,7 +12,7 @@ final class OtherVoters {
   private OtherVoters() {}
 
   /** The voters that those who answer know; none when nobody does. */
-  static List<ReplicaOf> known(List<ReplicaOf> named, ReplicaOf self, Surroundings around) {
+  static List<ReplicaOf> known(List<ReplicaOf> named, ReplicaOf self, PartContext around) {
     for (ReplicaOf other : named) {
       if (!other.equals(self)) {
         try (VoterConnection open = VoterConnection.to(other, around)) {

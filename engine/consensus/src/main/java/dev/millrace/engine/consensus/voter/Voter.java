@@ -3,7 +3,7 @@ package dev.millrace.engine.consensus.voter;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.pubsub.PubSub;
 import java.io.IOException;
@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Voter implements AutoCloseable {
   private final RegisterMachine machine = new RegisterMachine(this::switched);
-  private volatile @Nullable Surroundings server;
+  private volatile @Nullable PartContext server;
   private @Nullable RaftVoters voters;
 
   /** Joins the other voters. */
-  void settle(Surroundings around) throws IOException {
+  void settle(PartContext around) throws IOException {
     server = around;
     Config config = around.config();
     List<ReplicaOf> named = config.consensus.voters.value();
@@ -60,7 +60,7 @@ final class Voter implements AutoCloseable {
 
   /** Clients that know the leader by a Sentinel hear of a new one on its channel. */
   private void switched(String group, String before, String now) {
-    Surroundings around = server;
+    PartContext around = server;
     ReplicaOf from = ReplicaOf.parse(before);
     ReplicaOf to = ReplicaOf.parse(now);
     if (around != null && from != null && to != null && !from.equals(to)) {

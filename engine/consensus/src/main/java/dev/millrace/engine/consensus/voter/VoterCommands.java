@@ -22,7 +22,7 @@ import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Motion;
 import dev.millrace.engine.consensus.group.Register;
-import dev.millrace.engine.part.Surroundings;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -47,11 +47,11 @@ final class VoterCommands implements CommandGroup {
       new CommandError("ERR a voter is named as host:port");
 
   private final Register register;
-  private final Supplier<Surroundings> server;
+  private final Supplier<PartContext> server;
   private final Supplier<RaftVoters> voters;
 
   /** The commands of parts that exist when the first of them runs. */
-  VoterCommands(Register register, Supplier<Surroundings> server, Supplier<RaftVoters> voters) {
+  VoterCommands(Register register, Supplier<PartContext> server, Supplier<RaftVoters> voters) {
     this.register = register;
     this.server = server;
     this.voters = voters;

@@ -3,8 +3,8 @@ package dev.millrace.engine.consensus.voter;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.Surroundings;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,7 @@ public final class VoterPart implements ServerPart {
   }
 
   @Override
-  public void settle(Surroundings server) throws IOException {
+  public void settle(PartContext server) throws IOException {
     if (voter != null) {
       voter.settle(server);
     }

@@ -14,16 +14,16 @@ import java.nio.file.StandardOpenOption;
  *
  * <p>Any thread.
  */
-final class LogFile extends AppenderBase<ILoggingEvent> {
+final class ServerLogFile extends AppenderBase<ILoggingEvent> {
   private final Path file;
-  private final LogLine line;
+  private final ServerLogLayout line;
 
   /**
    * Lines go to a file from now on.
    *
    * @throws IOException when it cannot be written
    */
-  LogFile(Path file, LogLine line) throws IOException {
+  ServerLogFile(Path file, ServerLogLayout line) throws IOException {
     this.file = file;
     this.line = line;
     write("");

@@ -14,9 +14,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** What becomes of the bytes that a master has sent. */
-class ReceptionTest {
+class MasterStreamQueueTest {
   private final FollowerParts parts = new FollowerParts();
-  private final Reception reception = parts.reception;
+  private final MasterStreamQueue reception = parts.reception;
   private final MasterLink link = FollowerParts.newLink();
   private int done;
 
@@ -49,7 +49,7 @@ class ReceptionTest {
     words.forEach(word -> receive("NOTE " + word));
     long waiting = reception.waitingBytes();
     assertThat(run()).isTrue();
-    assertThat(done).isEqualTo(Reception.CHUNKS_PER_ROUND);
+    assertThat(done).isEqualTo(MasterStreamQueue.CHUNKS_PER_ROUND);
     assertThat(parts.applied).isEqualTo(words.subList(0, done));
     assertThat(parts.stream.offset() + reception.waitingBytes()).isEqualTo(waiting);
     assertThat(run()).isFalse();

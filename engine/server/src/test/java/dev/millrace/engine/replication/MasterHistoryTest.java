@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class MasterPastTest {
+class MasterHistoryTest {
   private static final ReplicationId A = new ReplicationId("a".repeat(40));
   private static final ReplicationId B = new ReplicationId("b".repeat(40));
   private static final String NONE = "0".repeat(40);
@@ -30,23 +30,25 @@ class MasterPastTest {
 
   @Test
   void theSecondOffsetOfRedisShouldBeReadAsThatOfTheFirstByteNotShared() {
-    assertThat(MasterPast.of(info(B.toString(), "101")))
+    assertThat(MasterHistory.of(info(B.toString(), "101")))
         .isEqualTo(
-            new MasterPast(
+            new MasterHistory(
                 new ReplicationHistory(A, List.of(new Earlier(B, 100)), false), 30, 500, false));
-    assertThat(MasterPast.of(info(NONE, "-1")))
-        .isEqualTo(new MasterPast(ReplicationHistory.ofMaster(A), 30, 500, false));
+    assertThat(MasterHistory.of(info(NONE, "-1")))
+        .isEqualTo(new MasterHistory(ReplicationHistory.ofMaster(A), 30, 500, false));
   }
 
   @Test
   void aMasterShouldHoldItsStreamFromTheOldestByteOfBacklogAndLogOn() {
     Map<String, String> fields = info(NONE, "-1");
     fields.put("log_first_byte_offset", "11");
-    assertThat(MasterPast.of(fields)).extracting(MasterPast::heldFrom).isEqualTo(10L);
+    assertThat(MasterHistory.of(fields)).extracting(MasterHistory::heldFrom).isEqualTo(10L);
     // As a stock server says that it has no backlog.
     fields.remove("log_first_byte_offset");
     fields.put("repl_backlog_first_byte_offset", "0");
-    assertThat(MasterPast.of(fields)).extracting(MasterPast::heldFrom).isEqualTo(Long.MAX_VALUE);
+    assertThat(MasterHistory.of(fields))
+        .extracting(MasterHistory::heldFrom)
+        .isEqualTo(Long.MAX_VALUE);
   }
 
   /** What is no history tells none, and who has lost its own master has to find its place first. */
@@ -60,18 +62,18 @@ class MasterPastTest {
   void anOddAnswerShouldTellNothing(String field, String value) {
     Map<String, String> fields = info(NONE, "-1");
     fields.put(field, value);
-    assertThat(MasterPast.of(fields)).isNull();
-    assertThat(MasterPast.of(Map.of())).isNull();
+    assertThat(MasterHistory.of(fields)).isNull();
+    assertThat(MasterHistory.of(Map.of())).isNull();
   }
 
   @Test
   void whatMillraceHistoryAnswersShouldBeReadWholeOrNotAtAll() {
     String a = A.toString();
     String b = B.toString();
-    assertThat(MasterPast.historyOf(List.of(a, "500", b, "100")))
+    assertThat(MasterHistory.historyOf(List.of(a, "500", b, "100")))
         .isEqualTo(new ReplicationHistory(A, List.of(new Earlier(B, 100)), false));
-    assertThat(MasterPast.historyOf(List.of())).isNull();
-    assertThat(MasterPast.historyOf(List.of(a, "500", b, "much"))).isNull();
-    assertThat(MasterPast.historyOf(List.of(a, "500", a, "100"))).isNull();
+    assertThat(MasterHistory.historyOf(List.of())).isNull();
+    assertThat(MasterHistory.historyOf(List.of(a, "500", b, "much"))).isNull();
+    assertThat(MasterHistory.historyOf(List.of(a, "500", a, "100"))).isNull();
   }
 }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 /** Where the log goes, what its lines look like, and the file that names the process. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 @Tag("server")
-class LogSettingsTest {
+class ServerLogSettingsTest {
   private static final String TIME = "\\d\\d [A-Z][a-z]{2} \\d{4} \\d\\d:\\d\\d:\\d\\d\\.\\d{3}";
 
   @Test

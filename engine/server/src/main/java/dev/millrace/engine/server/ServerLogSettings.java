@@ -14,10 +14,10 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Threads: the one that starts the server, then the executor.
  */
-final class LogSettings {
+final class ServerLogSettings {
   private static volatile boolean ours;
 
-  private LogSettings() {}
+  private ServerLogSettings() {}
 
   /** The log is written by {@link StandardOutputLog}. */
   static void areInForce() {
@@ -50,7 +50,8 @@ final class LogSettings {
   /** Sets who tells whether this is a replica, which each line shows. */
   static void role(Mode mode, BooleanSupplier isReplica) {
     if (ours) {
-      LogLine.role(mode.keepsData() ? () -> isReplica.getAsBoolean() ? "S" : "M" : () -> "X");
+      ServerLogLayout.role(
+          mode.keepsData() ? () -> isReplica.getAsBoolean() ? "S" : "M" : () -> "X");
     }
   }
 }

@@ -12,18 +12,18 @@ import dev.millrace.engine.value.HashType;
  *
  * <p>Owned by: executor thread.
  */
-public final class UnaskedDeletions {
+public final class DeletionPropagation {
   private final Effects effects;
   private final Call call;
 
-  private UnaskedDeletions(Effects effects, Call call) {
+  private DeletionPropagation(Effects effects, Call call) {
     this.effects = effects;
     this.call = call;
   }
 
   /** From now on all that goes from {@code keyspace} so is told. */
   public static void tell(Keyspace keyspace, HashType hashes, Effects effects, Call call) {
-    UnaskedDeletions to = new UnaskedDeletions(effects, call);
+    DeletionPropagation to = new DeletionPropagation(effects, call);
     keyspace.onExpired((database, key, length) ->
         to.deleted(KeyspaceEvents.EXPIRED, "expired", database, key, length));
     keyspace.onEvicted((database, key, length) ->

@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
  * @param offset where it ends
  * @param isReplica whether it follows another master, and so may only be behind
  */
-public record MasterPast(
+public record MasterHistory(
     ReplicationHistory history, long heldFrom, long offset, boolean isReplica) {
-  private static final Logger LOG = LoggerFactory.getLogger(MasterPast.class);
+  private static final Logger LOG = LoggerFactory.getLogger(MasterHistory.class);
 
   /** INFO's field for how many IDs {@code MILLRACE HISTORY} tells; a stock server has none. */
   public static final String IDS_FIELD = "master_replids_known";
@@ -43,7 +43,8 @@ public record MasterPast(
      * @param here where our stream stands
      * @return null when the master is to be asked again later
      */
-    MasterLink.@Nullable Position meet(MasterLink link, MasterLink.Position here, MasterPast master)
+    MasterLink.@Nullable Position meet(
+        MasterLink link, MasterLink.Position here, MasterHistory master)
         throws InterruptedException;
   }
 
@@ -55,7 +56,7 @@ public record MasterPast(
     if (here.nothing() || link.asksForFailover()) {
       return here;
     }
-    MasterPast past = askedOf(open);
+    MasterHistory past = askedOf(open);
     return past == null ? here : follower.meet(link, here, past);
   }
 
@@ -64,7 +65,7 @@ public record MasterPast(
    *
    * @return null where the master does not tell, or has no stream of its own to speak of yet
    */
-  static @Nullable MasterPast askedOf(MasterConnection open) throws IOException {
+  static @Nullable MasterHistory askedOf(MasterConnection open) throws IOException {
     String info = open.askForText(INFO_BYTES_MAX, "INFO", "replication");
     if (info == null) {
       LOG.info(
@@ -78,16 +79,16 @@ public record MasterPast(
         fields.put(line.substring(0, colon), line.substring(colon + 1));
       }
     }
-    MasterPast told = of(fields);
+    MasterHistory told = of(fields);
     if (told == null || number(fields, IDS_FIELD) <= IDS_IN_INFO) {
       return told;
     }
     ReplicationHistory all = historyOf(open.askForLines("MILLRACE", "HISTORY"));
-    return all == null ? told : new MasterPast(all, told.heldFrom, told.offset, told.isReplica);
+    return all == null ? told : new MasterHistory(all, told.heldFrom, told.offset, told.isReplica);
   }
 
   /** What INFO's fields say; null when they make no sense, or its own link is down. */
-  static @Nullable MasterPast of(Map<String, String> fields) {
+  static @Nullable MasterHistory of(Map<String, String> fields) {
     ReplicationId id = ReplicationId.tryParse(fields.getOrDefault("master_replid", ""));
     long offset = number(fields, "master_repl_offset");
     boolean isReplica = "slave".equals(fields.get("role"));
@@ -102,7 +103,7 @@ public record MasterPast(
             ? List.of()
             : List.of(new Earlier(second, shared));
     ReplicationHistory history = new ReplicationHistory(id, earlier, false);
-    return new MasterPast(history, heldFrom(fields), offset, isReplica);
+    return new MasterHistory(history, heldFrom(fields), offset, isReplica);
   }
 
   /** A stock server has a backlog only, or none; one of ours a log as well. */

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  *
  * <p>Any thread.
  */
-final class LogLine extends LayoutBase<ILoggingEvent> {
+final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
   private static volatile Supplier<String> role = () -> "M";
 
   private final CachingDateFormatter time = new CachingDateFormatter("dd MMM yyyy HH:mm:ss.SSS");

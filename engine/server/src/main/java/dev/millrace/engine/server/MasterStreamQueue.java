@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: executor thread.
  */
-final class Reception implements Slice {
-  private static final Logger LOG = LoggerFactory.getLogger(Reception.class);
+final class MasterStreamQueue implements Slice {
+  private static final Logger LOG = LoggerFactory.getLogger(MasterStreamQueue.class);
   static final int CHUNKS_PER_ROUND = 4;
 
   private final CurrentLink link;
@@ -37,7 +37,7 @@ final class Reception implements Slice {
   private record Chunk(MasterLink from, byte[] bytes, int length, Runnable done) {}
 
   /** Nothing has come yet. */
-  Reception(
+  MasterStreamQueue(
       CurrentLink link,
       MasterStream applier,
       Delay delay,

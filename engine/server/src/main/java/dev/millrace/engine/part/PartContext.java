@@ -25,11 +25,11 @@ import java.util.function.Supplier;
  * @param keyspace the keys
  * @param commands runs what changes them
  * @param role whether this server follows another
- * @param stream what it does to all values, and where that is kept
+ * @param replication the replication stream, its AOF and the replicas
  * @param replies what waits to be told to clients
  * @param datasets makes a dataset of a part's own, for the thread that asks
  */
-public record Surroundings(
+public record PartContext(
     Config config,
     Clients clients,
     PubSub channels,
@@ -40,7 +40,7 @@ public record Surroundings(
     Keyspace keyspace,
     OwnCommands commands,
     Role role,
-    Replication stream,
+    Replication replication,
     ReplyGate replies,
     Supplier<OwnDataset> datasets) {
   /**
