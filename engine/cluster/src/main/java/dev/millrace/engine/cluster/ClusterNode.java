@@ -37,7 +37,7 @@ final class ClusterNode implements Membership, AutoCloseable {
   private final Config config;
   private final Directives settings;
   private final NodeFile file;
-  private final ThisWorld world;
+  private final SystemWorld world;
   private final ServerHost host = new ServerHost();
   private final Cluster cluster;
   private final Redirects redirects;
@@ -67,7 +67,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     settings = new Directives(config);
     Path path = config.persistence.directory().resolve(config.cluster.configFile.value());
     file = NodeFile.take(path, "process " + ProcessHandle.current().pid());
-    world = new ThisWorld(file);
+    world = new SystemWorld(file);
     cluster = new Cluster(world, host, settings);
     try {
       cluster.begin(file.read());

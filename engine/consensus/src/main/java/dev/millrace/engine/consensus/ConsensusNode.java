@@ -8,7 +8,7 @@ import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.member.Member;
-import dev.millrace.engine.consensus.member.Papers;
+import dev.millrace.engine.consensus.member.NodeIdentity;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import java.util.Locale;
@@ -31,7 +31,7 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
   private final Config config;
   private final VoterLine voters;
   private final BackgroundThread files;
-  private final PapersFile file;
+  private final NodeIdentityFile file;
   private final ClusterSeat seat;
   private @Nullable Member member;
   private long ticks;
@@ -44,7 +44,7 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
     config = server.config();
     voters = new VoterLine(server);
     files = new BackgroundThread(server.executor());
-    file = new PapersFile(config.persistence.logDirectory());
+    file = new NodeIdentityFile(config.persistence.logDirectory());
     seat = new ClusterSeat(server.commands());
     server.replies().holdUntilAgreed(this::agreed);
     server.executor().execute(this::begin);
@@ -55,24 +55,24 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
     boolean isWhole = log != null && !log.recovery().fresh() && !log.recovery().lacksEnd();
     files.run(
         () -> file.begin(isWhole),
-        (papers, failure) -> {
-          if (papers == null) {
+        (identity, failure) -> {
+          if (identity == null) {
             String why = failure == null ? "" : String.valueOf(failure.getMessage());
             LOG.error("this node cannot say who it is, and tries again: {}", why);
             againAtTick = ticks + TICKS_BETWEEN_TRIES;
           } else {
-            begin(papers);
+            begin(identity);
           }
         });
   }
 
-  private void begin(Papers papers) {
-    name = papers.node();
+  private void begin(NodeIdentity identity) {
+    name = identity.node();
     member =
         new Member(
             config.consensus.group.value(),
             config.consensus.timeout.value(),
-            papers,
+            identity,
             new ServerHost(server, voters::localHost, file, files),
             voters);
   }

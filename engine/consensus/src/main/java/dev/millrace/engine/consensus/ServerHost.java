@@ -6,7 +6,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.member.Follower;
 import dev.millrace.engine.consensus.member.Host;
-import dev.millrace.engine.consensus.member.Papers;
+import dev.millrace.engine.consensus.member.NodeIdentity;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.replication.MasterLink;
 import dev.millrace.engine.replication.Replica;
@@ -29,7 +29,7 @@ final class ServerHost implements Host {
 
   private final PartContext server;
   private final Supplier<String> localHost;
-  private final PapersFile file;
+  private final NodeIdentityFile file;
   private final OffExecutor files;
   private final long startNanos = System.nanoTime();
   private long toldByEarlierLinks;
@@ -39,7 +39,7 @@ final class ServerHost implements Host {
    *
    * @param localHost the address by which others reach this machine, where none is announced
    */
-  ServerHost(PartContext server, Supplier<String> localHost, PapersFile file, OffExecutor files) {
+  ServerHost(PartContext server, Supplier<String> localHost, NodeIdentityFile file, OffExecutor files) {
     this.server = server;
     this.localHost = localHost;
     this.file = file;
@@ -176,10 +176,10 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public void keep(Papers papers) {
+  public void keep(NodeIdentity identity) {
     files.run(
         () -> {
-          file.write(papers);
+          file.write(identity);
           return true;
         },
         (_, failure) -> noteFailure(failure));

@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus;
 
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Answer;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.member.Voters;
 import dev.millrace.engine.part.PartContext;
 import java.io.IOException;
@@ -61,9 +61,9 @@ final class VoterLine implements Voters, AutoCloseable {
   }
 
   @Override
-  public void put(Motion motion, Consumer<@Nullable Answer> then) {
+  public void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
     List<String> words = new ArrayList<>(List.of("VOTER", "PUT"));
-    words.addAll(motion.words());
+    words.addAll(proposal.words());
     ask(words, answer(then));
   }
 

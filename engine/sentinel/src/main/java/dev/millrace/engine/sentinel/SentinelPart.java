@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * it whether it joins: what it takes more than that is made after it has said yes.
  */
 public final class SentinelPart implements ServerPart {
-  private @Nullable ThisWorld world;
+  private @Nullable SystemWorld world;
   private @Nullable Sentinel sentinel;
   private @Nullable Clients clients;
 
@@ -34,12 +34,12 @@ public final class SentinelPart implements ServerPart {
 
   @Override
   public void declare(Declarations directives) {
-    world = new ThisWorld();
+    world = new SystemWorld();
     sentinel = new Sentinel(world);
     directives.lines("sentinel", this::configure).writtenAs(sentinel::lines);
   }
 
-  private ThisWorld world() {
+  private SystemWorld world() {
     return Objects.requireNonNull(world);
   }
 

@@ -30,7 +30,7 @@ public final class Cluster {
   private final Changes changes;
   private final Echoes echoes;
   private final Witnesses witnesses;
-  private final Reception reception;
+  private final PacketHandler packetHandler;
   private final Rounds rounds;
   private long changesSeen;
   private @Nullable PacketType passedOver;
@@ -55,13 +55,13 @@ public final class Cluster {
     changes =
         new Changes(
             world, host, settings, known, roles, handover, candidacy, sender, saving, echoes);
-    reception =
-        new Reception(
+    packetHandler =
+        new PacketHandler(
             world,
             host,
             settings,
             known,
-            new Reception.Deciders(failures, roles, claims, votes, candidacy, handover, echoes),
+            new PacketHandler.Deciders(failures, roles, claims, votes, candidacy, handover, echoes),
             sender,
             saving);
     rounds =
@@ -151,7 +151,7 @@ public final class Cluster {
   public void received(Link link, Packet packet) {
     if (!link.isClosed() && packet.type() != passedOver) {
       traffic.received(packet.type());
-      reception.take(link, packet);
+      packetHandler.take(link, packet);
       settle();
     }
   }

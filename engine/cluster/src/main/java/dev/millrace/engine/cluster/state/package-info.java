@@ -5,7 +5,7 @@
  * simulated.
  *
  * <p>To read it, begin with {@code Cluster}, which puts the parts together, {@code Rounds}, which
- * is all that happens by the clock, and {@code Reception}, which is all that others say:
+ * is all that happens by the clock, and {@code PacketHandler}, which is all that others say:
  *
  * <ul>
  *   <li>What is known: {@code Knowledge} has the {@code Nodes}, the {@code SlotTable} and the

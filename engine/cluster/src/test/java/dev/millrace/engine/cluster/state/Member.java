@@ -40,13 +40,13 @@ final class Member implements Settings {
   final Echoes echoes = new Echoes(known, sender);
   final Changes changes =
       new Changes(world, host, this, known, roles, handover, candidacy, sender, saving, echoes);
-  final Reception reception =
-      new Reception(
+  final PacketHandler packetHandler =
+      new PacketHandler(
           world,
           host,
           this,
           known,
-          new Reception.Deciders(failures, roles, claims, votes, candidacy, handover, echoes),
+          new PacketHandler.Deciders(failures, roles, claims, votes, candidacy, handover, echoes),
           sender,
           saving);
   final ReplicaMigration migration = new ReplicaMigration(world, this, known, condition, roles);
@@ -119,7 +119,7 @@ final class Member implements Settings {
     Header header = header(from, known.currentEpoch, false);
     Body body = new Body.Nodes(List.of(told), "");
     Link link = requireNonNull(from.to());
-    reception.take(link, new Packet(PacketType.PONG, header, body));
+    packetHandler.take(link, new Packet(PacketType.PONG, header, body));
   }
 
   private static Header header(Node from, long epoch, boolean forced) {

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the voters say to a motion, or to a question.
+ * What the voters say to a proposal, or to a question.
  *
  * @param granted whether things are now as was asked for
  * @param group as it is now; null when there is none of that name

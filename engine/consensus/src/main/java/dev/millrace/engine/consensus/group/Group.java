@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id made with the group; nodes remember it, so that they join no other by mistake
  * @param epoch counts the leaders
- * @param version counts what leaders have changed, so that a motion which comes late is none any
+ * @param version counts what leaders have changed, so that a proposal which comes late is none any
  *     more; each epoch has numbers of its own
  * @param leader who was named last
  * @param members their addresses by their names, the leader's among them
@@ -95,7 +95,7 @@ public record Group(
     words.add(Long.toString(epoch));
     words.add(Long.toString(version));
     words.add(leader.node());
-    words.add(Long.toString(leader.life()));
+    words.add(Long.toString(leader.incarnation()));
     words.add(leader.address());
     words.add(Integer.toString(members.size()));
     members.forEach((node, address) -> {

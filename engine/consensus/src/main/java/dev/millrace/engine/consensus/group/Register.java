@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All groups, as they become by the motions put to the voters, one after the other. Each voter has
+ * All groups, as they become by the proposals made to the voters, one after the other. Each voter has
  * one, and all come to the same.
  *
  * <p>Changed by one thread; {@link #find} and {@link #all} are for any.
@@ -28,11 +28,11 @@ public class Register {
     return groups;
   }
 
-  /** Decides on a motion. */
-  public final Answer decide(Motion motion) {
-    String name = motion.group();
+  /** Decides on a proposal. */
+  public final Answer decide(Proposal proposal) {
+    String name = proposal.group();
     Group present = groups.get(name);
-    Group next = present == null ? founded(motion) : changed(present, motion);
+    Group next = present == null ? founded(proposal) : changed(present, proposal);
     if (next == null) {
       return new Answer(false, present);
     }
@@ -44,23 +44,23 @@ public class Register {
     return new Answer(true, next);
   }
 
-  private @Nullable Group founded(Motion motion) {
-    return motion instanceof Motion.Lead asked
+  private @Nullable Group founded(Proposal proposal) {
+    return proposal instanceof Proposal.Lead asked
             && (asked.epoch() == 1 || asked.byForce())
             && groups.size() < GROUPS_MAX
         ? Group.foundedBy(asked.leader(), asked.id(), asked.epoch())
         : null;
   }
 
-  private @Nullable Group changed(Group present, Motion motion) {
-    return switch (motion) {
-      case Motion.Stand asked ->
+  private @Nullable Group changed(Group present, Proposal proposal) {
+    return switch (proposal) {
+      case Proposal.Stand asked ->
           asked.id().equals(present.id())
                   && asked.epoch() == present.epoch()
                   && present.has(asked.node())
               ? present.standing(asked.node(), asked.offset())
               : null;
-      case Motion.Lead asked -> {
+      case Proposal.Lead asked -> {
         if (!asked.id().equals(present.id())) {
           yield null;
         }
@@ -75,11 +75,11 @@ public class Register {
         }
         yield mayLead(present, asked) ? present.ledBy(asked.leader()) : null;
       }
-      case Motion.Admit asked ->
+      case Proposal.Admit asked ->
           leads(present, asked.id(), asked.version(), asked.by())
               ? present.with(asked.node(), asked.address())
               : null;
-      case Motion.Dismiss asked ->
+      case Proposal.Dismiss asked ->
           leads(present, asked.id(), asked.version(), asked.by())
                   && !asked.node().equals(present.leader().node())
               ? present.without(asked.node())
@@ -88,11 +88,11 @@ public class Register {
   }
 
   /** Only a member has all that clients were told. */
-  protected boolean mayLead(Group present, Motion.Lead asked) {
+  protected boolean mayLead(Group present, Proposal.Lead asked) {
     return present.has(asked.leader().node());
   }
 
-  /** Only who leads, and in the life in which it was named, says who else is a member. */
+  /** Only who leads, and in the incarnation in which it was named, says who else is a member. */
   protected boolean leads(Group present, String id, long version, Leader by) {
     return id.equals(present.id()) && version == present.version() && by.is(present.leader());
   }

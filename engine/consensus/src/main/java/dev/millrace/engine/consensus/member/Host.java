@@ -51,8 +51,8 @@ public interface Host {
    */
   void giveUpReplies();
 
-  /** Keeps these papers for the next start. */
-  void keep(Papers papers);
+  /** Keeps this identity for the next start. */
+  void keep(NodeIdentity identity);
 
   /** Something that whoever looks after the server should know. */
   void note(String text);

@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +29,8 @@ class InSync {
     final long since;
     @Nullable Follower follower;
 
-    /** The version with which it was last put forward as a member; 0 when it never was. */
-    long putForwardAt;
+    /** The version with which it was last proposed as a member; 0 when it never was. */
+    long proposedAt;
 
     boolean isMember;
 
@@ -125,7 +125,7 @@ class InSync {
         peers.add(caughtUp);
       }
     }
-    peers.removeIf(peer -> !peer.isMember && peer.putForwardAt == 0 && isLost(peer, now));
+    peers.removeIf(peer -> !peer.isMember && peer.proposedAt == 0 && isLost(peer, now));
   }
 
   private @Nullable Peer find(String node) {
@@ -146,18 +146,18 @@ class InSync {
     return now - (follower == null ? peer.since : Math.max(peer.since, leaseStart(follower)));
   }
 
-  /** What is to be put to the voters; null for nothing. */
-  @Nullable Motion motion(String name, Group group, Leader self, long now) {
+  /** What is to be proposed to the voters; null for nothing. */
+  @Nullable Proposal proposal(String name, Group group, Leader self, long now) {
     for (Peer peer : peers) {
       if (isLost(peer, now)) {
-        return new Motion.Dismiss(name, group.id(), group.version(), self, peer.node);
+        return new Proposal.Dismiss(name, group.id(), group.version(), self, peer.node);
       }
     }
     for (Peer peer : peers) {
       Follower follower = peer.follower;
       if (!peer.isMember && follower != null && hasAll(follower)) {
-        peer.putForwardAt = group.version();
-        return new Motion.Admit(
+        peer.proposedAt = group.version();
+        return new Proposal.Admit(
             name, group.id(), group.version(), self, peer.node, follower.address());
       }
     }
@@ -174,13 +174,13 @@ class InSync {
     for (Peer peer : peers) {
       peer.isMember = group.has(peer.node);
     }
-    // What was put with an earlier version is never granted any more.
+    // What was proposed with an earlier version is never granted any more.
     peers.removeIf(
-        peer -> !peer.isMember && peer.putForwardAt != 0 && peer.putForwardAt < group.version());
+        peer -> !peer.isMember && peer.proposedAt != 0 && peer.proposedAt < group.version());
   }
 
   /** Whether clients have waited for more than two timeouts for what nobody can tell them. */
-  boolean isHelpless(long now) {
+  boolean isQuorumLost(long now) {
     return peers.stream().anyMatch(peer -> silence(peer, now) >= 2 * timeout);
   }
 }

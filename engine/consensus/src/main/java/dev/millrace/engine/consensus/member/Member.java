@@ -3,7 +3,7 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +57,7 @@ public class Member {
   private static final String NO_GROUP = "-";
 
   private static final String NOT_ENOUGH = "NOREPLICAS Not enough good replicas to write.";
-  private static final String HELPLESS =
+  private static final String QUORUM_LOST =
       "NOREPLICAS This node cannot tell whether it still leads: it reaches neither the others nor"
           + " the voters.";
   private static final String NO_LEADER =
@@ -70,13 +70,13 @@ public class Member {
 
   private State state = State.SEARCHING;
   private @Nullable Group group;
-  private Papers papers;
+  private NodeIdentity identity;
   private @Nullable InSync inSync;
   private boolean asking;
   private long nextQuestion;
   private long nextMark;
   private long lastAnswer;
-  private boolean helpless;
+  private boolean quorumLost;
 
   /** Until then a leader may rely on us. */
   private long mayLeadFrom;
@@ -97,15 +97,15 @@ public class Member {
    *
    * @param name of its group
    * @param timeoutMillis how long nobody takes the place of a leader that is silent
-   * @param papers what it knows of itself, in this life
+   * @param identity what it knows of itself, in this incarnation
    */
-  public Member(String name, long timeoutMillis, Papers papers, Host host, Voters voters) {
+  public Member(String name, long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
     this.name = name;
     this.timeout = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-    this.papers = papers;
+    this.identity = identity;
     this.host = host;
     this.voters = voters;
-    // What it has promised in an earlier life, it does not know any more.
+    // What it has promised in an earlier incarnation, it does not know any more.
     mayLeadFrom = host.nanos() + promise();
   }
 
@@ -144,7 +144,7 @@ public class Member {
   public @Nullable String refusal(boolean isWrite, int copiesWanted, boolean staleReads) {
     Group known = group;
     if (state == State.LEADING) {
-      return helpless ? HELPLESS : isWrite && copies() < copiesWanted ? NOT_ENOUGH : null;
+      return quorumLost ? QUORUM_LOST : isWrite && copies() < copiesWanted ? NOT_ENOUGH : null;
     }
     if (!isWrite && staleReads) {
       return null;
@@ -170,7 +170,7 @@ public class Member {
     Group known = group;
     if (state == State.STANDING && known != null) {
       campaign(known, now);
-    } else if (lostSince >= 0 && known != null && known.has(papers.node()) && !isStanding(known)) {
+    } else if (lostSince >= 0 && known != null && known.has(identity.node()) && !isStanding(known)) {
       // So that all know who has most before one of them may lead.
       stand(known);
     } else if (now >= nextQuestion) {
@@ -197,28 +197,28 @@ public class Member {
   }
 
   /**
-   * Has the voters answer together, by a motion that changes nothing. What one of them says may be
+   * Has the voters answer together, by a proposal that changes nothing. What one of them says may be
    * old; a node that was started again and followed a leader of old would give up what clients were
    * told since.
    */
   private void askAll() {
     asking = true;
-    String id = papers.group().isEmpty() ? NO_GROUP : papers.group();
-    voters.put(
-        new Motion.Stand(name, id, 0, papers.node(), host.end()),
+    String id = identity.group().isEmpty() ? NO_GROUP : identity.group();
+    voters.propose(
+        new Proposal.Stand(name, id, 0, identity.node(), host.end()),
         answer -> {
           asking = false;
           heard(answer);
           if (answer != null && answer.group() == null) {
-            found();
+            bootstrapGroup();
           }
         });
   }
 
-  private void put(Motion motion) {
+  private void propose(Proposal proposal) {
     asking = true;
-    voters.put(
-        motion,
+    voters.propose(
+        proposal,
         answer -> {
           asking = false;
           heard(answer);
@@ -234,7 +234,7 @@ public class Member {
     Group known = group;
     if (told == null) {
       group = null;
-      if (!papers.group().isEmpty()) {
+      if (!identity.group().isEmpty()) {
         note(
             "the voters know no group '"
                 + name
@@ -248,31 +248,31 @@ public class Member {
   }
 
   /** There is no group of this name: it begins here, unless there was one. */
-  private void found() {
+  private void bootstrapGroup() {
     // Who has keys goes first.
-    if (papers.group().isEmpty() && (host.hasKeys() || host.nanos() >= mayLeadFrom)) {
-      put(new Motion.Lead(name, newGroup(), 1, self(), false));
+    if (identity.group().isEmpty() && (host.hasKeys() || host.nanos() >= mayLeadFrom)) {
+      propose(new Proposal.Lead(name, newGroup(), 1, self(), false));
     }
   }
 
   private String newGroup() {
-    return papers.node() + "." + papers.life();
+    return identity.node() + "." + identity.incarnation();
   }
 
   /** Has this node lead, whoever does; where it is no member, although it may lack something. */
   public final void takeOver() {
     Group known = group;
-    boolean isMember = known != null && known.has(papers.node());
-    String id = papers.group().isEmpty() ? newGroup() : papers.group();
-    put(new Motion.Lead(name, id, papers.epoch() + 1, self(), !isMember));
+    boolean isMember = known != null && known.has(identity.node());
+    String id = identity.group().isEmpty() ? newGroup() : identity.group();
+    propose(new Proposal.Lead(name, id, identity.epoch() + 1, self(), !isMember));
   }
 
   private Leader self() {
-    return new Leader(papers.node(), papers.life(), host.address());
+    return new Leader(identity.node(), identity.incarnation(), host.address());
   }
 
   private boolean isSelf(Leader leader) {
-    return leader.node().equals(papers.node()) && leader.life() == papers.life();
+    return leader.node().equals(identity.node()) && leader.incarnation() == identity.incarnation();
   }
 
   private void learn(Group told) {
@@ -280,9 +280,9 @@ public class Member {
       return;
     }
     group = told;
-    if (!papers.group().equals(told.id()) || papers.epoch() != told.epoch()) {
-      papers = papers.in(told.id(), told.epoch());
-      host.keep(papers);
+    if (!identity.group().equals(told.id()) || identity.epoch() != told.epoch()) {
+      identity = identity.in(told.id(), told.epoch());
+      host.keep(identity);
     }
     boolean isNamed = isSelf(told.leader());
     if (state == State.LEADING) {
@@ -311,10 +311,10 @@ public class Member {
   }
 
   private boolean isOurs(Group told) {
-    if (papers.group().equals(told.id()) || told.has(papers.node())) {
+    if (identity.group().equals(told.id()) || told.has(identity.node())) {
       return true;
     }
-    if (!papers.group().isEmpty()) {
+    if (!identity.group().isEmpty()) {
       note("this node belongs to another group than the one that the voters call '" + name + "'");
       return false;
     }
@@ -369,22 +369,22 @@ public class Member {
     host.giveUpReplies();
     host.await();
     inSync = null;
-    helpless = false;
+    quorumLost = false;
     state = State.SEARCHING;
     lostSince = -1;
   }
 
   private void join(Group told) {
     Leader leader = told.leader();
-    if (leader.node().equals(papers.node())) {
-      // An earlier life of this node: nobody leads.
+    if (leader.node().equals(identity.node())) {
+      // An earlier incarnation of this node: nobody leads.
       if (state != State.STANDING && host.isWhole()) {
         cutLink();
       }
       return;
     }
     boolean isLost = told.epoch() <= followedEpoch;
-    if (state == State.STANDING && isLost && told.has(papers.node())) {
+    if (state == State.STANDING && isLost && told.has(identity.node())) {
       return;
     }
     if (state != State.FOLLOWING || !leader.address().equals(followed)) {
@@ -413,7 +413,7 @@ public class Member {
       nextQuestion = now;
     }
     Group known = group;
-    boolean mayStand = known != null && known.has(papers.node()) && host.isWhole();
+    boolean mayStand = known != null && known.has(identity.node()) && host.isWhole();
     // Without voters it would leave a leader alone that waits for it.
     boolean answered = lastAnswer > lostSince;
     boolean isOver =
@@ -428,7 +428,7 @@ public class Member {
     boolean isNamed = isSelf(known.leader());
     if (!isNamed && now - Math.max(lastAnswer, standingSince) >= 2 * timeout) {
       // No voter can be reached: the leader may be there, and wait for this node.
-      if (!known.leader().node().equals(papers.node())) {
+      if (!known.leader().node().equals(identity.node())) {
         follow(known);
       } else {
         look(now);
@@ -437,29 +437,29 @@ public class Member {
       look(now);
     } else if (!isStanding(known)) {
       stand(known);
-    } else if (now >= mayLeadFrom + handicap(known, host.end())) {
-      put(new Motion.Lead(name, known.id(), known.epoch() + 1, self(), false));
+    } else if (now >= mayLeadFrom + electionDelay(known, host.end())) {
+      propose(new Proposal.Lead(name, known.id(), known.epoch() + 1, self(), false));
     } else if (now >= nextQuestion) {
       look(now);
     }
   }
 
   private boolean isStanding(Group known) {
-    Long offset = known.candidates().get(papers.node());
+    Long offset = known.candidates().get(identity.node());
     return offset != null && offset == host.end();
   }
 
   private void stand(Group known) {
-    put(new Motion.Stand(name, known.id(), known.epoch(), papers.node(), host.end()));
+    propose(new Proposal.Stand(name, known.id(), known.epoch(), identity.node(), host.end()));
   }
 
   /** Who has more goes first. */
-  private long handicap(Group known, long offset) {
+  private long electionDelay(Group known, long offset) {
     long better =
         known.candidates().entrySet().stream()
             .filter(other ->
                 other.getValue() > offset
-                    || (other.getValue() == offset && other.getKey().compareTo(papers.node()) < 0))
+                    || (other.getValue() == offset && other.getKey().compareTo(identity.node()) < 0))
             .count();
     return better * timeout / LOOKS;
   }
@@ -478,19 +478,19 @@ public class Member {
       }
     }
     present.look(host.followers(), now);
-    boolean isHelpless = present.isHelpless(now);
-    if (isHelpless && !helpless) {
+    boolean isQuorumLost = present.isQuorumLost(now);
+    if (isQuorumLost && !quorumLost) {
       host.note("neither the other members nor the voters can be reached");
       host.giveUpReplies();
     }
-    helpless = isHelpless;
+    quorumLost = isQuorumLost;
     if (asking) {
       return;
     }
     Group known = group;
-    Motion motion = known == null ? null : present.motion(name, known, self(), now);
-    if (motion != null) {
-      put(motion);
+    Proposal proposal = known == null ? null : present.proposal(name, known, self(), now);
+    if (proposal != null) {
+      propose(proposal);
     } else if (now >= nextQuestion) {
       look(now);
     }

@@ -1,7 +1,7 @@
 package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.consensus.group.Answer;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,5 +19,5 @@ public interface Voters {
    *
    * @param then told the answer; null when none came in time, and then it may still be decided
    */
-  void put(Motion motion, Consumer<@Nullable Answer> then);
+  void propose(Proposal proposal, Consumer<@Nullable Answer> then);
 }

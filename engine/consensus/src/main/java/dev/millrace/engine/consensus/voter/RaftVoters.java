@@ -4,7 +4,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.config.TlsSettings;
 import dev.millrace.engine.consensus.group.Answer;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This voter among the others: a server of Ratis, and a client that brings motions to whoever of
+ * This voter among the others: a server of Ratis, and a client that brings proposals to whoever of
  * them leads the vote.
  *
  * <p>They speak with each other on a port of their own, {@value #APART} above that for clients, or
@@ -60,7 +60,7 @@ final class RaftVoters implements AutoCloseable {
 
   private static final int ELECTION_MILLIS_MIN = 1000;
   private static final int ELECTION_MILLIS_MAX = 2000;
-  private static final int MOTION_MILLIS = 1500;
+  private static final int PROPOSAL_MILLIS = 1500;
 
   /** A new voter has its storage to make, in a JVM that has only just started. */
   private static final int CHANGE_MILLIS = 5000;
@@ -194,9 +194,9 @@ final class RaftVoters implements AutoCloseable {
    *
    * @throws IOException when they cannot, for want of a majority; it may still be decided
    */
-  Answer put(Motion motion) throws IOException {
+  Answer propose(Proposal proposal) throws IOException {
     return RegisterMachine.answer(
-        decided(() -> client().io().send(RegisterMachine.message(motion))).getMessage());
+        decided(() -> client().io().send(RegisterMachine.message(proposal))).getMessage());
   }
 
   private static RaftClientReply decided(CheckedSupplier<RaftClientReply, IOException> request)
@@ -276,7 +276,7 @@ final class RaftVoters implements AutoCloseable {
     return voters;
   }
 
-  /** The one for motions, which is closed when the voters change: so a change has its own. */
+  /** The one for proposals, which is closed when the voters change: so a change has its own. */
   private synchronized RaftClient client() throws IOException {
     List<ReplicaOf> voters = present();
     RaftClient known = client;
@@ -286,7 +286,7 @@ final class RaftVoters implements AutoCloseable {
     if (known != null) {
       known.close();
     }
-    RaftClient made = newClient(voters, MOTION_MILLIS);
+    RaftClient made = newClient(voters, PROPOSAL_MILLIS);
     client = made;
     clientOf = voters;
     return made;

@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus.voter;
 
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
 import java.io.File;
 import java.io.IOException;
@@ -54,9 +54,9 @@ final class RegisterMachine extends BaseStateMachine {
     return register;
   }
 
-  /** A motion as it stands in the log. */
-  static Message message(Motion motion) {
-    return Message.valueOf(String.join(SEPARATOR, motion.words()));
+  /** A proposal as it stands in the log. */
+  static Message message(Proposal proposal) {
+    return Message.valueOf(String.join(SEPARATOR, proposal.words()));
   }
 
   /** What the voters have answered to it. */
@@ -121,20 +121,20 @@ final class RegisterMachine extends BaseStateMachine {
   public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
     LogEntryProto entry = transaction.getLogEntry();
     String text = entry.getStateMachineLogEntry().getLogData().toStringUtf8();
-    Motion motion = Motion.of(words(text));
-    // What a later version may have put is nothing that this one can grant.
-    Answer answer = motion == null ? new Answer(false, null) : decide(motion);
+    Proposal proposal = Proposal.of(words(text));
+    // What a later version may have proposed is nothing that this one can grant.
+    Answer answer = proposal == null ? new Answer(false, null) : decide(proposal);
     boolean _ = updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
     return CompletableFuture.completedFuture(
         Message.valueOf(String.join(SEPARATOR, answer.words())));
   }
 
-  private Answer decide(Motion motion) {
-    Group before = register.find(motion.group());
-    Answer answer = register.decide(motion);
+  private Answer decide(Proposal proposal) {
+    Group before = register.find(proposal.group());
+    Answer answer = register.decide(proposal);
     Group now = answer.group();
     if (before != null && now != null && now.epoch() != before.epoch()) {
-      listener.switched(motion.group(), before.leader().address(), now.leader().address());
+      listener.switched(proposal.group(), before.leader().address(), now.leader().address());
     }
     return answer;
   }

@@ -20,7 +20,7 @@ import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.protocol.ReplyWriter;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 final class VoterCommands implements CommandGroup {
   private static final CommandError NO_SUCH_GROUP =
       new CommandError("ERR No such master with that name");
-  private static final CommandError NO_MOTION = new CommandError("ERR that is no motion");
+  private static final CommandError NO_PROPOSAL = new CommandError("ERR that is no motion");
   private static final CommandError NO_ADDRESS =
       new CommandError("ERR a voter is named as host:port");
 
@@ -88,7 +88,7 @@ final class VoterCommands implements CommandGroup {
             .summary("Groups what voters are asked by nodes and by who looks after them.")
             .subcommand(one("ask", 3, "Tells what is known of a group.", this::ask, text("group")))
             .subcommand(
-                one("put", -3, "Is how nodes have the voters decide.", this::put, text("motion")))
+                one("put", -3, "Is how nodes have the voters decide.", this::propose, text("motion")))
             .subcommand(one("list", 2, "Tells all voters.", this::list))
             .subcommand(
                 one("add", 3, "Adds a voter that runs.", call -> change(call, RaftVoters::add)))
@@ -158,16 +158,16 @@ final class VoterCommands implements CommandGroup {
     words.forEach(reply::bulk);
   }
 
-  private void put(Call call) {
+  private void propose(Call call) {
     List<String> words = new ArrayList<>();
     for (int i = 2; i < call.argc(); i++) {
       words.add(call.text(i));
     }
-    Motion motion = Motion.of(words);
-    if (motion == null) {
-      throw NO_MOTION;
+    Proposal proposal = Proposal.of(words);
+    if (proposal == null) {
+      throw NO_PROPOSAL;
     }
-    later(call, () -> voters.get().put(motion), (reply, answer) -> write(reply, answer.words()));
+    later(call, () -> voters.get().propose(proposal), (reply, answer) -> write(reply, answer.words()));
   }
 
   private void list(Call call) {

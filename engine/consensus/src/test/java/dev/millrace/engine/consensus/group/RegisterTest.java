@@ -14,17 +14,17 @@ class RegisterTest {
   private final Register register = new Register();
 
   private boolean lead(long epoch, Leader leader) {
-    return register.decide(new Motion.Lead("g", "id", epoch, leader, false)).granted();
+    return register.decide(new Proposal.Lead("g", "id", epoch, leader, false)).granted();
   }
 
   private boolean admit(Leader by, long version, Leader node) {
     return register
-        .decide(new Motion.Admit("g", "id", version, by, node.node(), node.address()))
+        .decide(new Proposal.Admit("g", "id", version, by, node.node(), node.address()))
         .granted();
   }
 
   private boolean dismiss(Leader by, long version, Leader node) {
-    return register.decide(new Motion.Dismiss("g", "id", version, by, node.node())).granted();
+    return register.decide(new Proposal.Dismiss("g", "id", version, by, node.node())).granted();
   }
 
   private Group group() {
@@ -59,18 +59,18 @@ class RegisterTest {
   void shouldKnowWhoHasMostAmongThoseThatLostTheirLeader() {
     assertThat(lead(1, A)).isTrue();
     assertThat(admit(A, group().version(), B)).isTrue();
-    assertThat(register.decide(new Motion.Stand("g", "id", 1, "b", 7)).granted()).isTrue();
-    assertThat(register.decide(new Motion.Stand("g", "id", 1, "c", 9)).granted()).isFalse();
-    assertThat(register.decide(new Motion.Stand("g", "id", 2, "b", 9)).granted()).isFalse();
+    assertThat(register.decide(new Proposal.Stand("g", "id", 1, "b", 7)).granted()).isTrue();
+    assertThat(register.decide(new Proposal.Stand("g", "id", 1, "c", 9)).granted()).isFalse();
+    assertThat(register.decide(new Proposal.Stand("g", "id", 2, "b", 9)).granted()).isFalse();
     assertThat(group().candidates()).containsExactly(java.util.Map.entry("b", 7L));
   }
 
   /**
-   * A leader died as it put C forward. Started again it waits for nobody, and writes; were C a
+   * A leader died as it proposed C. Started again it waits for nobody, and writes; were C a
    * member by now, it could lead without that.
    */
   @Test
-  void shouldRefuseWhatAnEarlierLifeOfTheLeaderHasPut() {
+  void shouldRefuseWhatAnEarlierIncarnationOfTheLeaderHasProposed() {
     assertThat(lead(1, A)).isTrue();
     long version = group().version();
     Leader again = new Leader("a", 2, A.address());
@@ -84,7 +84,7 @@ class RegisterTest {
 
   /** It was given up meanwhile, and is not waited for. */
   @Test
-  void shouldRefuseAMotionThatComesAfterALaterOne() {
+  void shouldRefuseAProposalThatComesAfterALaterOne() {
     assertThat(lead(1, A)).isTrue();
     long version = group().version();
     assertThat(dismiss(A, version, B)).isTrue();
@@ -95,16 +95,16 @@ class RegisterTest {
   @Test
   void shouldBeginAnewWhereAnOperatorSaysSo() {
     assertThat(lead(1, A)).isTrue();
-    assertThat(register.decide(new Motion.Lead("g", "id", 2, C, true)).granted()).isTrue();
+    assertThat(register.decide(new Proposal.Lead("g", "id", 2, C, true)).granted()).isTrue();
     assertThat(group().members()).containsOnlyKeys("c");
-    assertThat(register.decide(new Motion.Lead("lost", "id", 8, C, true)).granted()).isTrue();
+    assertThat(register.decide(new Proposal.Lead("lost", "id", 8, C, true)).granted()).isTrue();
   }
 
   @Test
   void shouldBeTheSameAfterItWasWrittenAndRead() {
     assertThat(lead(1, A)).isTrue();
     assertThat(admit(A, group().version(), C)).isTrue();
-    assertThat(register.decide(new Motion.Stand("g", "id", 1, "c", 7)).granted()).isTrue();
+    assertThat(register.decide(new Proposal.Stand("g", "id", 1, "c", 7)).granted()).isTrue();
     Register read = new Register();
     read.restore(register.lines());
     assertThat(read.all()).isEqualTo(register.all());
@@ -114,22 +114,22 @@ class RegisterTest {
   }
 
   @Test
-  void shouldReadEveryMotionItWritesAndNothingElse() {
-    List<Motion> all =
+  void shouldReadEveryProposalItWritesAndNothingElse() {
+    List<Proposal> all =
         List.of(
-            new Motion.Stand("g", "id", 3, "n", 5),
-            new Motion.Lead("g", "id", 3, A, false),
-            new Motion.Lead("g", "id", 3, C, true),
-            new Motion.Admit("g", "id", 3, A, "n", "h:1"),
-            new Motion.Dismiss("g", "id", 3, A, "n"));
-    for (Motion motion : all) {
-      List<String> words = motion.words();
-      assertThat(Motion.of(words)).isEqualTo(motion);
-      assertThat(Motion.of(words.subList(1, words.size()))).isNull();
-      assertThat(Motion.of(words.subList(0, words.size() - 1))).isNull();
+            new Proposal.Stand("g", "id", 3, "n", 5),
+            new Proposal.Lead("g", "id", 3, A, false),
+            new Proposal.Lead("g", "id", 3, C, true),
+            new Proposal.Admit("g", "id", 3, A, "n", "h:1"),
+            new Proposal.Dismiss("g", "id", 3, A, "n"));
+    for (Proposal proposal : all) {
+      List<String> words = proposal.words();
+      assertThat(Proposal.of(words)).isEqualTo(proposal);
+      assertThat(Proposal.of(words.subList(1, words.size()))).isNull();
+      assertThat(Proposal.of(words.subList(0, words.size() - 1))).isNull();
     }
-    assertThat(Motion.of(List.of())).isNull();
-    assertThat(Motion.of(List.of("stand", "g", "id", "x", "n", "5"))).isNull();
-    assertThat(Motion.of(List.of("stand", "g g", "id", "1", "n", "5"))).isNull();
+    assertThat(Proposal.of(List.of())).isNull();
+    assertThat(Proposal.of(List.of("stand", "g", "id", "x", "n", "5"))).isNull();
+    assertThat(Proposal.of(List.of("stand", "g g", "id", "1", "n", "5"))).isNull();
   }
 }

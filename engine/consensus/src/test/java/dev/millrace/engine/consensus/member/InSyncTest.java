@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -18,11 +18,11 @@ class InSyncTest {
   private final StillHost host = new StillHost();
   private final Said b = new Said("b", "b:1");
   private final Register register = new Register();
-  private Group group = Objects.requireNonNull(put(new Motion.Lead("g", "id", 1, SELF, false)));
+  private Group group = Objects.requireNonNull(propose(new Proposal.Lead("g", "id", 1, SELF, false)));
   private final InSync inSync = new InSync(host, TIMEOUT, group);
 
-  private Group put(Motion motion) {
-    Answer answer = register.decide(motion);
+  private Group propose(Proposal proposal) {
+    Answer answer = register.decide(proposal);
     assertThat(answer.granted()).isTrue();
     return Objects.requireNonNull(answer.group());
   }
@@ -42,8 +42,8 @@ class InSyncTest {
     ask();
     say(host.end);
     inSync.look(host.followers, host.nanos);
-    Motion motion = inSync.motion("g", group, SELF, host.nanos);
-    group = put(Objects.requireNonNull(motion));
+    Proposal proposal = inSync.proposal("g", group, SELF, host.nanos);
+    group = propose(Objects.requireNonNull(proposal));
     inSync.learn(group);
   }
 
@@ -67,16 +67,16 @@ class InSyncTest {
     assertThat(inSync.agreed(host.nanos)).isEqualTo(agreed);
     assertThat(group.has("b")).isFalse();
 
-    group = put(Objects.requireNonNull(inSync.motion("g", group, SELF, host.nanos)));
+    group = propose(Objects.requireNonNull(inSync.proposal("g", group, SELF, host.nanos)));
     inSync.learn(group);
     assertThat(group.has("b")).isTrue();
     assertThat(inSync.copies()).isEqualTo(1);
 
     host.pass(1_000);
-    Motion motion = inSync.motion("g", group, SELF, host.nanos);
-    assertThat(motion).isInstanceOf(Motion.Dismiss.class);
+    Proposal proposal = inSync.proposal("g", group, SELF, host.nanos);
+    assertThat(proposal).isInstanceOf(Proposal.Dismiss.class);
     assertThat(inSync.agreed(host.nanos)).isEqualTo(InSync.NOTHING);
-    group = put(Objects.requireNonNull(motion));
+    group = propose(Objects.requireNonNull(proposal));
     inSync.learn(group);
     inSync.look(host.followers, host.nanos);
     assertThat(inSync.agreed(host.nanos)).isEqualTo(50);
@@ -109,8 +109,8 @@ class InSyncTest {
     b.applied = host.end;
     b.durable = 49;
     inSync.look(host.followers, host.nanos);
-    assertThat(inSync.motion("g", group, SELF, host.nanos)).isNull();
+    assertThat(inSync.proposal("g", group, SELF, host.nanos)).isNull();
     b.durable = 50;
-    assertThat(inSync.motion("g", group, SELF, host.nanos)).isInstanceOf(Motion.Admit.class);
+    assertThat(inSync.proposal("g", group, SELF, host.nanos)).isInstanceOf(Proposal.Admit.class);
   }
 }

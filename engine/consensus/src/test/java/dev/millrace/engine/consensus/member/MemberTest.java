@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -33,13 +33,13 @@ class MemberTest {
         }
 
         @Override
-        public void put(Motion motion, Consumer<@Nullable Answer> then) {
-          then.accept(votersAnswer ? register.decide(motion) : null);
+        public void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
+          then.accept(votersAnswer ? register.decide(proposal) : null);
         }
       };
 
   private Member node(String group) {
-    return new Member("g", 1_000, new Papers("self", 1, group, 0), host, voters);
+    return new Member("g", 1_000, new NodeIdentity("self", 1, group, 0), host, voters);
   }
 
   private void ticks(Member member, int count) {
@@ -49,14 +49,14 @@ class MemberTest {
     }
   }
 
-  private Group put(Motion motion) {
-    return Objects.requireNonNull(register.decide(motion).group());
+  private Group propose(Proposal proposal) {
+    return Objects.requireNonNull(register.decide(proposal).group());
   }
 
   /** A group that another node leads, and this one is a member of. */
   private void followOther() {
-    Group led = put(new Motion.Lead("g", "id", 1, OTHER, false));
-    put(new Motion.Admit("g", "id", led.version(), OTHER, "self", "here:1"));
+    Group led = propose(new Proposal.Lead("g", "id", 1, OTHER, false));
+    propose(new Proposal.Admit("g", "id", led.version(), OTHER, "self", "here:1"));
   }
 
   @Test
@@ -79,7 +79,7 @@ class MemberTest {
 
   @Test
   void shouldKeepKeysThatTheGroupDoesNotKnow() {
-    put(new Motion.Lead("g", "id", 1, OTHER, false));
+    propose(new Proposal.Lead("g", "id", 1, OTHER, false));
     host.hasKeys = true;
     Member member = node("");
     ticks(member, 30);
@@ -99,7 +99,7 @@ class MemberTest {
     assertThat(member.state()).isEqualTo(Member.State.LEADING);
   }
 
-  /** It may have promised to, in its earlier life as well. */
+  /** It may have promised to, in its earlier incarnation as well. */
   @Test
   void shouldTakeNoLeadersPlaceBeforeTheLeaseIsOver() {
     followOther();
@@ -142,7 +142,7 @@ class MemberTest {
   void shouldFollowNoLeaderOfOldWhenItIsStartedAgain() {
     followOther();
     old = new Answer(true, register.find("g"));
-    put(new Motion.Lead("g", "id", 2, new Leader("third", 1, "elsewhere:1"), true));
+    propose(new Proposal.Lead("g", "id", 2, new Leader("third", 1, "elsewhere:1"), true));
     ticks(node("id"), 5);
     assertThat(host.followed).isEqualTo("elsewhere:1");
   }
@@ -152,7 +152,7 @@ class MemberTest {
     Member member = node("");
     ticks(member, 15);
     Group led = Objects.requireNonNull(register.find("g"));
-    put(new Motion.Admit("g", led.id(), led.version(), led.leader(), "other", "there:1"));
+    propose(new Proposal.Admit("g", led.id(), led.version(), led.leader(), "other", "there:1"));
     Said other = new Said("other", "there:1");
     other.applied = Long.MAX_VALUE;
     other.durable = Long.MAX_VALUE;
@@ -176,7 +176,7 @@ class MemberTest {
     assertThat(member.refusal(true, 0, false)).isNull();
     assertThat(member.refusal(true, 1, false)).startsWith("NOREPLICAS");
     Group led = Objects.requireNonNull(register.find("g"));
-    put(new Motion.Lead("g", led.id(), 2, OTHER, true));
+    propose(new Proposal.Lead("g", led.id(), 2, OTHER, true));
     ticks(member, 4);
     assertThat(member.state()).isEqualTo(Member.State.FOLLOWING);
     assertThat(host.followed).isEqualTo("there:1");

@@ -1,12 +1,12 @@
 package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.consensus.group.Group;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
 
 /**
  * The rules of {@link Member} that a simulation can do without, to show what each is for. Two are
- * for what is too rare here, and have tests of their own: what a leader's earlier life has put
+ * for what is too rare here, and have tests of their own: what a leader's earlier incarnation has proposed
  * ({@code RegisterTest}), and the lease ({@code InSyncTest}, {@code MemberTest}).
  */
 enum Rules {
@@ -33,15 +33,15 @@ enum Rules {
   Register register() {
     return new Register() {
       @Override
-      protected boolean mayLead(Group present, Motion.Lead asked) {
+      protected boolean mayLead(Group present, Proposal.Lead asked) {
         return Rules.this == ONLY_MEMBERS_LEAD || super.mayLead(present, asked);
       }
     };
   }
 
   /** A node, without this rule. */
-  Member member(long timeoutMillis, Papers papers, Host host, Voters voters) {
-    return new Member("main", timeoutMillis, papers, host, voters) {
+  Member member(long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
+    return new Member("main", timeoutMillis, identity, host, voters) {
       @Override
       InSync newInSync(Host of, long lease, Group led) {
         long beginning = of.end();

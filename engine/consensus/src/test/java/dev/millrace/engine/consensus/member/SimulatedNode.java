@@ -29,7 +29,7 @@ final class SimulatedNode implements Host {
     boolean closed;
 
     Attached(SimulatedNode from, long offset) {
-      super(from.papers.node(), from.address());
+      super(from.identity.node(), from.address());
       this.from = from;
       this.sent = offset;
       this.applied = offset;
@@ -42,13 +42,13 @@ final class SimulatedNode implements Host {
   private final SplittableRandom random;
 
   // On its disk.
-  private Papers papers;
+  private NodeIdentity identity;
   private List<Entry> log = new ArrayList<>();
   private int forced;
 
   // In its memory, and gone with its process.
   private @Nullable Member member;
-  private long lives;
+  private long incarnations;
   private long startedAt;
   private double clockRate = 1;
   private final List<Attached> attached = new ArrayList<>();
@@ -68,7 +68,7 @@ final class SimulatedNode implements Host {
     this.world = world;
     this.time = world.time;
     this.random = random;
-    papers = new Papers(newName(), 0, "", 0);
+    identity = new NodeIdentity(newName(), 0, "", 0);
   }
 
   private String newName() {
@@ -79,22 +79,22 @@ final class SimulatedNode implements Host {
   // What befalls it.
 
   void start() {
-    papers = papers.startedAgain();
+    identity = identity.startedAgain();
     startedAt = time.now();
     clockRate = 0.97 + random.nextDouble() * 0.06;
     forced = log.size();
     told = 0;
     Member begun =
-        world.rules.member(Simulation.TIMEOUT_MILLIS, papers, this, world.voters.from(this));
+        world.rules.member(Simulation.TIMEOUT_MILLIS, identity, this, world.voters.from(this));
     member = begun;
-    lives++;
+    incarnations++;
     every(TICK, begun::tick);
     every(5 * MILLI, this::pump);
   }
 
   private void every(long nanos, Runnable work) {
     Consumer<@Nullable Void> again =
-        inThisLife(_ -> {
+        inThisIncarnation(_ -> {
           work.run();
           every(nanos, work);
         });
@@ -104,7 +104,7 @@ final class SimulatedNode implements Host {
   /** The process ends, and with it what was not forced to the disk. */
   void kill() {
     member = null;
-    lives++;
+    incarnations++;
     log = new ArrayList<>(log.subList(0, forced));
     List<Reply> unanswered = List.copyOf(held);
     held.clear();
@@ -119,7 +119,7 @@ final class SimulatedNode implements Host {
   /** The disk is another one, without anything on it. */
   void loseDisk() {
     boolean isAnother = world.rules != Rules.ANOTHER_LOG_IS_ANOTHER_NODE;
-    papers = isAnother ? new Papers(newName(), 0, "", 0) : papers;
+    identity = isAnother ? new NodeIdentity(newName(), 0, "", 0) : identity;
     log = new ArrayList<>();
     forced = 0;
   }
@@ -150,20 +150,20 @@ final class SimulatedNode implements Host {
   }
 
   String name() {
-    return papers.node();
+    return identity.node();
   }
 
   boolean isCutOffFromVoters() {
     return !world.reaches(number, Simulation.VOTERS);
   }
 
-  /** Something that is for this life of the process, and waits while that is paused. */
-  <T> Consumer<@Nullable T> inThisLife(Consumer<@Nullable T> work) {
-    long alive = lives;
+  /** Something that is for this incarnation of the process, and waits while that is paused. */
+  <T> Consumer<@Nullable T> inThisIncarnation(Consumer<@Nullable T> work) {
+    long alive = incarnations;
     return new Consumer<>() {
       @Override
       public void accept(@Nullable T value) {
-        if (lives != alive) {
+        if (incarnations != alive) {
           return;
         }
         if (time.now() < pausedUntil) {
@@ -234,7 +234,7 @@ final class SimulatedNode implements Host {
     long size = log.size();
     if (time.now() >= slowDiskUntil && forced < size) {
       Consumer<@Nullable Void> done =
-          inThisLife(_ -> {
+          inThisIncarnation(_ -> {
             forced = Math.max(forced, (int) Math.min(size, log.size()));
             acknowledge();
           });
@@ -276,7 +276,7 @@ final class SimulatedNode implements Host {
 
   private void receive(Attached by, int from, List<Entry> entries) {
     Consumer<@Nullable Void> taken =
-        inThisLife(_ -> {
+        inThisIncarnation(_ -> {
           if (link == by && !by.closed && from == log.size()) {
             log.addAll(entries);
             heard = time.now();
@@ -298,7 +298,7 @@ final class SimulatedNode implements Host {
     deliver(
         by,
         () ->
-            to.inThisLife(
+            to.inThisIncarnation(
                     _ -> {
                       by.applied = Math.max(by.applied, applied);
                       by.durable = Math.max(by.durable, durable);
@@ -435,12 +435,12 @@ final class SimulatedNode implements Host {
   }
 
   @Override
-  public void keep(Papers newPapers) {
-    papers = newPapers;
+  public void keep(NodeIdentity newIdentity) {
+    identity = newIdentity;
   }
 
   @Override
   public void note(String text) {
-    world.note(papers.node() + ": " + text);
+    world.note(identity.node() + ": " + text);
   }
 }

@@ -1,7 +1,7 @@
 package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.consensus.group.Answer;
-import dev.millrace.engine.consensus.group.Motion;
+import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -36,8 +36,8 @@ final class SimulatedVoters {
       }
 
       @Override
-      public void put(Motion motion, Consumer<@Nullable Answer> then) {
-        ask(node, () -> register.decide(motion), then);
+      public void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
+        ask(node, () -> register.decide(proposal), then);
       }
     };
   }
@@ -72,11 +72,11 @@ final class SimulatedVoters {
     return random.nextInt(25) == 0 ? usual + random.nextLong(4_000 * MILLI) : usual;
   }
 
-  /** The first of two answers counts, and only for the life that has asked. */
+  /** The first of two answers counts, and only for the incarnation that has asked. */
   private static Consumer<@Nullable Answer> once(
       SimulatedNode node, Consumer<@Nullable Answer> then) {
     boolean[] answered = {false};
-    return node.inThisLife(answer -> {
+    return node.inThisIncarnation(answer -> {
       if (!answered[0]) {
         answered[0] = true;
         then.accept(answer);

@@ -224,7 +224,7 @@ final class Simulation {
     time.after(
         MILLI / 2,
         () ->
-            node.inThisLife(
+            node.inThisIncarnation(
                     _ -> {
                       if (node.ask(key, value, answer) != null) {
                         answer.refused();

@@ -100,7 +100,7 @@ class StillHost implements Host {
   public void giveUpReplies() {}
 
   @Override
-  public void keep(Papers papers) {}
+  public void keep(NodeIdentity identity) {}
 
   @Override
   public void note(String text) {

@@ -3,8 +3,8 @@ package dev.millrace.engine.consensus.group;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a node puts to the voters. Each may be put again when no answer came. */
-public sealed interface Motion {
+/** What a node proposes to the voters. Each proposal may be retried when no reply came. */
+public sealed interface Proposal {
   /** The name of the group that it is about. */
   String group();
 
@@ -17,7 +17,7 @@ public sealed interface Motion {
    * @param epoch of the lost leader
    * @param offset where its stream ends
    */
-  record Stand(String group, String id, long epoch, String node, long offset) implements Motion {
+  record Stand(String group, String id, long epoch, String node, long offset) implements Proposal {
     @Override
     public List<String> words() {
       return List.of("stand", group, id, text(epoch), node, text(offset));
@@ -31,7 +31,7 @@ public sealed interface Motion {
    * @param byForce whether it need not be a member: what only members have is lost
    */
   record Lead(String group, String id, long epoch, Leader leader, boolean byForce)
-      implements Motion {
+      implements Proposal {
     @Override
     public List<String> words() {
       return List.of(
@@ -40,7 +40,7 @@ public sealed interface Motion {
           id,
           text(epoch),
           leader.node(),
-          text(leader.life()),
+          text(leader.incarnation()),
           leader.address());
     }
   }
@@ -51,7 +51,7 @@ public sealed interface Motion {
    * @param version of the group that it knows
    */
   record Admit(String group, String id, long version, Leader by, String node, String address)
-      implements Motion {
+      implements Proposal {
     @Override
     public List<String> words() {
       return List.of(
@@ -60,7 +60,7 @@ public sealed interface Motion {
           id,
           text(version),
           by.node(),
-          text(by.life()),
+          text(by.incarnation()),
           by.address(),
           node,
           address);
@@ -72,11 +72,11 @@ public sealed interface Motion {
    *
    * @param version of the group that it knows
    */
-  record Dismiss(String group, String id, long version, Leader by, String node) implements Motion {
+  record Dismiss(String group, String id, long version, Leader by, String node) implements Proposal {
     @Override
     public List<String> words() {
       return List.of(
-          "dismiss", group, id, text(version), by.node(), text(by.life()), by.address(), node);
+          "dismiss", group, id, text(version), by.node(), text(by.incarnation()), by.address(), node);
     }
   }
 
@@ -84,8 +84,8 @@ public sealed interface Motion {
     return Long.toString(number);
   }
 
-  /** The motion that these words are; null when they are none. */
-  static @Nullable Motion of(List<String> words) {
+  /** The proposal that these words are; null when they are none. */
+  static @Nullable Proposal of(List<String> words) {
     if (words.stream().anyMatch(word -> !word.matches("[\\x21-\\x7e]{1,255}"))) {
       return null;
     }
@@ -96,7 +96,7 @@ public sealed interface Motion {
     }
   }
 
-  private static @Nullable Motion parsed(List<String> words) {
+  private static @Nullable Proposal parsed(List<String> words) {
     int count = words.size();
     return switch (words.getFirst()) {
       case "stand" ->

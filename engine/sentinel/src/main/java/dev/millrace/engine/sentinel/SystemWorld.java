@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: the server's executor thread, which is the Sentinel's.
  */
-final class ThisWorld implements World {
+final class SystemWorld implements World {
   private static final Logger LOG = LoggerFactory.getLogger("dev.millrace.sentinel");
 
   /** As a Sentinel ends that was asked to simulate a failure. */

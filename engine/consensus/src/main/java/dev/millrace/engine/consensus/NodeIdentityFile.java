@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus;
 
 import dev.millrace.aof.WholeFile;
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.engine.consensus.member.Papers;
+import dev.millrace.engine.consensus.member.NodeIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -12,37 +12,37 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a node keeps its {@link Papers}: beside its log, for who has lost that is another node. One
+ * Where a node keeps its {@link NodeIdentity}: beside its log, for who has lost that is another node. One
  * line of four words.
  *
  * <p>Threads: one at a time, which may wait for a disk.
  */
-final class PapersFile {
+final class NodeIdentityFile {
   private static final String NAME = "consensus.node";
   private static final String NO_GROUP = "-";
 
   private final Path path;
 
-  PapersFile(Path logDirectory) {
+  NodeIdentityFile(Path logDirectory) {
     path = logDirectory.resolve(NAME);
   }
 
   /**
-   * The papers of the life that begins, which are on the disk by then.
+   * The identity of the incarnation that begins; it is on disk when this returns.
    *
    * @param isWhole whether the log has all that was ever forced to this disk
    */
-  Papers begin(boolean isWhole) throws IOException {
-    Papers before = isWhole ? read() : null;
-    Papers now =
+  NodeIdentity begin(boolean isWhole) throws IOException {
+    NodeIdentity before = isWhole ? read() : null;
+    NodeIdentity now =
         before == null
-            ? new Papers(ReplicationId.random(new SplittableRandom()).toString(), 1, "", 0)
+            ? new NodeIdentity(ReplicationId.random(new SplittableRandom()).toString(), 1, "", 0)
             : before.startedAgain();
     write(now);
     return now;
   }
 
-  private @Nullable Papers read() throws IOException {
+  private @Nullable NodeIdentity read() throws IOException {
     String line;
     try {
       line = Files.readString(path, StandardCharsets.UTF_8).strip();
@@ -54,23 +54,23 @@ final class PapersFile {
       throw new IOException(
           path + " does not say which node this is; without it the node joins its group anew");
     }
-    return new Papers(
+    return new NodeIdentity(
         words[0],
         Long.parseLong(words[1]),
         words[2].equals(NO_GROUP) ? "" : words[2],
         Long.parseLong(words[3]));
   }
 
-  /** Writes them in the place of what was there. */
-  void write(Papers papers) throws IOException {
-    String group = papers.group().isEmpty() ? NO_GROUP : papers.group();
+  /** Replaces the stored identity. */
+  void write(NodeIdentity identity) throws IOException {
+    String group = identity.group().isEmpty() ? NO_GROUP : identity.group();
     String line =
         String.join(
             " ",
-            papers.node(),
-            Long.toString(papers.life()),
+            identity.node(),
+            Long.toString(identity.incarnation()),
             group,
-            Long.toString(papers.epoch()) + "\n");
+            Long.toString(identity.epoch()) + "\n");
     Path fresh = path.resolveSibling(NAME + ".tmp");
     WholeFile.write(path, fresh, line.getBytes(StandardCharsets.UTF_8));
   }

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Takes up what other nodes say. */
-final class Reception {
-  private static final Logger LOG = LoggerFactory.getLogger(Reception.class);
+final class PacketHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(PacketHandler.class);
 
   /** So far may another's clock be ahead of ours. */
   private static final long CLOCK_MILLIS = 500;
@@ -42,7 +42,7 @@ final class Reception {
       Handover handover,
       Echoes echoes) {}
 
-  Reception(
+  PacketHandler(
       World world,
       Host host,
       Settings settings,

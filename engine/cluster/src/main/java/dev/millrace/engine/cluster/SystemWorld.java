@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: executor thread.
  */
-final class ThisWorld implements World {
+final class SystemWorld implements World {
   private final SplittableRandom random = new SplittableRandom();
   private final long startMillis = System.currentTimeMillis();
   private final long startNanos = System.nanoTime();
@@ -23,7 +23,7 @@ final class ThisWorld implements World {
   private @Nullable Bus bus;
   private @Nullable OffExecutor files;
 
-  ThisWorld(NodeFile file) {
+  SystemWorld(NodeFile file) {
     this.file = file;
   }
 
