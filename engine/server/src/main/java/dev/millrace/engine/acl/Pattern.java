@@ -1,6 +1,6 @@
 package dev.millrace.engine.acl;
 
-import dev.millrace.engine.command.generic.GlobPattern;
+import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.memory.Memory;
 
 /**

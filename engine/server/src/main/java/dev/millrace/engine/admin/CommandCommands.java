@@ -8,7 +8,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.HelpText;
 import dev.millrace.engine.command.KeyFinder;
-import dev.millrace.engine.config.GlobPattern;
+import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.config;
 
+import dev.millrace.engine.glob.GlobPattern;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.config;
 
+import dev.millrace.engine.glob.GlobPattern;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystems;

@@ -2,7 +2,7 @@ package dev.millrace.engine.pubsub;
 
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Subscriptions;
-import dev.millrace.engine.command.generic.GlobPattern;
+import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package dev.millrace.engine.server;
 
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.engine.command.generic.GlobPattern;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.EvictionPolicy;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.sentinel.watch.World.Level;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -123,7 +124,7 @@ final class Changes {
   }
 
   private Reply reset(String pattern) {
-    Glob glob = new Glob(pattern);
+    GlobPattern glob = GlobPattern.of(pattern);
     long reset = 0;
     for (Master master : roster.masters()) {
       if (glob.matches(master.name())) {

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.glob.GlobPattern;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -20,7 +21,7 @@ final class SelfOptions {
 
   /** Those whose names fit a pattern. */
   Reply get(String pattern) {
-    Glob glob = new Glob(pattern.toLowerCase(Locale.ROOT));
+    GlobPattern glob = GlobPattern.ignoringCase(pattern);
     Map<String, Reply> found = new LinkedHashMap<>();
     all()
         .forEach((option, value) -> {

@@ -2,6 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.glob.GlobPattern;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -223,6 +224,6 @@ class AnswersTest {
     "*a*b, xaxbxab, true",
   })
   void shouldMatchPatternsAsRedisDoes(String pattern, String text, boolean matches) {
-    assertThat(new Glob(pattern).matches(text)).isEqualTo(matches);
+    assertThat(GlobPattern.of(pattern).matches(text)).isEqualTo(matches);
   }
 }

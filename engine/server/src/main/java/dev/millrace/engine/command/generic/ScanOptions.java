@@ -2,6 +2,7 @@ package dev.millrace.engine.command.generic;
 
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.struct.Element;

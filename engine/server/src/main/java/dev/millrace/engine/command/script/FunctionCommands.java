@@ -5,7 +5,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
-import dev.millrace.engine.command.generic.GlobPattern;
+import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.snapshot.FunctionsPayload;

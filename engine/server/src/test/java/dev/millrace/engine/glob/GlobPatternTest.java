@@ -1,12 +1,14 @@
-package dev.millrace.engine.command.generic;
+package dev.millrace.engine.glob;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import com.sun.management.ThreadMXBean;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -131,6 +133,28 @@ class GlobPatternTest {
   })
   void shouldIgnoreTheCaseOfLettersWhereAsked(String pattern, String string, boolean expected) {
     assertThat(matchesIgnoringCase(pattern, string)).isEqualTo(expected);
+  }
+
+  @Test
+  void shouldMatchNamesWithOrWithoutRegardToCase() {
+    assertThat(GlobPattern.of("My*").matches("MyMaster")).isTrue();
+    assertThat(GlobPattern.of("my*").matches("MyMaster")).isFalse();
+    assertThat(GlobPattern.ignoringCase("[\\M]y*").matches("mYmaster")).isTrue();
+    assertThat(GlobPattern.of("**").matches("")).isTrue();
+  }
+
+  @Test
+  void shouldAllocateNothingToMatchBytes() {
+    assertThat(matches("k[a-f]y:*7?", "key:1234567x")).isTrue();
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    int calls = 100_000;
+    int matched = 0;
+    long before = threads.getCurrentThreadAllocatedBytes();
+    for (int i = 0; i < calls; i++) {
+      matched += GlobPattern.matches(region.address(), 11, region.address() + 11, 12) ? 1 : 0;
+    }
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(calls);
+    assertThat(matched).isEqualTo(calls);
   }
 
   @Test

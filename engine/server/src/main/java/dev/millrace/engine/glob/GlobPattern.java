@@ -1,0 +1,210 @@
+package dev.millrace.engine.glob;
+
+import dev.millrace.engine.memory.Memory;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Redis's glob patterns: {@code *} any run, {@code ?} any byte, {@code [a-z]} and {@code
+ * [^a-z]} classes, {@code \} to take the next byte as it is. An unclosed class ends with the
+ * pattern.
+ *
+ * <p>Instead of recursing at every star, a mismatch goes back to the last star only, which is
+ * enough for globs and bounds the work by the product of the two lengths, whatever the pattern. Two
+ * habits of Redis are kept because clients can see them: a pattern of stars only does not match the
+ * empty string (its callers treat a single star as "everything" beforehand), and nothing matches
+ * beyond {@link #STARS_MAX} stars.
+ *
+ * <p>The static methods match bytes and allocate nothing, because the executor calls them for every
+ * key. An instance matches names that are Java strings; there stars also match the empty name.
+ *
+ * <p>Immutable; any thread.
+ */
+public final class GlobPattern {
+  /** Redis gives up at this depth of nested stars. */
+  static final int STARS_MAX = 1000;
+
+  private final String namePattern;
+  private final boolean lowersNames;
+
+  private GlobPattern(String namePattern, boolean lowersNames) {
+    this.namePattern = namePattern;
+    this.lowersNames = lowersNames;
+  }
+
+  /** A case-sensitive pattern for names. */
+  public static GlobPattern of(String pattern) {
+    return new GlobPattern(pattern, false);
+  }
+
+  /** A pattern for names that ignores case, also that of escaped characters. */
+  public static GlobPattern ignoringCase(String pattern) {
+    return new GlobPattern(pattern.toLowerCase(Locale.ROOT), true);
+  }
+
+  /** Whether {@code text} has a character that makes it more than a plain name. */
+  public static boolean isPattern(String text) {
+    return text.indexOf('*') >= 0 || text.indexOf('?') >= 0 || text.indexOf('[') >= 0;
+  }
+
+  /** Whether all of {@code name} matches this pattern. */
+  public boolean matches(String name) {
+    String string = lowersNames ? name.toLowerCase(Locale.ROOT) : name;
+    return matches(namePattern, 0, namePattern.length(), string, 0, string.length(), false);
+  }
+
+  /** Whether the bytes at {@code string} match the pattern at {@code pattern}. */
+  public static boolean matches(long pattern, int patternLength, long string, int stringLength) {
+    return matches(null, pattern, patternLength, null, string, stringLength, false);
+  }
+
+  /** Whether {@code string} matches the pattern, ASCII letters being equal in either case. */
+  public static boolean matchesIgnoringCase(long pattern, int patternLength, byte[] string) {
+    return matches(null, pattern, patternLength, string, 0, string.length, true);
+  }
+
+  /** Whether {@code string} matches the pattern. */
+  public static boolean matches(long pattern, int patternLength, byte[] string) {
+    return matches(null, pattern, patternLength, string, 0, string.length, false);
+  }
+
+  /** Whether the pattern is the single star, which stands for everything, the empty key too. */
+  public static boolean isEverything(long pattern, int patternLength) {
+    return patternLength == 1 && Memory.getByte(pattern) == '*';
+  }
+
+  /**
+   * The one matcher. Its operands are passed apart so that no call allocates.
+   *
+   * @param text the pattern; null when it is off-heap at {@code pattern}
+   * @param heap the string, as {@link #at} takes it; null when it is off-heap at {@code string}
+   */
+  private static boolean matches(
+      @Nullable String text, long pattern,
+      int patternLength,
+      @Nullable Object heap,
+      long string,
+      int stringLength,
+      boolean ignoreCase) {
+    if (stringLength == 0 && text == null) {
+      return patternLength == 0;
+    }
+    int p = 0;
+    int s = 0;
+    int stars = 0;
+    int afterStar = -1; // where the pattern goes on after the last star
+    int starFrom = 0; // where in the string that star's run is tried to end next
+    while (s < stringLength) {
+      int next = p < patternLength ? at(text, pattern, p) : 0;
+      if (p < patternLength && next == '*') {
+        p = skipStars(text, pattern, patternLength, p);
+        if (p == patternLength) {
+          return true;
+        }
+        if (++stars > STARS_MAX) {
+          return false;
+        }
+        afterStar = p;
+        starFrom = s;
+        continue;
+      }
+      int matched =
+          p == patternLength
+              ? -1
+              : element(text, pattern, patternLength, p, next, at(heap, string, s), ignoreCase);
+      if (matched >= 0) {
+        p = matched;
+        s++;
+      } else if (afterStar >= 0) {
+        p = afterStar;
+        s = ++starFrom;
+      } else {
+        return false;
+      }
+    }
+    return skipStars(text, pattern, patternLength, p) == patternLength;
+  }
+
+  private static int skipStars(@Nullable String text, long pattern, int patternLength, int from) {
+    int p = from;
+    while (p < patternLength && at(text, pattern, p) == '*') {
+      p++;
+    }
+    return p;
+  }
+
+  /** Matches one byte with the element at {@code p}: where the pattern goes on, or -1. */
+  private static int element(
+      @Nullable String text, long pattern, int patternLength, int p, int first, int value, boolean ignoreCase) {
+    switch (first) {
+      case '?':
+        return p + 1;
+      case '[':
+        return inClass(text, pattern, patternLength, p + 1, value, ignoreCase);
+      case '\\':
+        if (p + 1 < patternLength) {
+          return same(at(text, pattern, p + 1), value, ignoreCase) ? p + 2 : -1;
+        }
+        break;
+      default:
+        break;
+    }
+    return same(first, value, ignoreCase) ? p + 1 : -1;
+  }
+
+  /** Matches with the class whose inside begins at {@code from}; escaped bytes keep their case. */
+  private static int inClass(
+      @Nullable String text, long pattern, int patternLength, int from, int value, boolean ignoreCase) {
+    int p = from;
+    boolean inverted = p < patternLength && at(text, pattern, p) == '^';
+    if (inverted) {
+      p++;
+    }
+    boolean found = false;
+    while (p < patternLength) {
+      int b = at(text, pattern, p);
+      int left = patternLength - p;
+      if (b == '\\' && left >= 2) {
+        found |= at(text, pattern, p + 1) == value;
+        p += 2;
+      } else if (b == ']') {
+        p++;
+        break;
+      } else if (left >= 3 && at(text, pattern, p + 1) == '-') {
+        found |= inRange(b, at(text, pattern, p + 2), value, ignoreCase);
+        p += 3;
+      } else {
+        found |= same(b, value, ignoreCase);
+        p++;
+      }
+    }
+    return found == inverted ? -1 : p;
+  }
+
+  /** Bytes are compared as signed ones, as the C compilers on the machines Redis runs on do. */
+  private static boolean inRange(int a, int b, int value, boolean ignoreCase) {
+    int low = Math.min(a, b);
+    int high = Math.max(a, b);
+    if (ignoreCase) {
+      int folded = lower(value);
+      return folded >= lower(low) && folded <= lower(high);
+    }
+    return value >= low && value <= high;
+  }
+
+  private static boolean same(int a, int b, boolean ignoreCase) {
+    return a == b || (ignoreCase && lower(a) == lower(b));
+  }
+
+  private static int lower(int b) {
+    return b >= 'A' && b <= 'Z' ? b + 32 : b;
+  }
+
+  /** One element of a {@code String} or {@code byte[]}, or of the bytes at {@code address}. */
+  private static int at(@Nullable Object heap, long address, int index) {
+    if (heap == null) {
+      return Memory.getByte(address + index);
+    }
+    return heap instanceof byte[] bytes ? bytes[index] : ((String) heap).charAt(index);
+  }
+}
