@@ -1,7 +1,9 @@
 package dev.millrace.engine.sentinel;
 
 import dev.millrace.engine.admin.BackgroundThread;
+import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigRewriter;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.sentinel.watch.Connection;
@@ -34,7 +36,8 @@ final class SystemWorld implements World {
   private final Frame message = new Frame();
   private final Programs programs = new Programs();
   private @Nullable PartContext surroundings;
-  private @Nullable StateFile file;
+  private @Nullable Path file;
+  private @Nullable OffExecutor files;
 
   /** Names of scripts are relative to this directory, and they run there. */
   void workIn(Path directory) {
@@ -46,7 +49,8 @@ final class SystemWorld implements World {
     surroundings = server;
     hosts.settle(server.executor());
     programs.settle(server.executor());
-    file = new StateFile(path, server.file(), new BackgroundThread(server.executor()));
+    file = path;
+    files = new BackgroundThread(server.executor());
   }
 
   private PartContext server() {
@@ -93,7 +97,21 @@ final class SystemWorld implements World {
 
   @Override
   public void save(Consumer<@Nullable String> then) {
-    Objects.requireNonNull(file).save(then);
+    Path path = Objects.requireNonNull(file);
+    ConfigRewriter content = server().file().get();
+    Objects.requireNonNull(files)
+        .run(
+            () -> {
+              content.write(path);
+              return path;
+            },
+            (written, failure) -> {
+              String why = failure == null ? null : String.valueOf(failure.getMessage());
+              if (why != null) {
+                LOG.warn("Cannot save the Sentinel's state to {}: {}", path, why);
+              }
+              then.accept(why);
+            });
   }
 
   @Override

@@ -33,7 +33,7 @@ final class Candidacy {
   private final Settings settings;
   private final Knowledge known;
   private final Sender sender;
-  private final Saving saving;
+  private final DurableState durable;
   private final Handover handover;
   private final Roles roles;
   private final Set<Node> voters = new HashSet<>();
@@ -51,7 +51,7 @@ final class Candidacy {
       Settings settings,
       Knowledge known,
       Sender sender,
-      Saving saving,
+      DurableState durable,
       Handover handover,
       Roles roles) {
     this.world = world;
@@ -59,7 +59,7 @@ final class Candidacy {
     this.settings = settings;
     this.known = known;
     this.sender = sender;
-    this.saving = saving;
+    this.durable = durable;
     this.handover = handover;
     this.roles = roles;
   }
@@ -161,7 +161,7 @@ final class Candidacy {
     needed = known.majority();
     stage = Stage.ASKED;
     LOG.info("All masters are asked for their votes in epoch {}", epoch);
-    saving.promised();
+    durable.promised();
     sender.askForVotes(handover.isWanted());
   }
 

@@ -34,7 +34,7 @@ public final class Changes {
   private final Handover handover;
   private final Candidacy candidacy;
   private final Sender sender;
-  private final Saving saving;
+  private final DurableState durable;
   private final Echoes echoes;
 
   Changes(
@@ -46,7 +46,7 @@ public final class Changes {
       Handover handover,
       Candidacy candidacy,
       Sender sender,
-      Saving saving,
+      DurableState durable,
       Echoes echoes) {
     this.world = world;
     this.host = host;
@@ -56,7 +56,7 @@ public final class Changes {
     this.handover = handover;
     this.candidacy = candidacy;
     this.sender = sender;
-    this.saving = saving;
+    this.durable = durable;
     this.echoes = echoes;
   }
 
@@ -80,7 +80,7 @@ public final class Changes {
       known.slots.take(slot, null);
       known.slots.give(slot, known.self());
     }
-    saving.changed();
+    durable.changed();
   }
 
   /** Has nobody have slots, as far as this node knows. */
@@ -89,7 +89,7 @@ public final class Changes {
       known.slots.take(slot, null);
       known.slots.free(slot);
     }
-    saving.changed();
+    durable.changed();
   }
 
   private int[] named(int[] slots, boolean assigned) {
@@ -112,7 +112,7 @@ public final class Changes {
       throw refused("DB must be empty to perform CLUSTER FLUSHSLOTS.");
     }
     known.slots.freeAllOf(known.self());
-    saving.changed();
+    durable.changed();
   }
 
   /** Refuses to a replica what is a master's to change. */
@@ -128,7 +128,7 @@ public final class Changes {
       throw refused("I'm not the owner of hash slot " + slot);
     }
     known.slots.move(slot, master(id, "I don't know about node "));
-    saving.changed();
+    durable.changed();
   }
 
   /** Another's slot is on its way to this node (IMPORTING). */
@@ -138,7 +138,7 @@ public final class Changes {
     }
     host.forgetCopies(slot);
     known.slots.take(slot, master(id, "I don't know about node "));
-    saving.changed();
+    durable.changed();
   }
 
   private Node master(String id, String unknown) {
@@ -153,7 +153,7 @@ public final class Changes {
   public void keepSlot(int slot) {
     known.slots.take(slot, null);
     known.slots.move(slot, null);
-    saving.changed();
+    durable.changed();
   }
 
   /** A slot is a master's from now on (NODE). */
@@ -172,7 +172,7 @@ public final class Changes {
       known.slots.move(slot, null);
     }
     known.slots.give(slot, owner);
-    saving.changed();
+    durable.changed();
     if (wasOurs && owner != self && !self.hasSlots() && settings.allowReplicaMigration()) {
       LOG.info("The last slot went to {}: it is followed from now on", owner);
       roles.follow(owner);
@@ -200,9 +200,9 @@ public final class Changes {
       known.slots.give(slot, known.self());
     }
     LOG.info("{} slots are here: our epoch is {}", slots.cardinality(), known.self().configEpoch);
-    saving.promised();
+    durable.promised();
     sender.tellAll();
-    saving.whenKept(told);
+    durable.whenKept(told);
     // Each packet tells of our slots.
     echoes.await(from, () -> {}, heard);
   }
@@ -215,7 +215,7 @@ public final class Changes {
       return false;
     }
     known.takeNextEpoch();
-    saving.promised();
+    durable.promised();
     return true;
   }
 
@@ -233,7 +233,7 @@ public final class Changes {
     }
     known.self().configEpoch = epoch;
     known.heardOf(epoch);
-    saving.changed();
+    durable.changed();
   }
 
   // Nodes
@@ -276,7 +276,7 @@ public final class Changes {
     }
     known.nodes.forget(node);
     known.forget(node);
-    saving.changed();
+    durable.changed();
   }
 
   /** Follows a master from now on. */
@@ -349,11 +349,11 @@ public final class Changes {
       known.nodes.rename(self, RandomId.next(world));
       LOG.info("This node is a new one: {}", self.id());
     }
-    saving.promised();
+    durable.promised();
   }
 
   /** Writes the node's file; {@code then} is told null when it is on disk, or what failed. */
   public void save(Consumer<@Nullable String> then) {
-    saving.save(then);
+    durable.save(then);
   }
 }

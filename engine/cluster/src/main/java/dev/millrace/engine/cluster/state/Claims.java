@@ -15,15 +15,15 @@ final class Claims {
   private final Knowledge known;
   private final Roles roles;
   private final Sender sender;
-  private final Saving saving;
+  private final DurableState durable;
 
-  Claims(Host host, Settings settings, Knowledge known, Roles roles, Sender sender, Saving saving) {
+  Claims(Host host, Settings settings, Knowledge known, Roles roles, Sender sender, DurableState durable) {
     this.host = host;
     this.settings = settings;
     this.known = known;
     this.roles = roles;
     this.sender = sender;
-    this.saving = saving;
+    this.durable = durable;
   }
 
   /** A master claims these slots and no others, by this epoch. */
@@ -49,7 +49,7 @@ final class Claims {
           taken.set(slot);
         }
         slots.give(slot, master);
-        saving.promised();
+        durable.promised();
       }
     }
     BitSet kept = (BitSet) master.slots.clone();
@@ -106,7 +106,7 @@ final class Claims {
             "There are keys of slot {}, which is {}'s: it is marked as importing", slot, owner);
         known.slots.take(slot, owner);
       }
-      saving.changed();
+      durable.changed();
     }
   }
 }

@@ -22,7 +22,7 @@ public final class Cluster {
   private final Knowledge known;
   private final NodesText text;
   private final Traffic traffic = new Traffic();
-  private final Saving saving;
+  private final DurableState durable;
   private final Sender sender;
   private final Condition condition;
   private final Failures failures;
@@ -40,21 +40,21 @@ public final class Cluster {
     this.world = world;
     known = new Knowledge(world, host);
     text = new NodesText(known);
-    saving = new Saving(world, text::file);
-    sender = new Sender(world, host, settings, known, saving, traffic);
+    durable = new DurableState(world, text::file);
+    sender = new Sender(world, host, settings, known, durable, traffic);
     condition = new Condition(world, settings, known, sender);
-    failures = new Failures(world, settings, known, sender, saving);
+    failures = new Failures(world, settings, known, sender, durable);
     echoes = new Echoes(known, sender);
     witnesses = new Witnesses(known, sender, echoes);
     Handover handover = new Handover(world, host, sender);
-    Roles roles = new Roles(host, known, sender, saving, condition, handover);
-    claims = new Claims(host, settings, known, roles, sender, saving);
-    Votes votes = new Votes(world, settings, known, sender, saving);
+    Roles roles = new Roles(host, known, sender, durable, condition, handover);
+    claims = new Claims(host, settings, known, roles, sender, durable);
+    Votes votes = new Votes(world, settings, known, sender, durable);
     Candidacy candidacy =
-        new Candidacy(world, host, settings, known, sender, saving, handover, roles);
+        new Candidacy(world, host, settings, known, sender, durable, handover, roles);
     changes =
         new Changes(
-            world, host, settings, known, roles, handover, candidacy, sender, saving, echoes);
+            world, host, settings, known, roles, handover, candidacy, sender, durable, echoes);
     packetHandler =
         new PacketHandler(
             world,
@@ -63,14 +63,14 @@ public final class Cluster {
             known,
             new PacketHandler.Deciders(failures, roles, claims, votes, candidacy, handover, echoes),
             sender,
-            saving);
+            durable);
     rounds =
         new Rounds(
             world,
             settings,
             known,
             sender,
-            saving,
+            durable,
             traffic,
             failures,
             roles,
@@ -96,7 +96,7 @@ public final class Cluster {
     known.nodes.self(self);
     known.nodes.add(self);
     LOG.info("This node is a new one: {}", self.id());
-    saving.promised();
+    durable.promised();
   }
 
   /** The dataset is there, from now on the node is one of the cluster's. */
@@ -163,11 +163,11 @@ public final class Cluster {
 
   /** What has changed has its consequences: for the cluster's state, and on disk. */
   public void settle() {
-    if (changesSeen != saving.changes()) {
-      changesSeen = saving.changes();
+    if (changesSeen != durable.changes()) {
+      changesSeen = durable.changes();
       condition.look();
     }
-    saving.run();
+    durable.run();
   }
 
   /** Passes a client's message on to the nodes where others may listen. */

@@ -16,14 +16,14 @@ final class Failures {
   private final Settings settings;
   private final Knowledge known;
   private final Sender sender;
-  private final Saving saving;
+  private final DurableState durable;
 
-  Failures(World world, Settings settings, Knowledge known, Sender sender, Saving saving) {
+  Failures(World world, Settings settings, Knowledge known, Sender sender, DurableState durable) {
     this.world = world;
     this.settings = settings;
     this.known = known;
     this.sender = sender;
-    this.saving = saving;
+    this.durable = durable;
   }
 
   /** A node has been silent for too long. */
@@ -31,7 +31,7 @@ final class Failures {
     if (!node.isOutOfOrder()) {
       LOG.debug("{} may have failed", node);
       node.set(NodeFlag.SUSPECTED, true);
-      saving.changed();
+      durable.changed();
     }
   }
 
@@ -72,18 +72,18 @@ final class Failures {
     node.set(NodeFlag.SUSPECTED, false);
     node.set(NodeFlag.FAILED, true);
     node.failedMillis = world.now();
-    saving.changed();
+    durable.changed();
   }
 
   /** A node has answered. */
   void reached(Node node) {
     if (node.is(NodeFlag.SUSPECTED)) {
       node.set(NodeFlag.SUSPECTED, false);
-      saving.changed();
+      durable.changed();
     } else if (node.hasFailed() && mayReturn(node)) {
       LOG.info("{} is reached again", node);
       node.set(NodeFlag.FAILED, false);
-      saving.changed();
+      durable.changed();
     }
   }
 

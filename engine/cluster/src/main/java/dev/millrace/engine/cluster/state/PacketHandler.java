@@ -30,7 +30,7 @@ final class PacketHandler {
   private final Knowledge known;
   private final Deciders deciders;
   private final Sender sender;
-  private final Saving saving;
+  private final DurableState durable;
 
   /** Those who decide what follows from it. */
   record Deciders(
@@ -49,14 +49,14 @@ final class PacketHandler {
       Knowledge known,
       Deciders deciders,
       Sender sender,
-      Saving saving) {
+      DurableState durable) {
     this.world = world;
     this.host = host;
     this.settings = settings;
     this.known = known;
     this.deciders = deciders;
     this.sender = sender;
-    this.saving = saving;
+    this.durable = durable;
   }
 
   void take(Link link, Packet packet) {
@@ -93,7 +93,7 @@ final class PacketHandler {
     known.heardOf(header.currentEpoch());
     if (header.configEpoch() > from.configEpoch) {
       from.configEpoch = header.configEpoch();
-      saving.promised();
+      durable.promised();
     }
     from.offset = header.offset();
     if (header.paused() && known.self().master() == from) {
@@ -138,7 +138,7 @@ final class PacketHandler {
     if (owner != null && owner.configEpoch < claim.configEpoch()) {
       deciders.roles.isMaster(owner);
       owner.configEpoch = claim.configEpoch();
-      saving.promised();
+      durable.promised();
       deciders.claims.heard(owner, claim.configEpoch(), claim.slots());
     }
   }
@@ -186,7 +186,7 @@ final class PacketHandler {
         && !ip.equals(self.address().ip())) {
       LOG.info("This node's address is {}", ip);
       self.address(self.address().at(ip));
-      saving.changed();
+      durable.changed();
     }
   }
 
@@ -222,7 +222,7 @@ final class PacketHandler {
       asked.set(NodeFlag.MASTER, header.flags().contains(NodeFlag.MASTER));
       asked.set(NodeFlag.REPLICA, header.flags().contains(NodeFlag.REPLICA));
       LOG.info("{} has joined", asked);
-      saving.changed();
+      durable.changed();
       return true;
     }
     if (!asked.id().equals(header.sender())) {
@@ -230,7 +230,7 @@ final class PacketHandler {
       asked.set(NodeFlag.NO_ADDRESS, true);
       asked.address(Address.UNKNOWN);
       link.close();
-      saving.changed();
+      durable.changed();
       return false;
     }
     return true;
@@ -256,7 +256,7 @@ final class PacketHandler {
     if (known.self().master() == node) {
       host.follow(where);
     }
-    saving.changed();
+    durable.changed();
   }
 
   private void takeRole(Node from, Header header) {
@@ -283,7 +283,7 @@ final class PacketHandler {
         && self.id().compareTo(from.id()) < 0) {
       known.takeNextEpoch();
       LOG.info("{} has our epoch: ours is {} from now on", from, self.configEpoch);
-      saving.promised();
+      durable.promised();
     }
   }
 
@@ -332,6 +332,6 @@ final class PacketHandler {
     node.flags.removeAll(OF_THE_TELLER);
     node.address(told.address());
     known.nodes.add(node);
-    saving.changed();
+    durable.changed();
   }
 }

@@ -12,7 +12,7 @@ final class Roles {
   private final Host host;
   private final Knowledge known;
   private final Sender sender;
-  private final Saving saving;
+  private final DurableState durable;
   private final Condition condition;
   private final Handover handover;
 
@@ -20,13 +20,13 @@ final class Roles {
       Host host,
       Knowledge known,
       Sender sender,
-      Saving saving,
+      DurableState durable,
       Condition condition,
       Handover handover) {
     this.host = host;
     this.known = known;
     this.sender = sender;
-    this.saving = saving;
+    this.durable = durable;
     this.condition = condition;
     this.handover = handover;
   }
@@ -42,7 +42,7 @@ final class Roles {
     }
     node.set(NodeFlag.REPLICA, false);
     node.set(NodeFlag.MASTER, true);
-    saving.changed();
+    durable.changed();
   }
 
   /** A node follows another, which may not be known. */
@@ -52,11 +52,11 @@ final class Roles {
       node.set(NodeFlag.MASTER, false);
       node.set(NodeFlag.TAKES_REPLICAS, false);
       node.set(NodeFlag.REPLICA, true);
-      saving.changed();
+      durable.changed();
     }
     if (master != null && node.master() != master) {
       node.follows(master);
-      saving.changed();
+      durable.changed();
     }
   }
 
@@ -73,7 +73,7 @@ final class Roles {
     self.follows(master);
     host.follow(master.address());
     handover.end();
-    saving.promised();
+    durable.promised();
   }
 
   /**
@@ -106,8 +106,8 @@ final class Roles {
     for (int slot = old.slots.nextSetBit(0); slot >= 0; slot = old.slots.nextSetBit(slot + 1)) {
       known.slots.give(slot, self);
     }
-    saving.promised();
-    saving.whenKept(this::takeWrites);
+    durable.promised();
+    durable.whenKept(this::takeWrites);
     condition.look();
     sender.tellAll();
     handover.end();

@@ -15,7 +15,7 @@ final class Rounds {
   private final Settings settings;
   private final Knowledge known;
   private final Sender sender;
-  private final Saving saving;
+  private final DurableState durable;
   private final Traffic traffic;
   private final Failures failures;
   private final Roles roles;
@@ -29,7 +29,7 @@ final class Rounds {
       Settings settings,
       Knowledge known,
       Sender sender,
-      Saving saving,
+      DurableState durable,
       Traffic traffic,
       Failures failures,
       Roles roles,
@@ -40,7 +40,7 @@ final class Rounds {
     this.settings = settings;
     this.known = known;
     this.sender = sender;
-    this.saving = saving;
+    this.durable = durable;
     this.traffic = traffic;
     this.failures = failures;
     this.roles = roles;
@@ -81,7 +81,7 @@ final class Rounds {
       self.address(own);
       self.set(NodeFlag.NO_FAILOVER, refuses);
       self.hostname(settings.announceHostname());
-      saving.changed();
+      durable.changed();
     }
   }
 

@@ -16,7 +16,7 @@ final class Sender {
   private final Host host;
   private final Settings settings;
   private final Knowledge known;
-  private final Saving saving;
+  private final DurableState durable;
   private final Traffic traffic;
   private final GossipChoice gossip;
 
@@ -26,12 +26,12 @@ final class Sender {
   private boolean isPaused;
 
   Sender(
-      World world, Host host, Settings settings, Knowledge known, Saving saving, Traffic traffic) {
+      World world, Host host, Settings settings, Knowledge known, DurableState durable, Traffic traffic) {
     this.world = world;
     this.host = host;
     this.settings = settings;
     this.known = known;
-    this.saving = saving;
+    this.durable = durable;
     this.traffic = traffic;
     this.gossip = new GossipChoice(known.nodes);
   }
@@ -147,9 +147,9 @@ final class Sender {
   }
 
   private void send(Link link, PacketType type, byte[] packet) {
-    if (!saving.isFarBehind()) {
+    if (!durable.isFarBehind()) {
       traffic.sent(type);
-      saving.whenKept(() -> link.send(packet));
+      durable.whenKept(() -> link.send(packet));
     }
   }
 

@@ -14,14 +14,14 @@ final class Votes {
   private final Settings settings;
   private final Knowledge known;
   private final Sender sender;
-  private final Saving saving;
+  private final DurableState durable;
 
-  Votes(World world, Settings settings, Knowledge known, Sender sender, Saving saving) {
+  Votes(World world, Settings settings, Knowledge known, Sender sender, DurableState durable) {
     this.world = world;
     this.settings = settings;
     this.known = known;
     this.sender = sender;
-    this.saving = saving;
+    this.durable = durable;
   }
 
   /** A node asks for this one's vote. */
@@ -38,7 +38,7 @@ final class Votes {
     LOG.info("A vote for {} in epoch {}", candidate, known.currentEpoch);
     known.lastVoteEpoch = known.currentEpoch;
     master.votedMillis = world.now();
-    saving.promised();
+    durable.promised();
     sender.vote(candidate);
   }
 

@@ -19,7 +19,7 @@
  * </ul>
  *
  * <p>What may not be given twice, a vote or an epoch, is on disk before anybody hears of it: {@code
- * Saving}.
+ * DurableState}.
  */
 @NullMarked
 package dev.millrace.engine.cluster.state;

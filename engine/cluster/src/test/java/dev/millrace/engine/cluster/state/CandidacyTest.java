@@ -18,13 +18,13 @@ class CandidacyTest {
   @BeforeEach
   void loseTheMaster() {
     member.roles.follow(master);
-    member.saving.run();
+    member.durable.run();
     master.set(NodeFlag.FAILED, true);
     member.candidacy.advance();
     assertThat(member.sentTo(voter)).isEmpty();
     member.world.pass(1_000);
     member.candidacy.advance();
-    member.saving.run();
+    member.durable.run();
   }
 
   @Test
@@ -74,7 +74,7 @@ class CandidacyTest {
     member.candidacy.votedBy(voter, 4);
     member.candidacy.votedBy(other, 4);
     member.votes.asked(cousin, Member.request(cousin, 4, true));
-    member.saving.run();
+    member.durable.run();
     assertThat(member.sentTo(cousin)).doesNotContain(PacketType.VOTE);
   }
 }

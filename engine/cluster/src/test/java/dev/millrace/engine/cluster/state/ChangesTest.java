@@ -74,7 +74,7 @@ class ChangesTest {
     assertThat(slots.owner(1)).isEqualTo(member.self);
     assertThat(slots.comingFrom(1)).isNull();
     assertThat(member.self.configEpoch()).isEqualTo(6);
-    member.saving.run();
+    member.durable.run();
     assertThat(member.sentTo(other)).containsExactly(PacketType.PONG);
     assertThat(member.lastTo(other).header().slots()).isEqualTo(Member.slots(1));
   }
@@ -158,7 +158,7 @@ class ChangesTest {
   void shouldTakeItsMastersPlaceWithoutAskingWhenToldTo() {
     changes.replicate(other.id());
     changes.failover(Failover.TAKEN);
-    member.saving.run();
+    member.durable.run();
     assertThat(member.self.isMaster()).isTrue();
     assertThat(slots.owner(1)).isEqualTo(member.self);
     assertThat(member.self.configEpoch()).isEqualTo(6);

@@ -15,7 +15,7 @@ class HandoverTest {
   private Node beginAsReplica() {
     Node master = member.master("b", 1, 1);
     member.roles.follow(master);
-    member.saving.run();
+    member.durable.run();
     handover.begin(master);
     return master;
   }

@@ -27,19 +27,19 @@ final class Member implements Settings {
   final FakeWorld world = new FakeWorld();
   final FakeHost host = new FakeHost();
   final Knowledge known = new Knowledge(world, host);
-  final Saving saving = new Saving(world, new NodesText(known)::file);
-  final Sender sender = new Sender(world, host, this, known, saving, new Traffic());
-  final Failures failures = new Failures(world, this, known, sender, saving);
+  final DurableState durable = new DurableState(world, new NodesText(known)::file);
+  final Sender sender = new Sender(world, host, this, known, durable, new Traffic());
+  final Failures failures = new Failures(world, this, known, sender, durable);
   final Condition condition = new Condition(world, this, known, sender);
   final Handover handover = new Handover(world, host, sender);
-  final Roles roles = new Roles(host, known, sender, saving, condition, handover);
-  final Claims claims = new Claims(host, this, known, roles, sender, saving);
-  final Votes votes = new Votes(world, this, known, sender, saving);
+  final Roles roles = new Roles(host, known, sender, durable, condition, handover);
+  final Claims claims = new Claims(host, this, known, roles, sender, durable);
+  final Votes votes = new Votes(world, this, known, sender, durable);
   final Candidacy candidacy =
-      new Candidacy(world, host, this, known, sender, saving, handover, roles);
+      new Candidacy(world, host, this, known, sender, durable, handover, roles);
   final Echoes echoes = new Echoes(known, sender);
   final Changes changes =
-      new Changes(world, host, this, known, roles, handover, candidacy, sender, saving, echoes);
+      new Changes(world, host, this, known, roles, handover, candidacy, sender, durable, echoes);
   final PacketHandler packetHandler =
       new PacketHandler(
           world,
@@ -48,7 +48,7 @@ final class Member implements Settings {
           known,
           new PacketHandler.Deciders(failures, roles, claims, votes, candidacy, handover, echoes),
           sender,
-          saving);
+          durable);
   final ReplicaMigration migration = new ReplicaMigration(world, this, known, condition, roles);
   final Node self;
   private final Map<Node, FakeWorld.Wire> wires = new HashMap<>();

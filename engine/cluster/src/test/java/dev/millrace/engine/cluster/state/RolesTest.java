@@ -37,7 +37,7 @@ class RolesTest {
     member.roles.follow(master);
     member.world.slowDisk();
     member.roles.replaceMaster();
-    member.saving.run();
+    member.durable.run();
     assertThat(slots().owner(1)).isEqualTo(member.self);
     assertThat(member.host.follows).isEqualTo(master.address().ip());
     member.world.endWrite(null);
@@ -49,7 +49,7 @@ class RolesTest {
     member.roles.follow(master);
     member.world.slowDisk();
     member.roles.replaceMaster();
-    member.saving.run();
+    member.durable.run();
     slots().freeAllOf(member.self);
     member.roles.follow(other);
     member.world.endWrite(null);

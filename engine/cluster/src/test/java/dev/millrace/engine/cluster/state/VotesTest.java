@@ -29,7 +29,7 @@ class VotesTest {
   private void asks(Node candidate, long epoch, boolean forced) {
     voter.known.heardOf(epoch);
     voter.votes.asked(candidate, Member.request(candidate, epoch, forced));
-    voter.saving.run();
+    voter.durable.run();
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.Failover.State;
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -16,15 +17,15 @@ final class Candidacy {
   private final Clock clock;
   private final Self self;
   private final Votes votes;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
   private final Events events;
 
-  Candidacy(World world, Clock clock, Self self, Votes votes, Saving saving, Events events) {
+  Candidacy(World world, Clock clock, Self self, Votes votes, StateFileWriter stateFile, Events events) {
     this.world = world;
     this.clock = clock;
     this.self = self;
     this.votes = votes;
-    this.saving = saving;
+    this.stateFile = stateFile;
     this.events = events;
   }
 
@@ -69,7 +70,7 @@ final class Candidacy {
     // Votes may be late: the master can be back by then.
     boolean isWanted = master.isObjectivelyDown && leader.equalsIgnoreCase(self.id);
     boolean mayLead = failover.isForced || isWanted;
-    if (mayLead && saving.has(self.epochChange)) {
+    if (mayLead && stateFile.isSaved(self.epochChange)) {
       events.tell(Level.WARNING, "+elected-leader", master);
       if (self.crashes.contains(Self.Crash.AFTER_ELECTION)) {
         world.crash();

@@ -2,6 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -15,7 +16,7 @@ final class Changes {
   private final Names names;
   private final Roster roster;
   private final Events events;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
   private final Succession succession;
   private final MasterOptions masterOptions;
   private final SelfOptions selfOptions;
@@ -27,16 +28,16 @@ final class Changes {
       Names names,
       Roster roster,
       Events events,
-      Saving saving,
+      StateFileWriter stateFile,
       Succession succession) {
     this.clock = clock;
     this.self = self;
     this.names = names;
     this.roster = roster;
     this.events = events;
-    this.saving = saving;
+    this.stateFile = stateFile;
     this.succession = succession;
-    this.masterOptions = new MasterOptions(world, self, events, saving);
+    this.masterOptions = new MasterOptions(world, self, events, stateFile);
     this.selfOptions = new SelfOptions(self, names, roster);
   }
 
@@ -61,8 +62,8 @@ final class Changes {
 
   /** Answers once everything is on disk. */
   private void save(Consumer<Reply> answered) {
-    saving.save(
-        saving.changed(),
+    stateFile.save(
+        stateFile.changed(),
         failure ->
             answered.accept(
                 failure == null

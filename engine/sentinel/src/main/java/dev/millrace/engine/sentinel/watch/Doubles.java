@@ -1,6 +1,7 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 
 /**
  * Notices that two entries are one server, which has moved or has two addresses. Their run ID
@@ -10,12 +11,12 @@ import dev.millrace.engine.sentinel.watch.World.Level;
 final class Doubles {
   private final Roster roster;
   private final Events events;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
 
-  Doubles(Roster roster, Events events, Saving saving) {
+  Doubles(Roster roster, Events events, StateFileWriter stateFile) {
     this.roster = roster;
     this.events = events;
-    this.saving = saving;
+    this.stateFile = stateFile;
   }
 
   /** Lets go of the entry that is not needed, now that a server has reported. */
@@ -51,6 +52,6 @@ final class Doubles {
     events.tell(Level.NOTICE, "-dup-slave", replica, "#same server as another address");
     roster.removeReplica(replica);
     master.left.add(replica.address);
-    saving.changed();
+    stateFile.changed();
   }
 }

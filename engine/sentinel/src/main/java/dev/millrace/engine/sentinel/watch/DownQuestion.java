@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -10,14 +11,14 @@ final class DownQuestion {
   private final Roster roster;
   private final Tilt tilt;
   private final Votes votes;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
 
-  DownQuestion(Names names, Roster roster, Tilt tilt, Votes votes, Saving saving) {
+  DownQuestion(Names names, Roster roster, Tilt tilt, Votes votes, StateFileWriter stateFile) {
     this.names = names;
     this.roster = roster;
     this.tilt = tilt;
     this.votes = votes;
-    this.saving = saving;
+    this.stateFile = stateFile;
   }
 
   /**
@@ -41,7 +42,7 @@ final class DownQuestion {
           } else {
             votes.cast(master, epoch, candidate);
             Vote vote = master.vote;
-            saving.save(
+            stateFile.save(
                 master.voteChange,
                 failure -> answered.accept(answer(isDown, failure == null ? vote : Vote.NONE)));
           }

@@ -2,12 +2,13 @@ package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.Failover.State;
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 
 /** Replaces masters, one step after the other. */
 final class Failovers {
   private final World world;
   private final Self self;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
   private final Events events;
   private final Candidacy candidacy;
   private final Promotion promotion;
@@ -17,7 +18,7 @@ final class Failovers {
   Failovers(
       World world,
       Self self,
-      Saving saving,
+      StateFileWriter stateFile,
       Events events,
       Candidacy candidacy,
       Promotion promotion,
@@ -25,7 +26,7 @@ final class Failovers {
       Succession succession) {
     this.world = world;
     this.self = self;
-    this.saving = saving;
+    this.stateFile = stateFile;
     this.events = events;
     this.candidacy = candidacy;
     this.promotion = promotion;
@@ -76,7 +77,7 @@ final class Failovers {
         && failover.promoted == replica
         && failover.state == State.WAIT_PROMOTION) {
       promotion.done(master, failover);
-      saving.save(saving.changed(), failure -> promotion.settle(master, failover));
+      stateFile.save(stateFile.changed(), failure -> promotion.settle(master, failover));
       if (self.crashes.contains(Self.Crash.AFTER_PROMOTION)) {
         world.crash();
       }

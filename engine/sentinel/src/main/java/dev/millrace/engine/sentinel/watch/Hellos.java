@@ -1,6 +1,7 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,7 @@ final class Hellos {
   private final Roster roster;
   private final Votes votes;
   private final Events events;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
   private final Succession succession;
 
   Hellos(
@@ -22,7 +23,7 @@ final class Hellos {
       Roster roster,
       Votes votes,
       Events events,
-      Saving saving,
+      StateFileWriter stateFile,
       Succession succession) {
     this.clock = clock;
     this.self = self;
@@ -30,7 +31,7 @@ final class Hellos {
     this.roster = roster;
     this.votes = votes;
     this.events = events;
-    this.saving = saving;
+    this.stateFile = stateFile;
     this.succession = succession;
   }
 
@@ -74,7 +75,7 @@ final class Hellos {
     } else {
       votes.reach(self.epoch + 1, master);
       master.configEpoch = self.epoch;
-      saving.changed();
+      stateFile.changed();
     }
   }
 
@@ -116,7 +117,7 @@ final class Hellos {
     Peer peer = roster.addPeer(master, id, address);
     if (peer != null) {
       events.tell(Level.NOTICE, "+sentinel", peer);
-      saving.changed();
+      stateFile.changed();
     }
     return peer;
   }
@@ -143,7 +144,7 @@ final class Hellos {
     }
     moved.link.close();
     moved.link.restart();
-    saving.changed();
+    stateFile.changed();
     if (others > 0) {
       String more = others + " additional matching instances";
       events.tell(Level.NOTICE, "+sentinel-address-update", moved, more);
@@ -157,7 +158,7 @@ final class Hellos {
       return;
     }
     master.configEpoch = hello.configEpoch();
-    saving.changed();
+    stateFile.changed();
     if (master.failover != null && master.failover.epoch < hello.configEpoch()) {
       // Another Sentinel has replaced it since: what this one does is out of date.
       master.failover = null;

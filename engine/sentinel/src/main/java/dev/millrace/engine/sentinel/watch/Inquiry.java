@@ -1,6 +1,7 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.List;
 
 /** Asks the other Sentinels whether they see a master down, too, and for their votes. */
@@ -12,20 +13,20 @@ final class Inquiry {
   private final Clock clock;
   private final Self self;
   private final Names names;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
 
-  Inquiry(World world, Clock clock, Self self, Names names, Saving saving) {
+  Inquiry(World world, Clock clock, Self self, Names names, StateFileWriter stateFile) {
     this.world = world;
     this.clock = clock;
     this.self = self;
     this.names = names;
-    this.saving = saving;
+    this.stateFile = stateFile;
   }
 
   /** Asks those whom it is time to ask. */
   void tick(Master master) {
     // An epoch that is not on disk could be taken again after a crash, with the same votes.
-    boolean seeksVotes = master.failover != null && saving.has(self.epochChange);
+    boolean seeksVotes = master.failover != null && stateFile.isSaved(self.epochChange);
     for (Peer peer : master.peers) {
       if (clock.since(peer.toldAt) > clock.period(Period.ASK) * VALID_PERIODS) {
         peer.seesMasterDown = false;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -22,7 +23,7 @@ final class Master extends Server {
 
   long objectivelyDownSince = Clock.NEVER;
 
-  /** Whom this Sentinel wants to replace it, and the number that {@link Saving} gave to this. */
+  /** Whom this Sentinel wants to replace it, and the number that {@link StateFileWriter} gave to this. */
   Vote vote = Vote.NONE;
 
   long voteChange;

@@ -1,6 +1,7 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.List;
 import java.util.Locale;
 
@@ -9,13 +10,13 @@ final class MasterOptions {
   private final World world;
   private final Self self;
   private final Events events;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
 
-  MasterOptions(World world, Self self, Events events, Saving saving) {
+  MasterOptions(World world, Self self, Events events, StateFileWriter stateFile) {
     this.world = world;
     this.self = self;
     this.events = events;
-    this.saving = saving;
+    this.stateFile = stateFile;
   }
 
   /**
@@ -33,7 +34,7 @@ final class MasterOptions {
       }
       List<String> given = words.subList(at + 1, at + 1 + values);
       set(master, option, given);
-      saving.changed();
+      stateFile.changed();
       boolean isSecret = option.equalsIgnoreCase("auth-pass");
       String shown = isSecret ? "******" : String.join(" ", given);
       events.tell(Level.WARNING, "+set", master, option + " " + shown);

@@ -2,6 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.InfoReport.Listed;
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 
 /** What follows from what a server says of itself. */
 final class Reports {
@@ -9,7 +10,7 @@ final class Reports {
   private final Names names;
   private final Roster roster;
   private final Events events;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
   private final Tilt tilt;
   private final Failovers failovers;
   private final Doubles doubles;
@@ -20,7 +21,7 @@ final class Reports {
       Names names,
       Roster roster,
       Events events,
-      Saving saving,
+      StateFileWriter stateFile,
       Tilt tilt,
       Failovers failovers,
       Corrections corrections) {
@@ -28,10 +29,10 @@ final class Reports {
     this.names = names;
     this.roster = roster;
     this.events = events;
-    this.saving = saving;
+    this.stateFile = stateFile;
     this.tilt = tilt;
     this.failovers = failovers;
-    this.doubles = new Doubles(roster, events, saving);
+    this.doubles = new Doubles(roster, events, stateFile);
     this.corrections = corrections;
   }
 
@@ -101,7 +102,7 @@ final class Reports {
         return;
       }
       events.tell(Level.NOTICE, "+slave", replica);
-      saving.changed();
+      stateFile.changed();
     }
     replica.listedAt = clock.now();
     replica.listedHost = listed.host();

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.EnumSet;
 import java.util.Set;
 
@@ -31,7 +32,7 @@ final class Self {
   /** The latest epoch that it has heard of. */
   long epoch;
 
-  /** The number that {@link Saving} gave to this epoch. */
+  /** The number that {@link StateFileWriter} gave to this epoch. */
   long epochChange;
 
   String announcedIp = "";

@@ -1,6 +1,7 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +17,7 @@ public final class Sentinel {
   private final Self self = new Self();
   private final Names names;
   private final Scripts scripts;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
   private final Events events;
   private final Roster roster;
   private final Tilt tilt;
@@ -30,28 +31,28 @@ public final class Sentinel {
     Clock clock = new Clock(world);
     names = new Names(world);
     scripts = new Scripts(world, clock);
-    saving = new Saving(world, clock);
+    stateFile = new StateFileWriter(world::save, clock::now);
     events = new Events(world, names, scripts);
     roster = new Roster(world, clock, names, events);
     tilt = new Tilt(world, clock);
-    Votes votes = new Votes(world, clock, self, saving, events);
-    Succession succession = new Succession(clock, names, roster, events, scripts, saving);
-    hellos = new Hellos(clock, self, names, roster, votes, events, saving, succession);
+    Votes votes = new Votes(world, clock, self, stateFile, events);
+    Succession succession = new Succession(clock, names, roster, events, scripts, stateFile);
+    hellos = new Hellos(clock, self, names, roster, votes, events, stateFile, succession);
 
     Orders orders = new Orders(names);
     Failovers failovers =
         new Failovers(
             world,
             self,
-            saving,
+            stateFile,
             events,
-            new Candidacy(world, clock, self, votes, saving, events),
+            new Candidacy(world, clock, self, votes, stateFile, events),
             new Promotion(clock, events, orders),
             new Turns(clock, names, events, orders),
             succession);
     Corrections corrections = new Corrections(clock, names, events, orders);
     Reports reports =
-        new Reports(clock, names, roster, events, saving, tilt, failovers, corrections);
+        new Reports(clock, names, roster, events, stateFile, tilt, failovers, corrections);
     rounds =
         new Rounds(
             roster,
@@ -60,12 +61,12 @@ public final class Sentinel {
             new Questions(world, clock, self, names, reports),
             new Judgement(clock, events),
             failovers,
-            new Inquiry(world, clock, self, names, saving));
+            new Inquiry(world, clock, self, names, stateFile));
 
     answers = new Answers(clock, self, names, roster, scripts);
-    new Changes(world, clock, self, names, roster, events, saving, succession)
+    new Changes(world, clock, self, names, roster, events, stateFile, succession)
         .declare(answers, failovers);
-    DownQuestion downQuestion = new DownQuestion(names, roster, tilt, votes, saving);
+    DownQuestion downQuestion = new DownQuestion(names, roster, tilt, votes, stateFile);
     answers.addLater("is-master-down-by-addr", 5, downQuestion::answer);
   }
 
@@ -92,7 +93,7 @@ public final class Sentinel {
         id.append(Character.forDigit(world.random(16), 16));
       }
       self.id = id.toString();
-      saving.save(saving.changed(), failure -> {});
+      stateFile.save(stateFile.changed(), failure -> {});
     }
     roster.restartClocks();
     world.log(Level.WARNING, "Sentinel ID is " + self.id);
@@ -106,7 +107,7 @@ public final class Sentinel {
   public void tick() {
     rounds.tick();
     scripts.tick();
-    saving.tick();
+    stateFile.writeIfDue();
   }
 
   /**

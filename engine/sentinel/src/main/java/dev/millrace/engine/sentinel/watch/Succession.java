@@ -1,6 +1,7 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.List;
 
 /** Gives a master's name to another server, and forgets what was known of the one before. */
@@ -10,16 +11,16 @@ final class Succession {
   private final Roster roster;
   private final Events events;
   private final Scripts scripts;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
 
   Succession(
-      Clock clock, Names names, Roster roster, Events events, Scripts scripts, Saving saving) {
+      Clock clock, Names names, Roster roster, Events events, Scripts scripts, StateFileWriter stateFile) {
     this.clock = clock;
     this.names = names;
     this.roster = roster;
     this.events = events;
     this.scripts = scripts;
-    this.saving = saving;
+    this.stateFile = stateFile;
   }
 
   /** From now on the master is at another address; the one before becomes its replica. */
@@ -42,7 +43,7 @@ final class Succession {
       addReplica(master, replica.address, replica.runId);
     }
     addReplica(master, old, oldRunId);
-    saving.changed();
+    stateFile.changed();
   }
 
   /** Its run ID stays known: by it the server is found again when it has another address. */
@@ -79,7 +80,7 @@ final class Succession {
     master.reportedAt = Clock.NEVER;
     master.role = Role.MASTER;
     master.roleSince = now;
-    saving.changed();
+    stateFile.changed();
   }
 
   /** Has the master's script tell clients where the master is now. */

@@ -1,6 +1,7 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.World.Level;
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.Collections;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -17,14 +18,14 @@ final class Votes {
   private final World world;
   private final Clock clock;
   private final Self self;
-  private final Saving saving;
+  private final StateFileWriter stateFile;
   private final Events events;
 
-  Votes(World world, Clock clock, Self self, Saving saving, Events events) {
+  Votes(World world, Clock clock, Self self, StateFileWriter stateFile, Events events) {
     this.world = world;
     this.clock = clock;
     this.self = self;
-    this.saving = saving;
+    this.stateFile = stateFile;
     this.events = events;
   }
 
@@ -32,7 +33,7 @@ final class Votes {
   void reach(long epoch, Master master) {
     if (epoch > self.epoch) {
       self.epoch = epoch;
-      self.epochChange = saving.changed();
+      self.epochChange = stateFile.changed();
       events.tellOnly(Level.WARNING, "+new-epoch", master, Long.toString(epoch));
     }
   }
@@ -44,11 +45,11 @@ final class Votes {
       return;
     }
     master.vote = new Vote(leader, epoch);
-    master.voteChange = saving.changed();
+    master.voteChange = stateFile.changed();
     if (!leader.equalsIgnoreCase(self.id)) {
       delay(master);
     }
-    saving.save(
+    stateFile.save(
         master.voteChange,
         failure -> {
           if (failure == null) {
@@ -93,7 +94,7 @@ final class Votes {
   }
 
   private Map<String, Integer> count(Master master, long epoch) {
-    Stream<Vote> own = saving.has(master.voteChange) ? Stream.of(master.vote) : Stream.empty();
+    Stream<Vote> own = stateFile.isSaved(master.voteChange) ? Stream.of(master.vote) : Stream.empty();
     return Stream.concat(own, master.peers.stream().map(peer -> peer.vote))
         .filter(vote -> vote.epoch() == epoch && !vote.leader().isEmpty())
         .collect(Collectors.toMap(Vote::leader, vote -> 1, Integer::sum));

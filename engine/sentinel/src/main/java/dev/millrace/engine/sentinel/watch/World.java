@@ -38,7 +38,8 @@ public interface World {
   void lookUp(String host, Consumer<String> then);
 
   /**
-   * Writes {@link Sentinel#lines} to the configuration file, as they are now.
+   * Writes {@link Sentinel#lines} to the configuration file, as they are now. Not called again
+   * before the last call has ended.
    *
    * @param then told once it is on disk: null, or what failed
    */

@@ -19,7 +19,7 @@
  * </ul>
  *
  * <p>What is given to others and may not be given twice, a vote or an epoch, is on disk before:
- * {@code Saving}.
+ * {@code StateFileWriter}.
  */
 @NullMarked
 package dev.millrace.engine.sentinel.watch;

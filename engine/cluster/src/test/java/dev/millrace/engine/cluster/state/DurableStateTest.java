@@ -6,31 +6,31 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class SavingTest {
+class DurableStateTest {
   private final FakeWorld world = new FakeWorld();
   private final List<String> done = new ArrayList<>();
   private String content = "";
-  private final Saving saving = new Saving(world, () -> content);
+  private final DurableState durable = new DurableState(world, () -> content);
 
-  SavingTest() {
+  DurableStateTest() {
     world.slowDisk();
   }
 
   private void promise(String what) {
     content = what;
-    saving.promised();
-    saving.whenKept(() -> done.add(what));
-    saving.run();
+    durable.promised();
+    durable.whenKept(() -> done.add(what));
+    durable.run();
   }
 
   @Test
   void shouldKeepBackWhatPromisesUntilItIsOnDisk() {
     promise("first");
-    saving.whenKept(() -> done.add("whatever is said after it"));
+    durable.whenKept(() -> done.add("whatever is said after it"));
     assertThat(done).isEmpty();
     world.endWrite(null);
     assertThat(done).containsExactly("first", "whatever is said after it");
-    saving.whenKept(() -> done.add("said at once"));
+    durable.whenKept(() -> done.add("said at once"));
     assertThat(done).hasSize(3);
   }
 
@@ -48,8 +48,8 @@ class SavingTest {
 
   @Test
   void shouldNotKeepAnythingBackForWhatIsOnlyGoodToKnow() {
-    saving.changed();
-    saving.whenKept(() -> done.add("said"));
+    durable.changed();
+    durable.whenKept(() -> done.add("said"));
     assertThat(done).containsExactly("said");
   }
 
@@ -59,10 +59,10 @@ class SavingTest {
     world.endWrite("No space left");
     world.written = "";
     world.pass(999);
-    saving.run();
+    durable.run();
     assertThat(world.written).isEmpty();
     world.pass(1);
-    saving.run();
+    durable.run();
     assertThat(world.written).isEqualTo("first");
     assertThat(done).isEmpty();
     world.endWrite(null);
@@ -71,9 +71,9 @@ class SavingTest {
 
   @Test
   void shouldTellWhoeverWantsItSavedHowThatWent() {
-    saving.save(failure -> done.add("failure " + failure));
+    durable.save(failure -> done.add("failure " + failure));
     world.endWrite("No space left");
-    saving.save(failure -> done.add("failure " + failure));
+    durable.save(failure -> done.add("failure " + failure));
     world.endWrite(null);
     assertThat(done).containsExactly("failure No space left", "failure null");
   }

@@ -1,0 +1,99 @@
+package dev.millrace.engine.cluster.state;
+
+import dev.millrace.engine.statefile.StateFileWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Has {@code nodes.conf} written, and holds outgoing packets until the votes and epochs they carry
+ * are on disk: one that was sent and then forgotten in a crash could be given twice.
+ */
+final class DurableState {
+  private static final Logger LOG = LoggerFactory.getLogger(DurableState.class);
+
+  /** Beyond this many the disk has been failing for long, and the packets are out of date. */
+  private static final int HELD_MAX = 10_000;
+
+  private final World world;
+  private final Supplier<String> content;
+  private final StateFileWriter writer;
+  private List<Runnable> held = new ArrayList<>();
+  private long lastPromise;
+
+  /** Saves what {@code content} gives. */
+  DurableState(World world, Supplier<String> content) {
+    this.world = world;
+    this.content = content;
+    this.writer = new StateFileWriter(this::write, world::now, this::written);
+  }
+
+  /** How many times the persisted state has changed. */
+  long changes() {
+    return writer.changes();
+  }
+
+  /** Records a change that is useful after a restart, but holds nothing back. */
+  void changed() {
+    writer.changed();
+  }
+
+  /** Records a change that no other node may learn of before it is on disk. */
+  void promised() {
+    lastPromise = writer.changed();
+  }
+
+  /** Runs an action that other nodes notice, once all promises so far are on disk. */
+  void whenKept(Runnable action) {
+    if (writer.isSaved(lastPromise)) {
+      action.run();
+    } else {
+      held.add(action);
+    }
+  }
+
+  /** Whether so much waits for the disk that no more should be sent. */
+  boolean isFarBehind() {
+    return held.size() >= HELD_MAX;
+  }
+
+  /**
+   * Writes the file whether anything has changed or not.
+   *
+   * @param then called with null once it is on disk, or with what failed
+   */
+  void save(Consumer<@Nullable String> then) {
+    writer.save(writer.changed(), then);
+  }
+
+  /** Writes what has changed; called after each event. */
+  void run() {
+    writer.writeIfDue();
+  }
+
+  private void write(Consumer<@Nullable String> then) {
+    world.save(
+        content.get(),
+        failure -> {
+          then.accept(failure);
+          // The end of a write is an event too: held packets must not wait for the next tick.
+          run();
+        });
+  }
+
+  private void written(@Nullable String failure) {
+    if (failure != null) {
+      LOG.error(
+          "Cannot save the cluster config file; cluster messages are held until it is saved: {}",
+          failure);
+    } else if (writer.isSaved(lastPromise)) {
+      List<Runnable> due = held;
+      held = new ArrayList<>();
+      due.forEach(Runnable::run);
+    }
+  }
+}

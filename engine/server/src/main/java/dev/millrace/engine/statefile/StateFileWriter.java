@@ -1,0 +1,124 @@
+package dev.millrace.engine.statefile;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rewrites a state file as a whole, and knows which changes are on disk. A vote or an epoch that
+ * was sent and then forgotten in a crash could be given twice, so their owners ask here first.
+ *
+ * <p>Changes are numbered from 1. At most one write is in progress; it covers all changes made
+ * before it began, and later ones share the next write.
+ *
+ * <p>Owned by: the thread that owns the state.
+ */
+public final class StateFileWriter {
+  private static final long RETRY_MILLIS = 1_000;
+
+  /** Where the file is. */
+  @FunctionalInterface
+  public interface Disk {
+    /**
+     * Begins to write the state as it is now.
+     *
+     * @param then called on the owner's thread: with null once it is fsynced, or with what failed
+     */
+    void write(Consumer<@Nullable String> then);
+  }
+
+  private record Waiter(long change, Consumer<@Nullable String> then) {}
+
+  private final Disk disk;
+  private final LongSupplier clockMillis;
+  private final Consumer<@Nullable String> afterEachWrite;
+  private final Queue<Waiter> waiters = new ArrayDeque<>();
+  private long changes;
+  private long saved;
+  private boolean isWriting;
+  private long retryAtMillis = Long.MIN_VALUE;
+
+  /** A writer with nothing to save yet. */
+  public StateFileWriter(Disk disk, LongSupplier clockMillis) {
+    this(disk, clockMillis, failure -> {});
+  }
+
+  /**
+   * A writer with nothing to save yet.
+   *
+   * @param afterEachWrite called with null or what failed, before the callbacks of {@link #save}
+   */
+  public StateFileWriter(
+      Disk disk, LongSupplier clockMillis, Consumer<@Nullable String> afterEachWrite) {
+    this.disk = disk;
+    this.clockMillis = clockMillis;
+    this.afterEachWrite = afterEachWrite;
+  }
+
+  /** Records that the state has changed, and returns the number of that change. */
+  public long changed() {
+    return ++changes;
+  }
+
+  /** The number of the latest change; 0 before the first. */
+  public long changes() {
+    return changes;
+  }
+
+  /** Whether a change is on disk. */
+  public boolean isSaved(long change) {
+    return change <= saved;
+  }
+
+  /**
+   * Saves a change as soon as possible, even if the last write has just failed.
+   *
+   * @param then called with null once the change is on disk, or with what failed
+   */
+  public void save(long change, Consumer<@Nullable String> then) {
+    if (isSaved(change)) {
+      then.accept(null);
+      return;
+    }
+    waiters.add(new Waiter(change, then));
+    write();
+  }
+
+  /** Writes unsaved changes, unless a write is in progress or failed less than a second ago. */
+  public void writeIfDue() {
+    if (!isSaved(changes) && clockMillis.getAsLong() >= retryAtMillis) {
+      write();
+    }
+  }
+
+  private void write() {
+    if (isWriting) {
+      return;
+    }
+    isWriting = true;
+    long upTo = changes;
+    disk.write(failure -> ended(upTo, failure));
+  }
+
+  private void ended(long upTo, @Nullable String failure) {
+    isWriting = false;
+    if (failure == null) {
+      saved = upTo;
+    }
+    retryAtMillis = failure == null ? Long.MIN_VALUE : clockMillis.getAsLong() + RETRY_MILLIS;
+    // Taken out first, because a callback may begin the next write.
+    List<Waiter> served = new ArrayList<>();
+    while (!waiters.isEmpty() && waiters.element().change() <= upTo) {
+      served.add(waiters.remove());
+    }
+    afterEachWrite.accept(failure);
+    if (!waiters.isEmpty()) {
+      write();
+    }
+    served.forEach(waiter -> waiter.then().accept(failure));
+  }
+}
