@@ -1,40 +1,43 @@
 package dev.millrace.engine.pipeline;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Runs work on the executor for a thread that waits for the result.
+ * Runs work on the executor, after all that was submitted before, for a thread that waits for the
+ * result. The methods differ in how long they wait and in which thread a failure reaches.
  *
  * <p>Threads: any but the executor.
  */
 public final class ExecutorCalls {
-  private final RequestRing requests;
+  private final Executor executor;
 
   public ExecutorCalls(RequestRing requests) {
-    this.requests = requests;
+    this(requests::submit);
   }
 
-  /** Runs {@code work} after all that was submitted before, and returns its result. */
+  /** For a plugin, which knows the executor only as something that runs tasks. */
+  public ExecutorCalls(Executor executor) {
+    this.executor = executor;
+  }
+
+  /** Returns the result of work that must not fail: a failure is thrown on the executor too. */
   public <T> T call(Supplier<T> work) throws InterruptedException {
-    CompletableFuture<T> result = new CompletableFuture<>();
-    requests.submit(() -> {
-      try {
-        result.complete(work.get());
-      } catch (RuntimeException | Error e) {
-        result.completeExceptionally(e);
-        throw e;
-      }
-    });
     try {
-      return result.get();
+      return start(work, failure -> true).get();
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause());
     }
   }
 
-  /** Runs {@code work} on the executor, and waits until it is done. */
+  /** As {@link #call}, for work without a result. */
   public void run(Runnable work) throws InterruptedException {
     call(() -> {
       work.run();
@@ -42,8 +45,44 @@ public final class ExecutorCalls {
     });
   }
 
+  /** Returns the result of work whose failure is thrown to the caller only. Ignores interrupts. */
+  public <T> T ask(Supplier<T> work) {
+    try {
+      return start(work, failure -> false).join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+
+  /**
+   * Returns the result of work, waiting no longer than {@code timeout}. Work that timed out still
+   * runs.
+   *
+   * @throws ExecutionException when the work failed; only an {@link Error} is thrown on the
+   *     executor too
+   */
+  public <T> T ask(Supplier<T> work, Duration timeout)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    return start(work, Error.class::isInstance).get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
   /** Runs {@code work} on the executor, and does not wait. */
   public void submit(Runnable work) {
-    requests.submit(work);
+    executor.execute(work);
+  }
+
+  private <T> CompletableFuture<T> start(Supplier<T> work, Predicate<Throwable> failsExecutor) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    executor.execute(() -> {
+      try {
+        result.complete(work.get());
+      } catch (RuntimeException | Error e) {
+        result.completeExceptionally(e);
+        if (failsExecutor.test(e)) {
+          throw e;
+        }
+      }
+    });
+    return result;
   }
 }

@@ -1,8 +1,10 @@
 package dev.millrace.engine.web;
 
 import dev.millrace.engine.part.OwnCommands;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -15,11 +17,11 @@ import java.util.stream.Stream;
 final class Questions {
   private static final int SECONDS_MAX = 5;
 
-  private final Executor executor;
+  private final ExecutorCalls executor;
   private final OwnCommands commands;
 
   Questions(Executor executor, OwnCommands commands) {
-    this.executor = executor;
+    this.executor = new ExecutorCalls(executor);
     this.commands = commands;
   }
 
@@ -31,16 +33,8 @@ final class Questions {
   byte[] ask(String... words) throws IOException {
     List<byte[]> command =
         Stream.of(words).map(word -> word.getBytes(StandardCharsets.US_ASCII)).toList();
-    CompletableFuture<byte[]> answer = new CompletableFuture<>();
-    executor.execute(() -> {
-      try {
-        answer.complete(commands.answer(command));
-      } catch (RuntimeException e) {
-        answer.completeExceptionally(e);
-      }
-    });
     try {
-      return answer.get(SECONDS_MAX, TimeUnit.SECONDS);
+      return executor.ask(() -> commands.answer(command), Duration.ofSeconds(SECONDS_MAX));
     } catch (TimeoutException e) {
       throw new IOException("the server has not answered for " + SECONDS_MAX + " seconds", e);
     } catch (ExecutionException e) {

@@ -6,6 +6,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RequestBuffer;
 import java.util.BitSet;
@@ -32,6 +33,7 @@ final class TargetNode {
   private final boolean fromReplica;
   private final Cluster cluster;
   private final PartContext server;
+  private final ExecutorCalls executor;
   private final Copies copies;
 
   // The executor's own. Whether the source's dataset is here, and all is done that has come since;
@@ -49,6 +51,7 @@ final class TargetNode {
     this.fromReplica = fromReplica;
     this.cluster = cluster;
     this.server = server;
+    this.executor = new ExecutorCalls(server.executor());
     this.copies = copies;
   }
 
@@ -69,22 +72,10 @@ final class TargetNode {
 
   /** What the executor says. */
   <T> T ask(Supplier<T> question) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
-    server
-        .executor()
-        .execute(() -> {
-          try {
-            requireGoingOn();
-            answer.complete(question.get());
-          } catch (RuntimeException | Error e) {
-            answer.completeExceptionally(e);
-          }
-        });
-    try {
-      return answer.join();
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
-    }
+    return executor.ask(() -> {
+      requireGoingOn();
+      return question.get();
+    });
   }
 
   /** Whether the slots are ours, and nobody can change his mind. Executor thread. */
@@ -135,7 +126,7 @@ final class TargetNode {
 
   /** Has something done between two rounds of the executor. */
   void execute(Runnable work) {
-    server.executor().execute(work);
+    executor.submit(work);
   }
 
   /** Whether journal and replicas can follow. Executor thread. */
