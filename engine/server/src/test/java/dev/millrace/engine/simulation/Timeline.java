@@ -4,43 +4,67 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Virtual time in milliseconds: what is going to happen, one thing after the other. As nothing is
- * planned far ahead, each millisecond has a place of its own, which is used again later.
+ * Simulated time: events run in the order of their time, then in the order they were scheduled.
+ * Methods count in milliseconds unless their name says nanoseconds.
+ *
+ * <p>Nothing is scheduled far ahead, so this is a timing wheel with one slot per millisecond.
  */
 public final class Timeline {
-  private static final int LENGTH = 1 << 17;
+  private static final int SLOTS = 1 << 17;
+  private static final long MILLI = 1_000_000;
 
-  /** Those of one millisecond form a ring, of which the last one is known. */
+  /** The events of one slot form a ring sorted by time, of which the last one is known. */
   private static final class Event {
+    final long atNanos;
     final Runnable work;
     Event next = this;
 
-    Event(Runnable work) {
+    Event(long atNanos, Runnable work) {
+      this.atNanos = atNanos;
       this.work = work;
     }
   }
 
-  private final @Nullable Event[] last = new Event[LENGTH];
-  private long now;
+  private final @Nullable Event[] last = new Event[SLOTS];
+  private long nowNanos;
 
   /** Milliseconds since it began. */
   public long now() {
-    return now;
+    return nowNanos / MILLI;
   }
 
-  /** Has something done in so many milliseconds, after all that is due by then already. */
+  /** Nanoseconds since it began. */
+  public long nanos() {
+    return nowNanos;
+  }
+
+  /** Schedules work, after all that is already due by then. */
   public void after(long millis, Runnable work) {
-    if (millis < 0 || millis >= LENGTH) {
-      throw new IllegalArgumentException("Not within reach: " + millis);
+    afterNanos(Math.multiplyExact(millis, MILLI), work);
+  }
+
+  /** Schedules work, after all that is already due by then. */
+  public void afterNanos(long nanos, Runnable work) {
+    Event added = new Event(nowNanos + nanos, work);
+    long millisecond = added.atNanos / MILLI;
+    if (nanos < 0 || millisecond - now() >= SLOTS) {
+      throw new IllegalArgumentException("Not within reach: " + nanos + " ns");
     }
-    int at = (int) (now + millis) & (LENGTH - 1);
-    Event added = new Event(work);
-    Event before = last[at];
-    if (before != null) {
-      added.next = before.next;
-      before.next = added;
+    int slot = slot(millisecond);
+    Event before = last[slot];
+    if (before == null) {
+      last[slot] = added;
+      return;
     }
-    last[at] = added;
+    if (before.atNanos <= added.atNanos) {
+      last[slot] = added;
+    } else {
+      while (before.next.atNanos <= added.atNanos) {
+        before = before.next;
+      }
+    }
+    added.next = before.next;
+    before.next = added;
   }
 
   /** Lets time pass. */
@@ -48,26 +72,44 @@ public final class Timeline {
     passUntil(() -> false, millis);
   }
 
-  /** Lets time pass until something holds, but not longer than so; whether it holds. */
+  /** Lets time pass. */
+  public void passNanos(long nanos) {
+    runUntil(() -> false, nowNanos + nanos);
+  }
+
+  /** Lets time pass until a condition holds, for at most {@code millis}; whether it holds. */
   public boolean passUntil(BooleanSupplier holds, long millis) {
-    long end = now + millis;
+    return runUntil(holds, nowNanos + Math.multiplyExact(millis, MILLI));
+  }
+
+  private boolean runUntil(BooleanSupplier holds, long endNanos) {
     while (!holds.getAsBoolean()) {
-      while (last[(int) now & (LENGTH - 1)] == null) {
-        if (now == end) {
-          return false;
-        }
-        now++;
+      Event next = takeFirstDueBy(endNanos);
+      if (next == null) {
+        nowNanos = endNanos;
+        return false;
       }
-      takeFirst((int) now & (LENGTH - 1)).run();
+      nowNanos = next.atNanos;
+      next.work.run();
     }
     return true;
   }
 
-  private Runnable takeFirst(int at) {
-    Event end = last[at];
-    Event first = end.next;
-    end.next = first.next;
-    last[at] = first == end ? null : end;
-    return first.work;
+  private @Nullable Event takeFirstDueBy(long endNanos) {
+    for (long millisecond = now(); millisecond * MILLI <= endNanos; millisecond++) {
+      int slot = slot(millisecond);
+      Event end = last[slot];
+      if (end != null && end.next.atNanos <= endNanos) {
+        Event first = end.next;
+        end.next = first.next;
+        last[slot] = first == end ? null : end;
+        return first;
+      }
+    }
+    return null;
+  }
+
+  private static int slot(long millisecond) {
+    return (int) millisecond & (SLOTS - 1);
   }
 }

@@ -39,6 +39,19 @@ class TimelineTest {
   }
 
   @Test
+  void shouldOrderEventsWithinAMillisecondByTheirNanoseconds() {
+    for (long nanos : new long[] {500, 900, 100, 500, 700}) {
+      timeline.afterNanos(nanos, () -> done.add(nanos + " at " + timeline.nanos()));
+    }
+    timeline.afterNanos(500, () -> done.add("scheduled last"));
+    timeline.passNanos(600);
+    assertThat(done).containsExactly("100 at 100", "500 at 500", "500 at 500", "scheduled last");
+    assertThat(timeline.nanos()).isEqualTo(600);
+    timeline.pass(1);
+    assertThat(done).endsWith("700 at 700", "900 at 900");
+  }
+
+  @Test
   void shouldGoOnForHours() {
     for (int hour = 1; hour <= 3; hour++) {
       timeline.pass(3_599_000);

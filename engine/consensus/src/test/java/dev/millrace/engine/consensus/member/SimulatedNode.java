@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus.member;
 
+import dev.millrace.engine.simulation.Timeline;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -80,7 +81,7 @@ final class SimulatedNode implements Host {
 
   void start() {
     identity = identity.startedAgain();
-    startedAt = time.now();
+    startedAt = time.nanos();
     clockRate = 0.97 + random.nextDouble() * 0.06;
     forced = log.size();
     told = 0;
@@ -98,7 +99,7 @@ final class SimulatedNode implements Host {
           work.run();
           every(nanos, work);
         });
-    time.after(nanos, () -> again.accept(null));
+    time.afterNanos(nanos, () -> again.accept(null));
   }
 
   /** The process ends, and with it what was not forced to the disk. */
@@ -125,12 +126,12 @@ final class SimulatedNode implements Host {
   }
 
   void pause(long nanos) {
-    pausedUntil = time.now() + nanos;
+    pausedUntil = time.nanos() + nanos;
   }
 
   /** The disk takes nothing for a while, which the server may know or not. */
   void slowDisk(long nanos, boolean isKnown) {
-    slowDiskUntil = time.now() + nanos;
+    slowDiskUntil = time.nanos() + nanos;
     knowsOfDisk = isKnown;
   }
 
@@ -166,8 +167,8 @@ final class SimulatedNode implements Host {
         if (incarnations != alive) {
           return;
         }
-        if (time.now() < pausedUntil) {
-          time.after(pausedUntil - time.now(), () -> accept(value));
+        if (time.nanos() < pausedUntil) {
+          time.afterNanos(pausedUntil - time.nanos(), () -> accept(value));
           return;
         }
         work.accept(value);
@@ -232,19 +233,19 @@ final class SimulatedNode implements Host {
 
   private void pump() {
     long size = log.size();
-    if (time.now() >= slowDiskUntil && forced < size) {
+    if (time.nanos() >= slowDiskUntil && forced < size) {
       Consumer<@Nullable Void> done =
           inThisIncarnation(_ -> {
             forced = Math.max(forced, (int) Math.min(size, log.size()));
             acknowledge();
           });
-      time.after(random.nextLong(3 * MILLI), () -> done.accept(null));
+      time.afterNanos(random.nextLong(3 * MILLI), () -> done.accept(null));
     }
     attached.removeIf(one -> one.closed);
     for (Attached one : attached) {
       send(one);
     }
-    if (time.now() - told > 1_000 * MILLI) {
+    if (time.nanos() - told > 1_000 * MILLI) {
       acknowledge();
     }
     reconnect();
@@ -265,7 +266,7 @@ final class SimulatedNode implements Host {
 
   /** Brings something over a connection in order, or breaks it. */
   private void deliver(Attached by, Runnable message) {
-    time.after(
+    time.afterNanos(
         MILLI,
         () -> {
           if (!by.closed) {
@@ -279,7 +280,7 @@ final class SimulatedNode implements Host {
         inThisIncarnation(_ -> {
           if (link == by && !by.closed && from == log.size()) {
             log.addAll(entries);
-            heard = time.now();
+            heard = time.nanos();
             acknowledge();
           }
         });
@@ -292,7 +293,7 @@ final class SimulatedNode implements Host {
     if (by == null || to == null || by.closed || !world.reaches(number, to.number)) {
       return;
     }
-    told = time.now();
+    told = time.nanos();
     long applied = log.size();
     long durable = forced;
     deliver(
@@ -313,7 +314,7 @@ final class SimulatedNode implements Host {
       return;
     }
     link = null;
-    if (!to.isMaster || !world.reaches(number, to.number) || time.now() < to.pausedUntil) {
+    if (!to.isMaster || !world.reaches(number, to.number) || time.nanos() < to.pausedUntil) {
       return;
     }
     // Back to where the two streams part, and on from there.
@@ -325,8 +326,8 @@ final class SimulatedNode implements Host {
     }
     log = new ArrayList<>(log.subList(0, common));
     forced = Math.min(forced, common);
-    told = time.now();
-    heard = time.now();
+    told = time.nanos();
+    heard = time.nanos();
     Attached begun = new Attached(this, common);
     link = begun;
     to.attached.add(begun);
@@ -345,7 +346,7 @@ final class SimulatedNode implements Host {
 
   @Override
   public long nanos() {
-    return (long) ((time.now() - startedAt) * clockRate);
+    return (long) ((time.nanos() - startedAt) * clockRate);
   }
 
   private long byOwnClock(long at) {
@@ -374,7 +375,7 @@ final class SimulatedNode implements Host {
 
   @Override
   public boolean isDiskLost() {
-    return knowsOfDisk && time.now() < slowDiskUntil;
+    return knowsOfDisk && time.nanos() < slowDiskUntil;
   }
 
   @Override
@@ -404,7 +405,7 @@ final class SimulatedNode implements Host {
   @Override
   public long silence() {
     Attached present = link;
-    return present == null || present.closed ? -1 : (long) ((time.now() - heard) * clockRate);
+    return present == null || present.closed ? -1 : (long) ((time.nanos() - heard) * clockRate);
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
+import dev.millrace.engine.simulation.Timeline;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -53,16 +54,16 @@ final class SimulatedVoters {
 
   private void ask(SimulatedNode node, Supplier<Answer> decision, Consumer<@Nullable Answer> then) {
     Consumer<@Nullable Answer> once = once(node, then);
-    time.after(PATIENCE, () -> once.accept(null));
+    time.afterNanos(PATIENCE, () -> once.accept(null));
     if (node.isCutOffFromVoters()) {
       return;
     }
-    time.after(
+    time.afterNanos(
         delay(),
         () -> {
           Answer answer = decision.get();
           if (random.nextInt(20) != 0 && !node.isCutOffFromVoters()) {
-            time.after(delay(), () -> once.accept(answer));
+            time.afterNanos(delay(), () -> once.accept(answer));
           }
         });
   }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.consensus.group.Group;
+import dev.millrace.engine.simulation.Timeline;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -52,13 +53,13 @@ final class Simulation {
     begin();
     for (int i = 0; i < failures; i++) {
       fail();
-      time.run(random.nextLong(2_500 * MILLI));
+      time.passNanos(random.nextLong(2_500 * MILLI));
     }
     apart = List.of();
     restartAll();
-    time.run(12_000 * MILLI);
+    time.passNanos(12_000 * MILLI);
     calm = true;
-    time.run(2_000 * MILLI);
+    time.passNanos(2_000 * MILLI);
     return this;
   }
 
@@ -67,13 +68,13 @@ final class Simulation {
     thinkMillis = 8;
     begin();
     nodes.get(random.nextInt(NODES)).kill();
-    time.run(2_000 * MILLI);
+    time.passNanos(2_000 * MILLI);
     for (int i = 0; i < times; i++) {
       part(List.of(leader()));
       nodes.forEach(SimulatedNode::breakConnections);
-      time.run(1_200 * MILLI);
+      time.passNanos(1_200 * MILLI);
       apart = List.of();
-      time.run(1_500 * MILLI);
+      time.passNanos(1_500 * MILLI);
     }
     return this;
   }
@@ -86,17 +87,17 @@ final class Simulation {
       int first = leader();
       int last = (first + 1 + random.nextInt(NODES - 1)) % NODES;
       part(List.of(last));
-      time.run(150 * MILLI);
+      time.passNanos(150 * MILLI);
       nodes.get(first).kill();
-      time.run(900 * MILLI);
+      time.passNanos(900 * MILLI);
       int second = leader();
       if (second != first && second != last) {
         nodes.get(second).kill();
       }
       apart = List.of();
-      time.run(2_500 * MILLI);
+      time.passNanos(2_500 * MILLI);
       restartAll();
-      time.run(3_000 * MILLI);
+      time.passNanos(3_000 * MILLI);
     }
     return this;
   }
@@ -108,15 +109,15 @@ final class Simulation {
     for (int i = 0; i < times; i++) {
       SimulatedNode late = nodes.get((leader() + 1) % NODES);
       late.kill();
-      time.run(1_000 * MILLI);
+      time.passNanos(1_000 * MILLI);
       late.start();
       late.slowDisk(1_500 * MILLI, false);
-      time.run(700 * MILLI);
+      time.passNanos(700 * MILLI);
       nodes.forEach(SimulatedNode::kill);
       late.start();
-      time.run(2_500 * MILLI);
+      time.passNanos(2_500 * MILLI);
       restartAll();
-      time.run(3_000 * MILLI);
+      time.passNanos(3_000 * MILLI);
     }
     return this;
   }
@@ -126,7 +127,7 @@ final class Simulation {
     for (int i = 0; i < CLIENTS; i++) {
       ask(random.nextInt(NODES));
     }
-    time.run(3_000 * MILLI);
+    time.passNanos(3_000 * MILLI);
   }
 
   private void restartAll() {
@@ -157,7 +158,7 @@ final class Simulation {
         if (losesDisk) {
           node.loseDisk();
         }
-        time.after(
+        time.afterNanos(
             random.nextLong(3_000 * MILLI),
             () -> {
               if (!node.isRunning()) {
@@ -179,7 +180,7 @@ final class Simulation {
           // Some networks tell at once that a connection is gone.
           nodes.forEach(SimulatedNode::breakConnections);
         }
-        time.after(random.nextLong(4_000 * MILLI), () -> apart = List.of());
+        time.afterNanos(random.nextLong(4_000 * MILLI), () -> apart = List.of());
       }
       default -> {
         note("slow disk of " + node.name());
@@ -210,18 +211,18 @@ final class Simulation {
   }
 
   void note(String text) {
-    notes.add(TimeUnit.NANOSECONDS.toMillis(time.now()) + " " + text);
+    notes.add(TimeUnit.NANOSECONDS.toMillis(time.nanos()) + " " + text);
   }
 
   /** A client asks one node, and then another, or the same again, without an end. */
   private void ask(int target) {
     SimulatedNode node = nodes.get(target);
     String key = "k" + random.nextInt(KEYS);
-    long invoked = time.now();
+    long invoked = time.nanos();
     written++;
     String value = random.nextInt(5) < 2 ? "v" + written : null;
     OneAnswer answer = new OneAnswer(key, value, invoked, target);
-    time.after(
+    time.afterNanos(
         MILLI / 2,
         () ->
             node.inThisIncarnation(
@@ -234,7 +235,7 @@ final class Simulation {
   }
 
   private void again(int target, int millis) {
-    time.after(random.nextLong(millis * MILLI) + MILLI, () -> ask(target));
+    time.afterNanos(random.nextLong(millis * MILLI) + MILLI, () -> ask(target));
   }
 
   /** Notes what became of one question, whether it is answered or not. */
@@ -250,7 +251,7 @@ final class Simulation {
       this.value = value;
       this.invoked = invoked;
       this.target = target;
-      time.after(2_000 * MILLI, () -> told(false, null));
+      time.afterNanos(2_000 * MILLI, () -> told(false, null));
     }
 
     /** It was not done: no part of the history. */
@@ -267,7 +268,7 @@ final class Simulation {
         return;
       }
       over = true;
-      long returned = known ? time.now() + MILLI / 2 : Long.MAX_VALUE;
+      long returned = known ? time.nanos() + MILLI / 2 : Long.MAX_VALUE;
       if (known || value != null) {
         history
             .computeIfAbsent(key, _ -> new ArrayList<>())
