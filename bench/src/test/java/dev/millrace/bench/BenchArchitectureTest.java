@@ -1,5 +1,7 @@
 package dev.millrace.bench;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -34,8 +36,10 @@ class BenchArchitectureTest {
               "dev.millrace.bench.servers",
               "dev.millrace.bench.sidebyside")
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              "dev.millrace.engine..", "dev.millrace.aof..", "dev.millrace.backlog..")
+          .dependOnClassesThat(
+              resideInAnyPackage(
+                      "dev.millrace.engine..", "dev.millrace.aof..", "dev.millrace.backlog..")
+                  // ClientArchitectureTest shows that the RESP client knows no server either.
+                  .and(resideOutsideOfPackage("dev.millrace.engine.client")))
           .because("both servers are measured the same way, as processes");
 }

@@ -1,5 +1,11 @@
 package dev.millrace.bench.servers;
 
+import dev.millrace.engine.client.BlockingClient;
+import dev.millrace.engine.client.Endpoint;
+import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.client.ReplyLimits;
+import dev.millrace.engine.client.RequestWriter;
+import dev.millrace.engine.client.Transport;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
@@ -7,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -27,17 +34,16 @@ public final class PlainClient implements AutoCloseable {
   private static final int TIMEOUT_MILLIS = 60_000;
   private static final int PIPELINE = 256;
 
-  private final Socket socket;
-  private final InputStream in;
-  private final OutputStream out;
+  private final BlockingClient client;
 
   /** Connects to a port of this machine. */
   public PlainClient(int port) throws IOException {
-    socket = new Socket(InetAddress.getLoopbackAddress(), port);
-    socket.setTcpNoDelay(true);
-    socket.setSoTimeout(TIMEOUT_MILLIS);
-    in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
-    out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
+    client =
+        BlockingClient.connect(
+            new Endpoint(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0),
+            Transport.plain(BUFFER_BYTES).withReadTimeout(TIMEOUT_MILLIS),
+            "the server",
+            ReplyLimits.LARGE);
   }
 
   /**
@@ -47,7 +53,7 @@ public final class PlainClient implements AutoCloseable {
    */
   public String call(String command) throws IOException {
     send(command + "\r\n");
-    out.flush();
+    client.requests().flush();
     return reply();
   }
 
@@ -98,7 +104,7 @@ public final class PlainClient implements AutoCloseable {
       for (long i = sent; i < end; i++) {
         send(command.apply(i));
       }
-      out.flush();
+      client.requests().flush();
       for (long i = sent; i < end; i++) {
         reply();
       }
@@ -114,62 +120,43 @@ public final class PlainClient implements AutoCloseable {
     for (String command : commands) {
       send(command);
     }
-    out.flush();
+    client.requests().flush();
     List<String> answers = new ArrayList<>(commands.size());
     for (int i = 0; i < commands.size(); i++) {
-      String line = line();
-      answers.add(line.charAt(0) == '-' ? line : reply(line));
+      Reply reply = client.replies().read();
+      answers.add(reply instanceof Reply.Failure failure ? "-" + failure.text() : textOf(reply));
     }
     return answers;
   }
 
   /** A command as a client sends it; its arguments are ASCII. */
   public static String command(String... arguments) {
-    StringBuilder wire = new StringBuilder(128).append('*').append(arguments.length).append("\r\n");
-    for (String argument : arguments) {
-      wire.append('$').append(argument.length()).append("\r\n").append(argument).append("\r\n");
-    }
-    return wire.toString();
+    byte[] encoded = RequestWriter.encode(StandardCharsets.US_ASCII, List.of(arguments));
+    return new String(encoded, StandardCharsets.US_ASCII);
   }
 
   private void send(String text) throws IOException {
-    out.write(text.getBytes(StandardCharsets.US_ASCII));
+    byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);
+    client.requests().raw(bytes, 0, bytes.length);
   }
 
   private String reply() throws IOException {
-    return reply(line());
+    return textOf(client.replies().read());
   }
 
-  private String reply(String line) throws IOException {
-    char type = line.charAt(0);
-    String rest = line.substring(1);
-    return switch (type) {
-      case '+', ':' -> rest;
-      case '$' -> {
-        byte[] bulk = in.readNBytes(Integer.parseInt(rest) + 2);
-        yield new String(bulk, 0, bulk.length - 2, StandardCharsets.ISO_8859_1);
-      }
-      default -> throw new IOException("the server said: " + line);
+  private static String textOf(Reply reply) throws IOException {
+    return switch (reply) {
+      case Reply.Status status -> status.text();
+      case Reply.Number number -> Long.toString(number.value());
+      case Reply.Text bulk -> bulk.text();
+      case Reply.Failure failure -> throw new IOException("the server said: -" + failure.text());
+      case Reply.Nothing _ -> throw new IOException("the server sent a null reply");
+      default -> throw new IOException("the server sent an unexpected reply: " + reply);
     };
-  }
-
-  private String line() throws IOException {
-    StringBuilder line = new StringBuilder();
-    for (int next = in.read(); next != '\n'; next = in.read()) {
-      if (next < 0) {
-        throw new EOFException("the server closed the connection");
-      }
-      line.append((char) next);
-    }
-    if (line.length() < 2) {
-      throw new IOException("an empty reply");
-    }
-    line.setLength(line.length() - 1);
-    return line.toString();
   }
 
   @Override
   public void close() throws IOException {
-    socket.close();
+    client.close();
   }
 }

@@ -1,5 +1,10 @@
 package dev.millrace.tools.resp;
 
+import dev.millrace.engine.client.BlockingClient;
+import dev.millrace.engine.client.Endpoint;
+import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.client.ReplyLimits;
+import dev.millrace.engine.client.Transport;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
@@ -14,17 +19,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A client of a server, on a blocking socket. Commands gather in a buffer until {@link #flush};
- * replies come in the order of the commands. Owned by: one thread.
+ * The tools' view of a server: UTF-8 texts in, Java values out, and error replies as exceptions.
+ * Commands gather in a buffer until {@link #flush}; replies come in the order of the commands.
+ *
+ * <p>Owned by: one thread.
  */
 public final class RespConnection implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 << 10;
   private static final int CONNECT_MILLIS_MAX = 2000;
-  private static final byte[] LINE_END = {'\r', '\n'};
 
-  private final Socket socket;
-  private final InputStream in;
-  private final OutputStream out;
+  private final BlockingClient client;
 
   /**
    * Connects to a server on this machine.
@@ -43,17 +47,12 @@ public final class RespConnection implements AutoCloseable {
    * @param replyMillisMax how long to wait for a reply before giving up
    */
   public RespConnection(InetSocketAddress address, int replyMillisMax) throws IOException {
-    socket = new Socket();
-    try {
-      socket.setTcpNoDelay(true);
-      socket.setSoTimeout(replyMillisMax);
-      socket.connect(address, CONNECT_MILLIS_MAX);
-      in = new BufferedInputStream(socket.getInputStream(), BUFFER_BYTES);
-      out = new BufferedOutputStream(socket.getOutputStream(), BUFFER_BYTES);
-    } catch (IOException e) {
-      socket.close();
-      throw e;
-    }
+    client =
+        BlockingClient.connect(
+            new Endpoint(address, CONNECT_MILLIS_MAX),
+            Transport.plain(BUFFER_BYTES).withReadTimeout(replyMillisMax),
+            "the server",
+            ReplyLimits.LARGE);
   }
 
   /** Sends one command and gives its reply: a status, a number or a string, as text. */
@@ -64,12 +63,7 @@ public final class RespConnection implements AutoCloseable {
 
   /** Sends one command, whose reply is read later. */
   public void send(String... words) throws IOException {
-    StringBuilder command = new StringBuilder("*").append(words.length).append("\r\n");
-    for (String word : words) {
-      int bytes = word.getBytes(StandardCharsets.UTF_8).length;
-      command.append('$').append(bytes).append("\r\n").append(word).append("\r\n");
-    }
-    out.write(command.toString().getBytes(StandardCharsets.UTF_8));
+    client.requests().command(StandardCharsets.UTF_8, List.of(words));
     flush();
   }
 
@@ -85,26 +79,21 @@ public final class RespConnection implements AutoCloseable {
 
   /** Adds a command of any bytes to those to be sent. */
   public void write(byte[]... words) throws IOException {
-    out.write(("*" + words.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
-    for (byte[] word : words) {
-      out.write(("$" + word.length + "\r\n").getBytes(StandardCharsets.US_ASCII));
-      out.write(word);
-      lineEnd();
-    }
+    client.requests().command(List.of(words));
   }
 
   /** Adds bytes of a command to those to be sent. */
   public void write(byte[] bytes, int offset, int length) throws IOException {
-    out.write(bytes, offset, length);
+    client.requests().raw(bytes, offset, length);
   }
 
   public void lineEnd() throws IOException {
-    out.write(LINE_END);
+    client.requests().endArgument();
   }
 
   /** Sends what gathered. */
   public void flush() throws IOException {
-    out.flush();
+    client.requests().flush();
   }
 
   /**
@@ -114,36 +103,41 @@ public final class RespConnection implements AutoCloseable {
    * @throws IOException when it is of another kind
    */
   public String reply() throws IOException {
-    int kind = in.read();
-    if (kind < 0) {
-      throw new EOFException("the server closed the connection");
+    Object value = value();
+    if (value instanceof List<?>) {
+      throw new IOException("the server sent an array where a single value was expected");
     }
-    String line = line();
-    return switch (kind) {
-      case '+', ':' -> line;
-      case '$' -> string(Integer.parseInt(line));
-      case '-' -> throw new ErrorReply(line);
-      default -> throw new IOException("a reply that was not expected: " + (char) kind + line);
-    };
+    return value.toString();
   }
 
   /**
    * The next reply: texts, numbers, and lists of such.
    *
-   * @throws IOException when it is an error, or of another kind
+   * @throws IOException when it is an error
    */
   public Object value() throws IOException {
-    in.mark(1);
-    int kind = in.read();
-    if (kind != '*') {
-      in.reset();
-      return kind == ':' ? (Object) Long.valueOf(reply()) : reply();
+    return valueOf(client.replies().read());
+  }
+
+  private static Object valueOf(Reply reply) throws IOException {
+    return switch (reply) {
+      case Reply.Status status -> status.text();
+      case Reply.Failure failure -> throw new ErrorReply(failure.text());
+      case Reply.Number number -> Long.valueOf(number.value());
+      case Reply.Text bulk ->
+          new String(bulk.text().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+      case Reply.Items items -> valuesOf(items.all());
+      case Reply.Nothing nothing -> nothing == Reply.Nothing.TEXT ? "" : List.of();
+      case Reply.Fields fields -> throw new IOException("the server sent a RESP3 map: " + fields);
+    };
+  }
+
+  private static List<Object> valuesOf(List<Reply> replies) throws IOException {
+    List<Object> values = new ArrayList<>();
+    for (Reply reply : replies) {
+      values.add(valueOf(reply));
     }
-    List<Object> list = new ArrayList<>();
-    for (int left = Integer.parseInt(line()); left > 0; left--) {
-      list.add(value());
-    }
-    return list;
+    return values;
   }
 
   /** Reads the reply of a write that must have succeeded. */
@@ -154,33 +148,8 @@ public final class RespConnection implements AutoCloseable {
     }
   }
 
-  private String string(int bytes) throws IOException {
-    if (bytes < 0) {
-      return "";
-    }
-    byte[] text = in.readNBytes(bytes);
-    if (text.length < bytes || in.readNBytes(LINE_END.length).length < LINE_END.length) {
-      throw new EOFException("the server closed the connection within a reply");
-    }
-    return new String(text, StandardCharsets.UTF_8);
-  }
-
-  private String line() throws IOException {
-    StringBuilder line = new StringBuilder();
-    int b;
-    while ((b = in.read()) != '\n') {
-      if (b < 0) {
-        throw new EOFException("the server closed the connection within a reply");
-      }
-      if (b != '\r') {
-        line.append((char) b);
-      }
-    }
-    return line.toString();
-  }
-
   @Override
   public void close() throws IOException {
-    socket.close();
+    client.close();
   }
 }

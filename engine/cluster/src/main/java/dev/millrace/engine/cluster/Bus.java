@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.engine.client.Endpoint;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Connection;
 import dev.millrace.engine.cluster.state.Link;
@@ -79,7 +80,7 @@ final class Bus implements AutoCloseable {
       try {
         Ends ends = new Ends(null);
         Socket socket = entrance.accept();
-        ends.connection = new BusConnection(socket, layers.from(), ends);
+        ends.connection = BusConnection.accepted(socket, layers.from(), ends);
         open.add(ends.connection);
         ends.connection.start();
       } catch (IOException e) {
@@ -95,12 +96,14 @@ final class Bus implements AutoCloseable {
   /** Begins to connect to a node. */
   Connection connect(String ip, int port, Link link) {
     Ends ends = new Ends(link);
-    BusConnection connection = new BusConnection(new Socket(), layers.to(), ends);
+    int timeout = Math.clamp(config.cluster.nodeTimeout.value(), 1, Integer.MAX_VALUE);
+    Endpoint node =
+        new Endpoint(
+            new InetSocketAddress(ip, port), config.network.bindSourceAddr.value(), timeout);
+    BusConnection connection = BusConnection.to(node, layers.to(), ends);
     ends.connection = connection;
     open.add(connection);
-    int timeout = Math.clamp(config.cluster.nodeTimeout.value(), 1, Integer.MAX_VALUE);
-    connection.connect(
-        new InetSocketAddress(ip, port), config.network.bindSourceAddr.value(), timeout);
+    connection.start();
     return connection;
   }
 

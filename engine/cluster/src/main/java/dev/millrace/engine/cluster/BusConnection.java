@@ -1,5 +1,8 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.engine.client.DuplexSocket;
+import dev.millrace.engine.client.Endpoint;
+import dev.millrace.engine.client.Transport;
 import dev.millrace.engine.cluster.state.Connection;
 import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.cluster.wire.PacketCodec;
@@ -9,6 +12,7 @@ import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -21,12 +25,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A socket of the cluster bus. One virtual thread connects and reads, another writes, so that
- * nobody else waits.
+ * A connection of the cluster bus: cuts the input into packets, and stops reading while too many
+ * of them wait for the executor.
  *
  * <p>Threads: the methods of {@link Connection} any.
  */
-final class BusConnection implements Connection {
+final class BusConnection implements Connection, DuplexSocket.Receiver {
   /** What is told of it, by its own thread. */
   interface Listener {
     /** It stands. */
@@ -47,76 +51,48 @@ final class BusConnection implements Connection {
   private static final int BUFFER_BYTES = 16 << 10;
   private static final int WAITING_MAX = 64;
 
-  private final Socket socket;
-  private final SocketLayer layer;
+  private final DuplexSocket socket;
   private final Listener listener;
-  private final BlockingQueue<byte[]> toSend = new LinkedBlockingQueue<>();
-  private final AtomicLong unsent = new AtomicLong();
   private final Semaphore room = new Semaphore(WAITING_MAX);
-  private volatile String peerIp = "";
-  private volatile String ownIp = "";
 
-  /**
-   * Nothing happens yet.
-   *
-   * @param layer what is spoken over the socket
-   */
-  BusConnection(Socket socket, SocketLayer layer, Listener listener) {
+  private BusConnection(DuplexSocket socket, Listener listener) {
     this.socket = socket;
-    this.layer = layer;
     this.listener = listener;
   }
 
-  /** Begins to connect. */
-  void connect(InetSocketAddress to, String from, int timeoutMillis) {
-    Thread.ofVirtual()
-        .name("bus to " + to)
-        .start(() ->
-            run(() -> {
-              if (!from.isEmpty()) {
-                socket.bind(new InetSocketAddress(from, 0));
-              }
-              socket.connect(to, timeoutMillis);
-            }));
+  /** A connection that connects to a node when it is started. */
+  static BusConnection to(Endpoint node, SocketLayer layer, Listener listener) {
+    String name = "bus to " + node.address();
+    return new BusConnection(DuplexSocket.to(node, transport(layer), name), listener);
   }
 
-  /** Goes on with a socket that is connected. */
+  /** A connection that a node has made; not started yet. */
+  static BusConnection accepted(Socket socket, SocketLayer layer, Listener listener) {
+    String name = "bus from " + socket.getInetAddress();
+    return new BusConnection(DuplexSocket.accepted(socket, transport(layer), name), listener);
+  }
+
+  private static Transport transport(SocketLayer layer) {
+    return Transport.over(layer, BUFFER_BYTES).withKeepAlive();
+  }
+
   void start() {
-    Thread.ofVirtual().name("bus from " + socket.getInetAddress()).start(() -> run(() -> {}));
+    socket.start(this);
   }
 
-  private interface Opening {
-    void open() throws IOException;
+  @Override
+  public String receive(InputStream in) throws IOException, InterruptedException {
+    listener.opened();
+    read(new DataInputStream(in));
+    return "received bytes that are not a cluster bus packet";
   }
 
-  private void run(Opening opening) {
-    Thread writer = null;
-    String why;
-    try {
-      opening.open();
-      socket.setTcpNoDelay(true);
-      socket.setKeepAlive(true);
-      Socket spoken = layer.over(socket);
-      peerIp = socket.getInetAddress().getHostAddress();
-      ownIp = socket.getLocalAddress().getHostAddress();
-      OutputStream out = new BufferedOutputStream(spoken.getOutputStream(), BUFFER_BYTES);
-      writer = Thread.ofVirtual().name("bus writer").start(() -> write(out));
-      listener.opened();
-      read(new DataInputStream(new BufferedInputStream(spoken.getInputStream(), BUFFER_BYTES)));
-      why = "what comes is no packet";
-    } catch (IOException | RuntimeException e) {
-      why = String.valueOf(e.getMessage());
-    } catch (InterruptedException e) {
-      why = "interrupted";
-    }
-    if (writer != null) {
-      writer.interrupt();
-    }
-    closeSocket();
+  @Override
+  public void lost(String why) {
     listener.lost(why);
   }
 
-  /** Reads until something comes that is no packet. */
+  /** Reads until something arrives that is not a packet. */
   private void read(DataInputStream in) throws IOException, InterruptedException {
     while (true) {
       int signature = in.readInt();
@@ -127,7 +103,7 @@ final class BusConnection implements Connection {
       }
       long rest = length - 2 * Integer.BYTES;
       if (!HeapShare.holds(length)) {
-        LOG.warn("A packet of {} bytes from {} is passed over: it is too long", length, peerIp);
+        LOG.warn("A packet of {} bytes from {} is passed over: it is too long", length, peerIp());
         in.skipNBytes(rest);
         continue;
       }
@@ -136,7 +112,7 @@ final class BusConnection implements Connection {
       in.readFully(bytes, bytes.length - (int) rest, (int) rest);
       Packet packet = PacketCodec.decode(bytes);
       if (packet == null) {
-        LOG.debug("A packet from {} is passed over: it is not understood", peerIp);
+        LOG.debug("A packet from {} is passed over: it is not understood", peerIp());
         continue;
       }
       room.acquire();
@@ -144,54 +120,28 @@ final class BusConnection implements Connection {
     }
   }
 
-  private void write(OutputStream out) {
-    try {
-      while (true) {
-        byte[] packet = toSend.take();
-        out.write(packet);
-        if (toSend.isEmpty()) {
-          out.flush();
-        }
-        unsent.addAndGet(-packet.length);
-      }
-    } catch (IOException | InterruptedException e) {
-      // Whoever reads meets the same end, and tells of it.
-      closeSocket();
-    }
-  }
-
   @Override
   public void send(byte[] packet) {
-    unsent.addAndGet(packet.length);
-    toSend.add(packet);
+    socket.send(packet);
   }
 
   @Override
   public long unsentBytes() {
-    return unsent.get();
+    return socket.unsentBytes();
   }
 
   @Override
   public String peerIp() {
-    return peerIp;
+    return socket.peerIp();
   }
 
   @Override
   public String ownIp() {
-    return ownIp;
+    return socket.localIp();
   }
 
   @Override
   public void close() {
-    // Closing may wait for the other side where TLS is spoken.
-    Thread.ofVirtual().name("bus closer").start(this::closeSocket);
-  }
-
-  private void closeSocket() {
-    try {
-      socket.close();
-    } catch (IOException e) {
-      // It is of no use any more, in whatever state it is.
-    }
+    socket.close();
   }
 }

@@ -1,13 +1,13 @@
 package dev.millrace.engine.sentinel;
 
 import dev.millrace.engine.admin.Waiting;
+import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.protocol.ReplyWriter;
-import dev.millrace.engine.sentinel.watch.Reply;
 import dev.millrace.engine.sentinel.watch.Sentinel;
 import java.util.ArrayList;
 import java.util.List;

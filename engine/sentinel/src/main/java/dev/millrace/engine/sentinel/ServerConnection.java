@@ -1,11 +1,18 @@
 package dev.millrace.engine.sentinel;
 
+import dev.millrace.engine.client.DuplexSocket;
+import dev.millrace.engine.client.Endpoint;
+import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.client.ReplyLimits;
+import dev.millrace.engine.client.ReplyReader;
+import dev.millrace.engine.client.RequestWriter;
+import dev.millrace.engine.client.Transport;
 import dev.millrace.engine.net.SocketLayer;
 import dev.millrace.engine.sentinel.watch.Connection;
-import dev.millrace.engine.sentinel.watch.Reply;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -19,27 +26,22 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 
 /**
- * A socket to a watched server or another Sentinel. One virtual thread connects and reads, another
- * writes, so that nobody else waits; what is heard is told on the Sentinel's thread.
+ * A connection to a watched server or another Sentinel. Pairs replies with their commands, and
+ * hands them and Pub/Sub messages to the Sentinel's thread.
  *
  * <p>The methods of {@link Connection} belong to the Sentinel's thread.
  */
-final class ServerConnection implements Connection {
+final class ServerConnection implements Connection, DuplexSocket.Receiver {
   private static final int CONNECT_MILLIS = 10_000;
   private static final int BUFFER_BYTES = 16 << 10;
 
   /** What begins that comes of a channel. */
   private static final Set<String> PUSHED = Set.of("message", "subscribe");
 
-  private final Socket socket = new Socket();
-  private final InetSocketAddress server;
-  private final String from;
-  private final SocketLayer layer;
+  private final DuplexSocket socket;
   private final Executor sentinel;
   private final Listener listener;
-  private final BlockingQueue<byte[]> toSend = new LinkedBlockingQueue<>();
   private final ArrayDeque<Consumer<Reply>> unanswered = new ArrayDeque<>();
-  private volatile String localAddress = "";
   private boolean subscribed;
   private boolean over;
 
@@ -56,59 +58,27 @@ final class ServerConnection implements Connection {
       SocketLayer layer,
       Executor sentinel,
       Listener listener) {
-    this.server = server;
-    this.from = from;
-    this.layer = layer;
+    this.socket =
+        DuplexSocket.to(
+            new Endpoint(server, from, CONNECT_MILLIS),
+            Transport.over(layer, BUFFER_BYTES),
+            "to " + server);
     this.sentinel = sentinel;
     this.listener = listener;
   }
 
   /** Begins to connect. */
   ServerConnection start() {
-    Thread.ofVirtual().name("to " + server).start(this::run);
+    socket.start(this);
     return this;
   }
 
-  private void run() {
-    Thread writer = null;
-    String why;
-    try {
-      if (!from.isEmpty()) {
-        socket.bind(new InetSocketAddress(from, 0));
-      }
-      socket.connect(server, CONNECT_MILLIS);
-      socket.setTcpNoDelay(true);
-      Socket spoken = layer.over(socket);
-      localAddress = socket.getLocalAddress().getHostAddress();
-      OutputStream out = new BufferedOutputStream(spoken.getOutputStream(), BUFFER_BYTES);
-      writer = Thread.ofVirtual().name("writes to " + server).start(() -> write(out));
-      ReplyReader in =
-          new ReplyReader(new BufferedInputStream(spoken.getInputStream(), BUFFER_BYTES));
-      while (true) {
-        Reply next = in.read();
-        sentinel.execute(() -> heard(next));
-      }
-    } catch (IOException | RuntimeException e) {
-      why = String.valueOf(e.getMessage());
-    }
-    if (writer != null) {
-      writer.interrupt();
-    }
-    closeSocket();
-    sentinel.execute(() -> lost(why));
-  }
-
-  private void write(OutputStream out) {
-    try {
-      while (true) {
-        out.write(toSend.take());
-        if (toSend.isEmpty()) {
-          out.flush();
-        }
-      }
-    } catch (IOException | InterruptedException e) {
-      // Whoever reads meets the same end, and tells of it.
-      closeSocket();
+  @Override
+  public String receive(InputStream in) throws IOException {
+    ReplyReader replies = new ReplyReader(in, "the server", ReplyLimits.SMALL);
+    while (true) {
+      Reply next = replies.read();
+      sentinel.execute(() -> heard(next));
     }
   }
 
@@ -135,40 +105,30 @@ final class ServerConnection implements Connection {
         && PUSHED.contains(first.text());
   }
 
-  private void lost(String why) {
-    if (!over) {
-      over = true;
-      listener.lost(why);
-    }
+  @Override
+  public void lost(String why) {
+    sentinel.execute(() -> {
+      if (!over) {
+        over = true;
+        listener.lost(why);
+      }
+    });
   }
 
   @Override
   public void send(List<String> words, Consumer<Reply> answered) {
     unanswered.add(answered);
-    StringBuilder command = new StringBuilder().append('*').append(words.size()).append("\r\n");
-    for (String word : words) {
-      command.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
-    }
-    toSend.add(command.toString().getBytes(StandardCharsets.ISO_8859_1));
+    socket.send(RequestWriter.encode(StandardCharsets.ISO_8859_1, words));
   }
 
   @Override
   public String localAddress() {
-    return localAddress;
+    return socket.localIp();
   }
 
   @Override
   public void close() {
     over = true;
-    // Closing may wait for the other side where TLS is spoken.
-    Thread.ofVirtual().name("closes " + server).start(this::closeSocket);
-  }
-
-  private void closeSocket() {
-    try {
-      socket.close();
-    } catch (IOException e) {
-      // It is of no use any more, in whatever state it is.
-    }
+    socket.close();
   }
 }

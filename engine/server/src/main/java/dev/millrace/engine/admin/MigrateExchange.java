@@ -1,5 +1,10 @@
 package dev.millrace.engine.admin;
 
+import dev.millrace.engine.client.BlockingClient;
+import dev.millrace.engine.client.Endpoint;
+import dev.millrace.engine.client.ReplyLimits;
+import dev.millrace.engine.client.RequestWriter;
+import dev.millrace.engine.client.Transport;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.net.SocketLayer;
@@ -25,9 +30,8 @@ final class MigrateExchange implements AutoCloseable {
   static final String NOT_CONNECTED = "IOERR error or timeout connecting to the client";
   private static final String NOT_WRITTEN = "IOERR error or timeout writing to target instance";
   private static final String NOT_READ = "IOERR error or timeout reading to target instance";
-  private static final int LINE_BYTES_MAX = 64 * 1024;
+  private static final int BUFFER_BYTES = 8 * 1024;
   private static final int CHUNK_BYTES = 64 * 1024;
-  private static final byte[] LINE_END = ascii("\r\n");
 
   /**
    * How it went.
@@ -37,20 +41,30 @@ final class MigrateExchange implements AutoCloseable {
    */
   record Outcome(@Nullable String refusal, boolean[] arrived) {}
 
-  /** A command in three parts, the second one off-heap. */
-  private record Message(byte[] head, @Nullable Region value, byte[] tail) {
-    void writeTo(OutputStream out) throws IOException {
-      out.write(head);
-      if (value != null) {
-        byte[] chunk = new byte[CHUNK_BYTES];
-        for (long at = 0; at < value.bytes(); at += CHUNK_BYTES) {
-          int bytes = (int) Math.min(CHUNK_BYTES, value.bytes() - at);
-          Memory.get(value.address() + at, chunk, 0, bytes);
-          out.write(chunk, 0, bytes);
-        }
+  private interface Request {
+    void writeTo(RequestWriter out) throws IOException;
+  }
+
+  /** A RESTORE whose value is off-heap, and goes through the heap a chunk at a time. */
+  private record Restore(byte[] name, byte[] key, long ttlMillis, Region value, boolean replaces)
+      implements Request {
+    @Override
+    public void writeTo(RequestWriter out) throws IOException {
+      out.beginCommand(replaces ? 5 : 4);
+      out.argument(name);
+      out.argument(key);
+      out.argument(ascii(Long.toString(ttlMillis)));
+      out.beginArgument(value.bytes());
+      byte[] chunk = new byte[CHUNK_BYTES];
+      for (long at = 0; at < value.bytes(); at += CHUNK_BYTES) {
+        int bytes = (int) Math.min(CHUNK_BYTES, value.bytes() - at);
+        Memory.get(value.address() + at, chunk, 0, bytes);
+        out.raw(chunk, 0, bytes);
       }
-      out.write(tail);
-      out.flush();
+      out.endArgument();
+      if (replaces) {
+        out.argument(ascii("REPLACE"));
+      }
     }
   }
 
@@ -59,8 +73,8 @@ final class MigrateExchange implements AutoCloseable {
   private final String port;
   private final int timeoutMillis;
   private final byte[] restore;
-  private final List<Message> opening = new ArrayList<>();
-  private final List<Message> restores = new ArrayList<>();
+  private final List<Request> opening = new ArrayList<>();
+  private final List<Restore> restores = new ArrayList<>();
 
   MigrateExchange(
       SocketLayer layer,
@@ -78,54 +92,26 @@ final class MigrateExchange implements AutoCloseable {
     if (!credentials.isEmpty()) {
       List<byte[]> auth = new ArrayList<>(List.of(ascii("AUTH")));
       auth.addAll(credentials);
-      opening.add(message(auth));
+      opening.add(out -> out.command(auth));
     }
-    opening.add(message(List.of(ascii("SELECT"), ascii(Long.toString(database)))));
+    opening.add(out -> out.command(List.of(ascii("SELECT"), ascii(Long.toString(database)))));
   }
 
   /** Adds a key to be restored there. */
   void restore(byte[] key, long ttlMillis, long payload, long bytes, boolean replaces) {
-    ByteArrayOutputStream head = new ByteArrayOutputStream();
-    head.writeBytes(ascii("*" + (replaces ? 5 : 4) + "\r\n"));
-    put(head, restore);
-    put(head, key);
-    put(head, ascii(Long.toString(ttlMillis)));
-    head.writeBytes(ascii("$" + bytes + "\r\n"));
-    ByteArrayOutputStream tail = new ByteArrayOutputStream();
-    tail.writeBytes(LINE_END);
-    if (replaces) {
-      put(tail, ascii("REPLACE"));
-    }
     Region value = new Region(bytes);
     Memory.copy(payload, value.address(), bytes);
-    restores.add(new Message(head.toByteArray(), value, tail.toByteArray()));
+    restores.add(new Restore(restore, key, ttlMillis, value, replaces));
   }
 
   private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  private static Message message(List<byte[]> words) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    out.writeBytes(ascii("*" + words.size() + "\r\n"));
-    words.forEach(word -> put(out, word));
-    return new Message(out.toByteArray(), null, new byte[0]);
-  }
-
-  private static void put(ByteArrayOutputStream out, byte[] word) {
-    out.writeBytes(ascii("$" + word.length + "\r\n"));
-    out.writeBytes(word);
-    out.writeBytes(LINE_END);
-  }
-
   /** Gives the memory of all values back. */
   @Override
   public void close() {
-    for (Message restore : restores) {
-      if (restore.value() != null) {
-        restore.value().close();
-      }
-    }
+    restores.forEach(each -> each.value().close());
   }
 
   /** Connects, sends everything and reads the answers; closed afterwards. */
@@ -137,22 +123,23 @@ final class MigrateExchange implements AutoCloseable {
 
   private Outcome exchange() {
     boolean[] arrived = new boolean[restores.size()];
-    try (Socket socket = new Socket()) {
-      Socket spoken;
-      try {
-        socket.connect(new InetSocketAddress(host, Integer.parseInt(port)), timeoutMillis);
-        socket.setSoTimeout(timeoutMillis);
-        socket.setTcpNoDelay(true);
-        spoken = layer.over(socket);
-      } catch (ConnectException refused) {
-        return new Outcome(NOT_WRITTEN, arrived);
-      } catch (IOException | IllegalArgumentException unreachable) {
-        return new Outcome(NOT_CONNECTED, arrived);
-      }
-      InputStream in = new BufferedInputStream(spoken.getInputStream());
-      String refusal = sendAll(spoken.getOutputStream(), in, opening, new boolean[opening.size()]);
+    BlockingClient target;
+    try {
+      target =
+          BlockingClient.connect(
+              new Endpoint(new InetSocketAddress(host, Integer.parseInt(port)), timeoutMillis),
+              Transport.over(layer, BUFFER_BYTES).withReadTimeout(timeoutMillis),
+              "the target instance",
+              ReplyLimits.SMALL);
+    } catch (ConnectException refused) {
+      return new Outcome(NOT_WRITTEN, arrived);
+    } catch (IOException | IllegalArgumentException unreachable) {
+      return new Outcome(NOT_CONNECTED, arrived);
+    }
+    try (target) {
+      String refusal = sendAll(target, opening, new boolean[opening.size()]);
       if (refusal == null) {
-        refusal = sendAll(spoken.getOutputStream(), in, restores, arrived);
+        refusal = sendAll(target, restores, arrived);
       }
       return new Outcome(refusal, arrived);
     } catch (IOException e) {
@@ -162,17 +149,18 @@ final class MigrateExchange implements AutoCloseable {
 
   /** Sends commands one by one; returns the first thing that went wrong, or null. */
   private static @Nullable String sendAll(
-      OutputStream out, InputStream in, List<Message> commands, boolean[] done) {
+      BlockingClient target, List<? extends Request> commands, boolean[] done) {
     String refusal = null;
     for (int i = 0; i < commands.size(); i++) {
       try {
-        commands.get(i).writeTo(out);
+        commands.get(i).writeTo(target.requests());
+        target.requests().flush();
       } catch (IOException e) {
         return NOT_WRITTEN;
       }
       String answer;
       try {
-        answer = line(in);
+        answer = target.replies().line();
       } catch (IOException e) {
         return NOT_READ;
       }
@@ -182,18 +170,5 @@ final class MigrateExchange implements AutoCloseable {
       }
     }
     return refusal;
-  }
-
-  private static String line(InputStream in) throws IOException {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    for (int b = in.read(); b != '\n'; b = in.read()) {
-      if (b < 0 || out.size() > LINE_BYTES_MAX) {
-        throw new IOException("no whole answer");
-      }
-      if (b != '\r') {
-        out.write(b);
-      }
-    }
-    return out.toString(StandardCharsets.ISO_8859_1);
   }
 }

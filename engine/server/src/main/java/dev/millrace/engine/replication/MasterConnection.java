@@ -1,5 +1,11 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.engine.client.BlockingClient;
+import dev.millrace.engine.client.Endpoint;
+import dev.millrace.engine.client.ReplyLimits;
+import dev.millrace.engine.client.ReplyReader;
+import dev.millrace.engine.client.RequestWriter;
+import dev.millrace.engine.client.Transport;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.SocketLayer;
 import io.netty.util.NetUtil;
@@ -22,22 +28,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The socket to a master: commands out, lines and bytes in.
+ * The connection to a master: commands out, lines and bytes in. A master that is busy sends empty
+ * lines between its replies, and the RDB and the replication stream follow them unframed.
  *
  * <p>Reading belongs to the link's thread; {@link #send} is for any thread, one command at a time.
  */
 public final class MasterConnection implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 << 10;
-  private static final int LINE_BYTES_MAX = 1024;
+  private static final ReplyLimits LIMITS = ReplyLimits.SMALL.withLineBytes(1024);
+  private static final byte[] EMPTY_LINE = {'\n'};
 
   /** So often a silent connection asks how long it may be silent. */
   private static final int LOOK_MILLIS = 500;
 
-  private final Socket socket = new Socket();
+  private final BlockingClient client;
+  private final RequestWriter requests;
+  private final ReplyReader replies;
   private final ReplicationCounters counters;
-  private final IntSupplier timeoutSeconds;
-  private final InputStream in;
-  private final OutputStream out;
 
   /**
    * Connects.
@@ -56,35 +63,26 @@ public final class MasterConnection implements AutoCloseable {
       ReplicationCounters counters)
       throws IOException {
     this.counters = counters;
-    this.timeoutSeconds = timeoutSeconds;
-    try {
-      if (!from.isEmpty()) {
-        socket.bind(new InetSocketAddress(from, 0));
-      }
-      socket.connect(
-          new InetSocketAddress(master.host(), master.port()), timeoutSeconds.getAsInt() * 1000);
-      socket.setTcpNoDelay(true);
-      socket.setKeepAlive(true);
-      socket.setSoTimeout(LOOK_MILLIS);
-      Socket spoken = layer.over(socket);
-      in = new BufferedInputStream(spoken.getInputStream(), BUFFER_BYTES);
-      out = spoken.getOutputStream();
-    } catch (IOException e) {
-      socket.close();
-      throw e;
-    }
+    Endpoint endpoint =
+        new Endpoint(
+            new InetSocketAddress(master.host(), master.port()),
+            from,
+            timeoutSeconds.getAsInt() * 1000);
+    Transport transport =
+        Transport.over(layer, BUFFER_BYTES)
+            .withKeepAlive()
+            .withReadTimeout(() -> timeoutSeconds.getAsInt() * 1000L, LOOK_MILLIS);
+    client = BlockingClient.connect(endpoint, transport, "the master", LIMITS);
+    requests = client.requests();
+    replies = client.replies();
   }
 
   /** Between which addresses the stream comes from now on. */
   LinkEnds ends() {
     return new LinkEnds(
-        text(socket.getInetAddress(), socket.getPort()),
-        text(socket.getLocalAddress(), socket.getLocalPort()),
+        NetUtil.toSocketAddressString(client.remoteAddress()),
+        NetUtil.toSocketAddressString(client.localAddress()),
         System.currentTimeMillis());
-  }
-
-  private static String text(InetAddress address, int port) {
-    return NetUtil.toSocketAddressString(new InetSocketAddress(address, port));
   }
 
   /** Sends one command. */
@@ -93,25 +91,14 @@ public final class MasterConnection implements AutoCloseable {
   }
 
   private synchronized void send(List<byte[]> words) throws IOException {
-    ByteArrayOutputStream command = new ByteArrayOutputStream();
-    command.writeBytes(ascii("*" + words.size() + "\r\n"));
-    for (byte[] word : words) {
-      command.writeBytes(ascii("$" + word.length + "\r\n"));
-      command.writeBytes(word);
-      command.writeBytes(ascii("\r\n"));
-    }
-    out.write(command.toByteArray());
-    out.flush();
-  }
-
-  private static byte[] ascii(String text) {
-    return text.getBytes(StandardCharsets.US_ASCII);
+    requests.command(words);
+    requests.flush();
   }
 
   /** Sends an empty line, which means nothing but that we are here, busy with a dataset. */
   synchronized void keepAlive() throws IOException {
-    out.write('\n');
-    out.flush();
+    requests.raw(EMPTY_LINE, 0, EMPTY_LINE.length);
+    requests.flush();
   }
 
   /**
@@ -123,7 +110,7 @@ public final class MasterConnection implements AutoCloseable {
     if (password.length == 0) {
       return;
     }
-    List<byte[]> command = new ArrayList<>(List.of(ascii("AUTH")));
+    List<byte[]> command = new ArrayList<>(List.of("AUTH".getBytes(StandardCharsets.UTF_8)));
     if (!user.isEmpty()) {
       command.add(user.getBytes(StandardCharsets.UTF_8));
     }
@@ -152,18 +139,14 @@ public final class MasterConnection implements AutoCloseable {
       return null;
     }
     long length = Long.parseLong(head.substring(1));
-    ByteArrayOutputStream text = new ByteArrayOutputStream();
-    for (long left = length; left > 0; left--) {
-      int next = anyByte();
-      if (next < 0) {
-        throw new EOFException("the master closed the connection");
-      }
-      if (length <= bytesMax) {
-        text.write(next);
-      }
+    String text = null;
+    if (length <= bytesMax) {
+      text = replies.text(length);
+    } else {
+      replies.skip(length);
     }
-    anyLine();
-    return length <= bytesMax ? text.toString(StandardCharsets.ISO_8859_1) : null;
+    replies.line();
+    return text;
   }
 
   /**
@@ -204,7 +187,7 @@ public final class MasterConnection implements AutoCloseable {
 
   /** The address of this side. */
   public String localHost() {
-    return socket.getLocalAddress().getHostAddress();
+    return client.localAddress().getAddress().getHostAddress();
   }
 
   /**
@@ -213,61 +196,20 @@ public final class MasterConnection implements AutoCloseable {
   String line() throws IOException {
     String line = "";
     while (line.isEmpty()) {
-      line = anyLine();
+      line = replies.line();
     }
     return line;
   }
 
-  private String anyLine() throws IOException {
-    ByteArrayOutputStream line = new ByteArrayOutputStream();
-    int next = anyByte();
-    while (next != '\n') {
-      if (next < 0) {
-        throw new EOFException("the master closed the connection");
-      }
-      if (line.size() == LINE_BYTES_MAX) {
-        throw new IOException("the master sent a line of more than " + LINE_BYTES_MAX + " bytes");
-      }
-      if (next != '\r') {
-        line.write(next);
-      }
-      next = anyByte();
-    }
-    return line.toString(StandardCharsets.ISO_8859_1);
-  }
-
-  private int anyByte() throws IOException {
-    byte[] one = new byte[1];
-    return patiently(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-  }
-
   /** Reads what is there, at least one byte and at most {@code length}. */
   int read(byte[] into, int offset, int length) throws IOException {
-    int n = patiently(into, offset, length);
-    if (n < 0) {
-      throw new EOFException("the master closed the connection");
-    }
+    int n = replies.read(into, offset, length);
     counters.received(n);
     return n;
   }
 
-  /** Reads; a master may be silent for as long as is set by then, not when it was connected to. */
-  private int patiently(byte[] into, int offset, int length) throws IOException {
-    long startNanos = System.nanoTime();
-    while (true) {
-      try {
-        return in.read(into, offset, length);
-      } catch (SocketTimeoutException e) {
-        long silentNanos = System.nanoTime() - startNanos;
-        if (silentNanos >= TimeUnit.SECONDS.toNanos(timeoutSeconds.getAsInt())) {
-          throw e;
-        }
-      }
-    }
-  }
-
   @Override
   public void close() throws IOException {
-    socket.close();
+    client.close();
   }
 }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.sentinel.watch.Failover.Handover;
 import dev.millrace.engine.sentinel.watch.World.Level;
 

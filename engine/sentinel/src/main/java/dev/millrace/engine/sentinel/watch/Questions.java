@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.client.Reply;
 import java.util.List;
 
 /** What every instance is asked and told by the clock: PING, INFO, and who this Sentinel is. */

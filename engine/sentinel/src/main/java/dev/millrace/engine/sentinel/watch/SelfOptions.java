@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.glob.GlobPattern;
 import java.util.LinkedHashMap;
 import java.util.Locale;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.client.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

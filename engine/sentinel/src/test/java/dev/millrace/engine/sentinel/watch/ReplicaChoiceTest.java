@@ -2,6 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.client.Reply;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

@@ -2,6 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.sentinel.SentinelProcess;
 import dev.millrace.engine.testing.RespError;
 import dev.millrace.process.ServerProcess;

@@ -2,6 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.client.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

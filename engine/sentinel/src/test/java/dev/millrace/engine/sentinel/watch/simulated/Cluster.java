@@ -1,6 +1,6 @@
 package dev.millrace.engine.sentinel.watch.simulated;
 
-import dev.millrace.engine.sentinel.watch.Reply;
+import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.simulation.Writes;
 import java.util.ArrayList;
 import java.util.List;

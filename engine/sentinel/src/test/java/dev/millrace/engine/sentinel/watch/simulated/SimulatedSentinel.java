@@ -1,7 +1,7 @@
 package dev.millrace.engine.sentinel.watch.simulated;
 
+import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.sentinel.watch.Connection;
-import dev.millrace.engine.sentinel.watch.Reply;
 import dev.millrace.engine.sentinel.watch.Sentinel;
 import dev.millrace.engine.sentinel.watch.World;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
-package dev.millrace.engine.sentinel.watch;
+package dev.millrace.engine.client;
 
 import java.util.List;
 import java.util.Map;
 
-/** An answer in the Redis protocol: one that came from a server, or one that is to be given. */
+/** A RESP reply, received from a server or to be sent to a client. Texts hold one byte per char. */
 public sealed interface Reply {
   /** A simple string, such as OK. */
   record Status(String text) implements Reply {}
@@ -11,11 +11,11 @@ public sealed interface Reply {
   /** An error: its code and its text. */
   record Failure(String text) implements Reply {}
 
-  /** A whole number; nobody here needs the class of this name that Java has. */
+  /** An integer; always written {@code Reply.Number}, so it does not hide Java's class. */
   @SuppressWarnings("AvoidCommonTypeNames")
   record Number(long value) implements Reply {}
 
-  /** A string. */
+  /** A bulk string. */
   record Text(String text) implements Reply {}
 
   /** An array. */

@@ -1,0 +1,140 @@
+package dev.millrace.engine.client;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A socket whose owner never waits (L6): one virtual thread connects and reads, another writes.
+ *
+ * <p>L7: {@link #send} never refuses, so the owner bounds what is queued, by {@link #unsentBytes}
+ * or by counting its unanswered requests.
+ *
+ * <p>Threads: any.
+ */
+public final class DuplexSocket {
+  /** Handles the input, on the reading thread. */
+  public interface Receiver {
+    /**
+     * Called once the connection is established; reads for as long as it is of use.
+     *
+     * @return why the connection is to be closed
+     */
+    String receive(InputStream in) throws IOException, InterruptedException;
+
+    /** Called exactly once, after the socket was closed: also if it never connected. */
+    void lost(String why);
+  }
+
+  private final Socket socket;
+  private final @Nullable Endpoint endpoint;
+  private final Transport transport;
+  private final String threadName;
+  private final BlockingQueue<byte[]> toSend = new LinkedBlockingQueue<>();
+  private final AtomicLong unsentBytes = new AtomicLong();
+  private volatile String peerIp = "";
+  private volatile String localIp = "";
+
+  private DuplexSocket(
+      Socket socket, @Nullable Endpoint endpoint, Transport transport, String threadName) {
+    this.socket = socket;
+    this.endpoint = endpoint;
+    this.transport = transport;
+    this.threadName = threadName;
+  }
+
+  /** A socket that connects when it is started. */
+  public static DuplexSocket to(Endpoint endpoint, Transport transport, String threadName) {
+    return new DuplexSocket(new Socket(), endpoint, transport, threadName);
+  }
+
+  /** A socket that is connected already. */
+  public static DuplexSocket accepted(Socket socket, Transport transport, String threadName) {
+    return new DuplexSocket(socket, null, transport, threadName);
+  }
+
+  /** Starts the threads. Called once. */
+  public void start(Receiver receiver) {
+    Thread.ofVirtual().name(threadName).start(() -> run(receiver));
+  }
+
+  /** Queues bytes, which the caller no longer changes; allowed before it is connected. */
+  public void send(byte[] bytes) {
+    unsentBytes.addAndGet(bytes.length);
+    toSend.add(bytes);
+  }
+
+  /** Bytes that are queued and not yet written. */
+  public long unsentBytes() {
+    return unsentBytes.get();
+  }
+
+  /** The IP address of the other side; empty until the connection is established. */
+  public String peerIp() {
+    return peerIp;
+  }
+
+  /** The IP address of this side; empty until the connection is established. */
+  public String localIp() {
+    return localIp;
+  }
+
+  /** Begins to close the socket; what is still queued is dropped. */
+  public void close() {
+    // With TLS, closing may wait for the other side.
+    Thread.ofVirtual().name(threadName + " closer").start(this::closeSocket);
+  }
+
+  private void run(Receiver receiver) {
+    Thread writer = null;
+    String why;
+    try {
+      if (endpoint != null) {
+        endpoint.connect(socket);
+      }
+      Transport.Streams streams = transport.open(socket);
+      peerIp = socket.getInetAddress().getHostAddress();
+      localIp = socket.getLocalAddress().getHostAddress();
+      writer = Thread.ofVirtual().name(threadName + " writer").start(() -> write(streams.out()));
+      why = receiver.receive(streams.in());
+    } catch (IOException | RuntimeException e) {
+      why = String.valueOf(e.getMessage());
+    } catch (InterruptedException e) {
+      why = "interrupted";
+    }
+    if (writer != null) {
+      writer.interrupt();
+    }
+    closeSocket();
+    receiver.lost(why);
+  }
+
+  private void write(OutputStream out) {
+    try {
+      while (true) {
+        byte[] bytes = toSend.take();
+        out.write(bytes);
+        if (toSend.isEmpty()) {
+          out.flush();
+        }
+        unsentBytes.addAndGet(-bytes.length);
+      }
+    } catch (IOException | InterruptedException e) {
+      // The reading thread then fails too, and reports the loss.
+      closeSocket();
+    }
+  }
+
+  private void closeSocket() {
+    try {
+      socket.close();
+    } catch (IOException e) {
+      // The socket is not used again, whatever its state.
+    }
+  }
+}

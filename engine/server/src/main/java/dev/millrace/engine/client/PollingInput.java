@@ -1,0 +1,49 @@
+package dev.millrace.engine.client;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.SocketTimeoutException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * Retries reads that hit a socket's short timeout, until the peer has been silent for as long as is
+ * allowed by then. So a change of {@code repl-timeout} applies to a read that already waits.
+ *
+ * <p>Owned by: the thread that reads.
+ */
+final class PollingInput extends InputStream {
+  private final InputStream in;
+  private final LongSupplier silenceMillisMax;
+
+  PollingInput(InputStream in, LongSupplier silenceMillisMax) {
+    this.in = in;
+    this.silenceMillisMax = silenceMillisMax;
+  }
+
+  @Override
+  public int read() throws IOException {
+    byte[] one = new byte[1];
+    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+  }
+
+  @Override
+  public int read(byte[] into, int offset, int length) throws IOException {
+    long startNanos = System.nanoTime();
+    while (true) {
+      try {
+        return in.read(into, offset, length);
+      } catch (SocketTimeoutException e) {
+        long silentNanos = System.nanoTime() - startNanos;
+        if (silentNanos >= TimeUnit.MILLISECONDS.toNanos(silenceMillisMax.getAsLong())) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  @Override
+  public int available() throws IOException {
+    return in.available();
+  }
+}

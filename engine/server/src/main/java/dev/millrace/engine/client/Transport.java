@@ -1,0 +1,80 @@
+package dev.millrace.engine.client;
+
+import dev.millrace.engine.net.SocketLayer;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.Socket;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** How a connected socket is used: TLS or not, buffers, timeouts. Immutable. */
+public final class Transport {
+  /** The buffered streams of one socket. */
+  record Streams(InputStream in, OutputStream out) {}
+
+  private final SocketLayer layer;
+  private final int bufferBytes;
+  private final boolean keepAlive;
+  private final int readMillis;
+  private final @Nullable LongSupplier silenceMillisMax;
+
+  private Transport(
+      SocketLayer layer,
+      int bufferBytes,
+      boolean keepAlive,
+      int readMillis,
+      @Nullable LongSupplier silenceMillisMax) {
+    this.layer = layer;
+    this.bufferBytes = bufferBytes;
+    this.keepAlive = keepAlive;
+    this.readMillis = readMillis;
+    this.silenceMillisMax = silenceMillisMax;
+  }
+
+  /** Plain TCP with a buffer of this size in each direction; reads never time out. */
+  public static Transport plain(int bufferBytes) {
+    return over(connected -> connected, bufferBytes);
+  }
+
+  /** As {@link #plain}, over a layer that may be TLS. */
+  public static Transport over(SocketLayer layer, int bufferBytes) {
+    return new Transport(layer, bufferBytes, false, 0, null);
+  }
+
+  /** The same with TCP keepalive. */
+  public Transport withKeepAlive() {
+    return new Transport(layer, bufferBytes, true, readMillis, silenceMillisMax);
+  }
+
+  /** The same with a fixed timeout for each read. */
+  public Transport withReadTimeout(int millis) {
+    return new Transport(layer, bufferBytes, keepAlive, millis, null);
+  }
+
+  /**
+   * The same with a read timeout that may change while a read waits.
+   *
+   * @param pollMillis how often a waiting read asks for the timeout; also the socket's own timeout,
+   *     which the layer's handshake sees
+   */
+  public Transport withReadTimeout(LongSupplier millis, int pollMillis) {
+    return new Transport(layer, bufferBytes, keepAlive, pollMillis, millis);
+  }
+
+  Streams open(Socket connected) throws IOException {
+    connected.setTcpNoDelay(true);
+    connected.setKeepAlive(keepAlive);
+    connected.setSoTimeout(readMillis);
+    Socket layered = layer.over(connected);
+    InputStream in = layered.getInputStream();
+    if (silenceMillisMax != null) {
+      in = new PollingInput(in, silenceMillisMax);
+    }
+    return new Streams(
+        new BufferedInputStream(in, bufferBytes),
+        new BufferedOutputStream(layered.getOutputStream(), bufferBytes));
+  }
+}

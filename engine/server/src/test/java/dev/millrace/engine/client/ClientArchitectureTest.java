@@ -1,0 +1,25 @@
+package dev.millrace.engine.client;
+
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+import dev.millrace.engine.net.SocketLayer;
+
+/** The benchmarks measure every server through this package, so it must not know Millrace's. */
+@AnalyzeClasses(
+    packages = "dev.millrace.engine.client",
+    importOptions = ImportOption.DoNotIncludeTests.class)
+class ClientArchitectureTest {
+  @ArchTest
+  static final ArchRule theClientKnowsNoServer =
+      classes()
+          .should()
+          .onlyDependOnClassesThat(
+              resideInAnyPackage("dev.millrace.engine.client", "java..", "org.jspecify.annotations")
+                  .or(equivalentTo(SocketLayer.class)));
+}

@@ -1,0 +1,78 @@
+package dev.millrace.engine.client;
+
+import static dev.millrace.engine.client.LocalPeer.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Socket;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class DuplexSocketTest {
+  private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
+  private final DuplexSocket.Receiver oneByte =
+      new DuplexSocket.Receiver() {
+        @Override
+        public String receive(InputStream in) throws IOException {
+          events.add("connected");
+          return "read " + (char) in.read();
+        }
+
+        @Override
+        public void lost(String why) {
+          events.add("lost: " + why);
+        }
+      };
+
+  @Test
+  void shouldSendWhatWasQueuedBeforeItConnectedAndCloseWhenTheReceiverReturns() throws Exception {
+    try (LocalPeer peer = new LocalPeer()) {
+      DuplexSocket socket = DuplexSocket.to(peer.endpoint(), Transport.plain(64), "test");
+      socket.send(bytes("one"));
+      socket.send(bytes("two"));
+      assertThat(socket.unsentBytes()).isEqualTo(6);
+      assertThat(socket.peerIp()).isEmpty();
+      socket.start(oneByte);
+      try (Socket server = peer.accept()) {
+        assertThat(server.getInputStream().readNBytes(6)).isEqualTo(bytes("onetwo"));
+        assertThat(events.take()).isEqualTo("connected");
+        assertThat(socket.peerIp()).isEqualTo(server.getLocalAddress().getHostAddress());
+        server.getOutputStream().write('x');
+        assertThat(events.take()).isEqualTo("lost: read x");
+        assertThat(server.getInputStream().read()).isEqualTo(-1);
+      }
+    }
+  }
+
+  @Test
+  void shouldEndAWaitingReadWhenItIsClosed() throws Exception {
+    try (LocalPeer peer = new LocalPeer();
+        Socket client = new Socket()) {
+      peer.endpoint().connect(client);
+      DuplexSocket socket = DuplexSocket.accepted(peer.accept(), Transport.plain(64), "test");
+      socket.start(oneByte);
+      assertThat(events.take()).isEqualTo("connected");
+      socket.close();
+      assertThat(events.take()).startsWith("lost: ");
+    }
+  }
+
+  @Test
+  void shouldReportAFailedHandshakeWithoutReceiving() throws Exception {
+    Transport untrusted =
+        Transport.over(
+            connected -> {
+              throw new IOException("untrusted");
+            },
+            64);
+    try (LocalPeer peer = new LocalPeer()) {
+      DuplexSocket.to(peer.endpoint(), untrusted, "test").start(oneByte);
+      assertThat(events.take()).isEqualTo("lost: untrusted");
+    }
+  }
+}
