@@ -8,25 +8,18 @@ import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.cluster.wire.PacketCodec;
 import dev.millrace.engine.memory.HeapShare;
 import dev.millrace.engine.net.SocketLayer;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection of the cluster bus: cuts the input into packets, and stops reading while too many
- * of them wait for the executor.
+ * A connection of the cluster bus: cuts the input into packets, and stops reading while too many of
+ * them wait for the executor.
  *
  * <p>Threads: the methods of {@link Connection} any.
  */

@@ -12,8 +12,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a node keeps its {@link NodeIdentity}: beside its log, for who has lost that is another node. One
- * line of four words.
+ * Where a node keeps its {@link NodeIdentity}: beside its log, for who has lost that is another
+ * node. One line of four words.
  *
  * <p>Threads: one at a time, which may wait for a disk.
  */

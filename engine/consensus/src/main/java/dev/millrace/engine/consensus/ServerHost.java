@@ -39,7 +39,8 @@ final class ServerHost implements Host {
    *
    * @param localHost the address by which others reach this machine, where none is announced
    */
-  ServerHost(PartContext server, Supplier<String> localHost, NodeIdentityFile file, OffExecutor files) {
+  ServerHost(
+      PartContext server, Supplier<String> localHost, NodeIdentityFile file, OffExecutor files) {
     this.server = server;
     this.localHost = localHost;
     this.file = file;

@@ -9,20 +9,14 @@ import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.client.Transport;
 import dev.millrace.engine.net.SocketLayer;
 import dev.millrace.engine.sentinel.watch.Connection;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 
 /**

@@ -5,9 +5,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Redis's glob patterns: {@code *} any run, {@code ?} any byte, {@code [a-z]} and {@code
- * [^a-z]} classes, {@code \} to take the next byte as it is. An unclosed class ends with the
- * pattern.
+ * Redis's glob patterns: {@code *} any run, {@code ?} any byte, {@code [a-z]} and {@code [^a-z]}
+ * classes, {@code \} to take the next byte as it is. An unclosed class ends with the pattern.
  *
  * <p>Instead of recursing at every star, a mismatch goes back to the last star only, which is
  * enough for globs and bounds the work by the product of the two lengths, whatever the pattern. Two
@@ -80,7 +79,8 @@ public final class GlobPattern {
    * @param heap the string, as {@link #at} takes it; null when it is off-heap at {@code string}
    */
   private static boolean matches(
-      @Nullable String text, long pattern,
+      @Nullable String text,
+      long pattern,
       int patternLength,
       @Nullable Object heap,
       long string,
@@ -135,7 +135,13 @@ public final class GlobPattern {
 
   /** Matches one byte with the element at {@code p}: where the pattern goes on, or -1. */
   private static int element(
-      @Nullable String text, long pattern, int patternLength, int p, int first, int value, boolean ignoreCase) {
+      @Nullable String text,
+      long pattern,
+      int patternLength,
+      int p,
+      int first,
+      int value,
+      boolean ignoreCase) {
     switch (first) {
       case '?':
         return p + 1;
@@ -154,7 +160,12 @@ public final class GlobPattern {
 
   /** Matches with the class whose inside begins at {@code from}; escaped bytes keep their case. */
   private static int inClass(
-      @Nullable String text, long pattern, int patternLength, int from, int value, boolean ignoreCase) {
+      @Nullable String text,
+      long pattern,
+      int patternLength,
+      int from,
+      int value,
+      boolean ignoreCase) {
     int p = from;
     boolean inverted = p < patternLength && at(text, pattern, p) == '^';
     if (inverted) {

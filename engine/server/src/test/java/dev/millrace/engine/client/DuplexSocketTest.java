@@ -2,7 +2,6 @@ package dev.millrace.engine.client;
 
 import static dev.millrace.engine.client.LocalPeer.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.InputStream;

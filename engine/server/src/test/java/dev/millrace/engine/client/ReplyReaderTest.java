@@ -22,7 +22,8 @@ class ReplyReaderTest {
 
   @Test
   void shouldReadEveryKindOfReplyUpToTheLimits() throws IOException {
-    ReplyReader in = reader("+123456\r\n-ERR\r\n$4\r\na\r\n\u00ff\r\n*2\r\n:-7\r\n*1\r\n$-1\r\n*-1\r\n");
+    ReplyReader in =
+        reader("+123456\r\n-ERR\r\n$4\r\na\r\n\u00ff\r\n*2\r\n:-7\r\n*1\r\n$-1\r\n*-1\r\n");
     assertThat(in.read()).isEqualTo(new Reply.Status("123456"));
     assertThat(in.read()).isEqualTo(new Reply.Failure("ERR"));
     assertThat(in.read()).isEqualTo(new Reply.Text("a\r\n\u00ff"));

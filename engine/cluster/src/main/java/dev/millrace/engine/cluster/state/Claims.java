@@ -17,7 +17,13 @@ final class Claims {
   private final Sender sender;
   private final DurableState durable;
 
-  Claims(Host host, Settings settings, Knowledge known, Roles roles, Sender sender, DurableState durable) {
+  Claims(
+      Host host,
+      Settings settings,
+      Knowledge known,
+      Roles roles,
+      Sender sender,
+      DurableState durable) {
     this.host = host;
     this.settings = settings;
     this.known = known;

@@ -26,7 +26,12 @@ final class Sender {
   private boolean isPaused;
 
   Sender(
-      World world, Host host, Settings settings, Knowledge known, DurableState durable, Traffic traffic) {
+      World world,
+      Host host,
+      Settings settings,
+      Knowledge known,
+      DurableState durable,
+      Traffic traffic) {
     this.world = world;
     this.host = host;
     this.settings = settings;

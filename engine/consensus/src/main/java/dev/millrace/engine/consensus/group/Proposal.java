@@ -72,11 +72,19 @@ public sealed interface Proposal {
    *
    * @param version of the group that it knows
    */
-  record Dismiss(String group, String id, long version, Leader by, String node) implements Proposal {
+  record Dismiss(String group, String id, long version, Leader by, String node)
+      implements Proposal {
     @Override
     public List<String> words() {
       return List.of(
-          "dismiss", group, id, text(version), by.node(), text(by.incarnation()), by.address(), node);
+          "dismiss",
+          group,
+          id,
+          text(version),
+          by.node(),
+          text(by.incarnation()),
+          by.address(),
+          node);
     }
   }
 

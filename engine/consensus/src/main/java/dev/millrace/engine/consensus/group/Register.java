@@ -8,8 +8,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All groups, as they become by the proposals made to the voters, one after the other. Each voter has
- * one, and all come to the same.
+ * All groups, as they become by the proposals made to the voters, one after the other. Each voter
+ * has one, and all come to the same.
  *
  * <p>Changed by one thread; {@link #find} and {@link #all} are for any.
  */

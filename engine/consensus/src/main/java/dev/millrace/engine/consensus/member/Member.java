@@ -170,7 +170,10 @@ public class Member {
     Group known = group;
     if (state == State.STANDING && known != null) {
       campaign(known, now);
-    } else if (lostSince >= 0 && known != null && known.has(identity.node()) && !isStanding(known)) {
+    } else if (lostSince >= 0
+        && known != null
+        && known.has(identity.node())
+        && !isStanding(known)) {
       // So that all know who has most before one of them may lead.
       stand(known);
     } else if (now >= nextQuestion) {
@@ -197,9 +200,9 @@ public class Member {
   }
 
   /**
-   * Has the voters answer together, by a proposal that changes nothing. What one of them says may be
-   * old; a node that was started again and followed a leader of old would give up what clients were
-   * told since.
+   * Has the voters answer together, by a proposal that changes nothing. What one of them says may
+   * be old; a node that was started again and followed a leader of old would give up what clients
+   * were told since.
    */
   private void askAll() {
     asking = true;
@@ -459,7 +462,8 @@ public class Member {
         known.candidates().entrySet().stream()
             .filter(other ->
                 other.getValue() > offset
-                    || (other.getValue() == offset && other.getKey().compareTo(identity.node()) < 0))
+                    || (other.getValue() == offset
+                        && other.getKey().compareTo(identity.node()) < 0))
             .count();
     return better * timeout / LOOKS;
   }

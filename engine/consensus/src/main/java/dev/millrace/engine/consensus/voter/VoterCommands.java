@@ -88,7 +88,12 @@ final class VoterCommands implements CommandGroup {
             .summary("Groups what voters are asked by nodes and by who looks after them.")
             .subcommand(one("ask", 3, "Tells what is known of a group.", this::ask, text("group")))
             .subcommand(
-                one("put", -3, "Is how nodes have the voters decide.", this::propose, text("motion")))
+                one(
+                    "put",
+                    -3,
+                    "Is how nodes have the voters decide.",
+                    this::propose,
+                    text("motion")))
             .subcommand(one("list", 2, "Tells all voters.", this::list))
             .subcommand(
                 one("add", 3, "Adds a voter that runs.", call -> change(call, RaftVoters::add)))
@@ -167,7 +172,10 @@ final class VoterCommands implements CommandGroup {
     if (proposal == null) {
       throw NO_PROPOSAL;
     }
-    later(call, () -> voters.get().propose(proposal), (reply, answer) -> write(reply, answer.words()));
+    later(
+        call,
+        () -> voters.get().propose(proposal),
+        (reply, answer) -> write(reply, answer.words()));
   }
 
   private void list(Call call) {

@@ -66,8 +66,8 @@ class RegisterTest {
   }
 
   /**
-   * A leader died as it proposed C. Started again it waits for nobody, and writes; were C a
-   * member by now, it could lead without that.
+   * A leader died as it proposed C. Started again it waits for nobody, and writes; were C a member
+   * by now, it could lead without that.
    */
   @Test
   void shouldRefuseWhatAnEarlierIncarnationOfTheLeaderHasProposed() {

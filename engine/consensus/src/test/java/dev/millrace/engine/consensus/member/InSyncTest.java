@@ -18,7 +18,8 @@ class InSyncTest {
   private final StillHost host = new StillHost();
   private final Said b = new Said("b", "b:1");
   private final Register register = new Register();
-  private Group group = Objects.requireNonNull(propose(new Proposal.Lead("g", "id", 1, SELF, false)));
+  private Group group =
+      Objects.requireNonNull(propose(new Proposal.Lead("g", "id", 1, SELF, false)));
   private final InSync inSync = new InSync(host, TIMEOUT, group);
 
   private Group propose(Proposal proposal) {

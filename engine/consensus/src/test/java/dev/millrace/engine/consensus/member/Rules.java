@@ -6,8 +6,8 @@ import dev.millrace.engine.consensus.group.Register;
 
 /**
  * The rules of {@link Member} that a simulation can do without, to show what each is for. Two are
- * for what is too rare here, and have tests of their own: what a leader's earlier incarnation has proposed
- * ({@code RegisterTest}), and the lease ({@code InSyncTest}, {@code MemberTest}).
+ * for what is too rare here, and have tests of their own: what a leader's earlier incarnation has
+ * proposed ({@code RegisterTest}), and the lease ({@code InSyncTest}, {@code MemberTest}).
  */
 enum Rules {
   /** None is left out. */

@@ -20,7 +20,8 @@ final class Candidacy {
   private final StateFileWriter stateFile;
   private final Events events;
 
-  Candidacy(World world, Clock clock, Self self, Votes votes, StateFileWriter stateFile, Events events) {
+  Candidacy(
+      World world, Clock clock, Self self, Votes votes, StateFileWriter stateFile, Events events) {
     this.world = world;
     this.clock = clock;
     this.self = self;

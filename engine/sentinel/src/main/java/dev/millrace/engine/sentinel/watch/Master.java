@@ -23,7 +23,10 @@ final class Master extends Server {
 
   long objectivelyDownSince = Clock.NEVER;
 
-  /** Whom this Sentinel wants to replace it, and the number that {@link StateFileWriter} gave to this. */
+  /**
+   * Whom this Sentinel wants to replace it, and the number that {@link StateFileWriter} gave to
+   * this.
+   */
   Vote vote = Vote.NONE;
 
   long voteChange;

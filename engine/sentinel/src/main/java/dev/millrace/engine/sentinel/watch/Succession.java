@@ -14,7 +14,12 @@ final class Succession {
   private final StateFileWriter stateFile;
 
   Succession(
-      Clock clock, Names names, Roster roster, Events events, Scripts scripts, StateFileWriter stateFile) {
+      Clock clock,
+      Names names,
+      Roster roster,
+      Events events,
+      Scripts scripts,
+      StateFileWriter stateFile) {
     this.clock = clock;
     this.names = names;
     this.roster = roster;

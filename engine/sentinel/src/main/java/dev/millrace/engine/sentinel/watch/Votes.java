@@ -94,7 +94,8 @@ final class Votes {
   }
 
   private Map<String, Integer> count(Master master, long epoch) {
-    Stream<Vote> own = stateFile.isSaved(master.voteChange) ? Stream.of(master.vote) : Stream.empty();
+    Stream<Vote> own =
+        stateFile.isSaved(master.voteChange) ? Stream.of(master.vote) : Stream.empty();
     return Stream.concat(own, master.peers.stream().map(peer -> peer.vote))
         .filter(vote -> vote.epoch() == epoch && !vote.leader().isEmpty())
         .collect(Collectors.toMap(Vote::leader, vote -> 1, Integer::sum));
