@@ -143,7 +143,7 @@ final class ActiveExpiry {
         ownCursor = own.scan(ownCursor, look);
         while (!past.isEmpty()) {
           expired++;
-          database.expireNow(past.remove());
+          database.expiry().expireNow(past.remove());
         }
         if (keyspace.clock().nanos() - start >= budgetNanos) {
           keysBehind = isMuch(expired, sampled);
@@ -219,7 +219,7 @@ final class ActiveExpiry {
         long entry = past.remove();
         if (!database.tables().isCopy(entry)) {
           expired++;
-          database.expireNow(entry);
+          database.expiry().expireNow(entry);
         }
       }
     }

@@ -15,6 +15,9 @@ import dev.millrace.engine.struct.EntryVisitor;
  * ExpiryMode#DELETE} an entry met past its expiry is deleted and reported before the method goes
  * on.
  *
+ * <p>This class is the hot path: looking up, writing and deleting one key. The rarer operations are
+ * in {@link KeyExpiry}, {@link KeyMoves} and {@link KeyIteration}, to which these rules apply too.
+ *
  * <p>No method here touches watchers or propagates anything, except through the listeners of {@link
  * Keyspace}. Owned by: executor thread.
  */
@@ -24,9 +27,6 @@ public final class Database {
 
   /** Passed as expiry: what the replaced entry had, or none. */
   public static final long KEEP_EXPIRY = -2;
-
-  private static final long RANDOM_TRIES = 1000;
-  private static final long ALL_VOLATILE_TRIES = 100;
 
   /**
    * How long a synchronous flush frees before it returns: less than a millisecond with the rest
@@ -40,7 +40,9 @@ public final class Database {
   private final Recency recency;
   private final KeyspaceStatistics statistics;
   private final StringChange stringChange;
-  private final LongQueue past = new LongQueue();
+  private final KeyExpiry expiry;
+  private final KeyMoves moves;
+  private final KeyIteration iteration;
 
   /** Exchanged by SWAPDB. */
   private EntryTables tables;
@@ -53,6 +55,24 @@ public final class Database {
     this.statistics = keyspace.statistics();
     this.stringChange = new StringChange(store);
     this.tables = tables;
+    this.expiry = new KeyExpiry(keyspace, this);
+    this.moves = new KeyMoves(keyspace, this);
+    this.iteration = new KeyIteration(keyspace, this);
+  }
+
+  /** EXPIRE, PERSIST and related commands. */
+  public KeyExpiry expiry() {
+    return expiry;
+  }
+
+  /** RENAME, MOVE and COPY of this database's entries. */
+  public KeyMoves moves() {
+    return moves;
+  }
+
+  /** SCAN and RANDOMKEY. */
+  public KeyIteration iteration() {
+    return iteration;
   }
 
   public int index() {
@@ -172,7 +192,7 @@ public final class Database {
       return entry;
     }
     if (keyspace.expiryMode() == ExpiryMode.DELETE) {
-      expire(entry, hash);
+      expiry.expire(entry, hash);
     }
     return 0;
   }
@@ -183,7 +203,7 @@ public final class Database {
   private long occupant(long keyAddress, int keyLength, long hash) {
     long entry = tables.find(keyAddress, keyLength, hash);
     if (entry != 0 && keyspace.expiryMode() == ExpiryMode.DELETE && keyspace.isPast(entry)) {
-      expire(entry, hash);
+      expiry.expire(entry, hash);
       return 0;
     }
     return entry;
@@ -375,52 +395,11 @@ public final class Database {
     tables.aboutToChange(hash);
   }
 
-  /**
-   * Sets when the entry expires, in Unix milliseconds. A time before 1970 counts as 1970.
-   *
-   * @return the entry
-   */
-  public long setExpire(long entry, long hash, long atMillis) {
-    long at = Math.max(0, atMillis);
-    tables.aboutToChange(hash);
-    if (Entry.hasExpiry(entry)) {
-      Entry.putExpireAt(entry, at);
-      noteOwnExpiry(entry, hash);
-      return entry;
-    }
-    if (store.shiftForExpiry(entry, at)) {
-      tables.expiryChanged(entry, hash, false);
-      noteOwnExpiry(entry, hash);
-      return entry;
-    }
-    long moved = store.moved(entry, 0, at);
-    tables.relocated(entry, moved, hash);
-    noteOwnExpiry(moved, hash);
-    return moved;
-  }
-
-  /** A replica's client may have given the entry an expiry, of which its master knows nothing. */
-  private void noteOwnExpiry(long entry, long hash) {
+  /** On a replica, records an expiry set by a local client: the master will not delete that key. */
+  void noteOwnExpiry(long entry, long hash) {
     if (Entry.hasExpiry(entry) && keyspace.expiryMode() == ExpiryMode.HIDE) {
       tables.expiryIsOwn(entry, hash);
     }
-  }
-
-  /** Takes the entry's expiry away; false when it had none. The entry does not move. */
-  public boolean persist(long entry, long hash) {
-    if (!Entry.hasExpiry(entry)) {
-      return false;
-    }
-    tables.aboutToChange(hash);
-    boolean shifted = store.shiftForExpiry(entry, NO_EXPIRY);
-    assert shifted : "an entry without its expiry is smaller";
-    tables.expiryChanged(entry, hash, true);
-    return true;
-  }
-
-  /** When the entry expires, or {@link #NO_EXPIRY}. */
-  public long expireAt(long entry) {
-    return Entry.expireAt(entry);
   }
 
   /**
@@ -457,91 +436,6 @@ public final class Database {
   }
 
   /**
-   * RENAME: puts the entry under another key, of this or another database, with its value, expiry
-   * and access bits. A value outside the entry is handed over, not copied.
-   *
-   * @param to where it goes; that key must be absent there
-   * @return the entry
-   */
-  public long rename(
-      long entry, long hash, Database to, long newKeyAddress, int newKeyLength, long newHash) {
-    // A snapshot that writes the value in slices notes that in it: before it is copied.
-    tables.aboutToChange(hash);
-    long renamed = store.copyUnder(entry, newKeyAddress, newKeyLength, Entry.access(entry));
-    tables.unlink(entry, hash);
-    store.freeShell(entry);
-    to.tables.link(renamed, newHash);
-    to.noteOwnExpiry(renamed, newHash);
-    keyspace.reportAdded(to, renamed);
-    return renamed;
-  }
-
-  /** MOVE: hands the entry over to another database, where its key must be absent. */
-  public void move(long entry, long hash, Database to) {
-    tables.unlink(entry, hash);
-    to.tables.link(entry, hash);
-    to.noteOwnExpiry(entry, hash);
-    keyspace.reportAdded(to, entry);
-  }
-
-  /**
-   * COPY: a copy of the entry under a key that must be absent, of this or another database.
-   *
-   * @return the copy
-   */
-  public long copy(long entry, Database to, long newKeyAddress, int newKeyLength, long newHash) {
-    long copy = store.copyUnder(entry, newKeyAddress, newKeyLength, recency.initial());
-    store.separate(entry, copy);
-    to.tables.link(copy, newHash);
-    to.noteOwnExpiry(copy, newHash);
-    keyspace.reportAdded(to, copy);
-    return copy;
-  }
-
-  // The whole
-
-  /** RANDOMKEY: some live entry, or 0 when none was met in a bounded number of tries. */
-  public long randomKey() {
-    for (long tries = 1; tries <= RANDOM_TRIES && tables.size() > 0; tries++) {
-      long entry = tables.sample(false, keyspace.random());
-      if (entry == 0 || !keyspace.isPast(entry)) {
-        return entry;
-      }
-      if (keyspace.expiryMode() == ExpiryMode.DELETE) {
-        expireNow(entry);
-      } else if (tables.expiring().size() == tables.size() && tries == ALL_VOLATILE_TRIES) {
-        // Perhaps all are past their expiry and wait for the master's word; Redis names one then.
-        return entry;
-      }
-    }
-    return 0;
-  }
-
-  /**
-   * SCAN: one step of a walk that meets every entry present throughout it at least once.
-   *
-   * @param cursor 0 to begin, then what the last call returned
-   * @param visitor sees live entries; it must not change the keyspace
-   * @return the next cursor, 0 at the end
-   */
-  public long scan(long cursor, EntryVisitor visitor) {
-    long next =
-        tables.scan(
-            cursor,
-            entry -> {
-              if (!keyspace.isPast(entry)) {
-                visitor.visit(entry);
-              } else if (keyspace.expiryMode() == ExpiryMode.DELETE) {
-                past.add(entry);
-              }
-            });
-    while (!past.isEmpty()) {
-      expireNow(past.remove());
-    }
-    return next;
-  }
-
-  /**
    * FLUSHDB: the database is empty at once; the memory comes back in slices.
    *
    * @param lazily false to free a first slice before returning, so that a small database is gone
@@ -562,19 +456,6 @@ public final class Database {
     return tables;
   }
 
-  void expireNow(long entry) {
-    expire(entry, keyspace.hashOf(entry));
-  }
-
-  /** Deletes an entry to make room; returns the bytes it occupied. */
-  long evict(long entry) {
-    long bytes = keyspace.inspection().memoryUsage(entry);
-    tables.unlink(entry, keyspace.hashOf(entry));
-    keyspace.reportEvicted(this, entry);
-    keyspace.lazyFree().release(entry);
-    return bytes;
-  }
-
   void joinWalk(SnapshotWalk walk) {
     if (size() > 0) {
       walk.add(index, tables);
@@ -590,11 +471,5 @@ public final class Database {
   void close() {
     tables.clear(keyspace.lazyFree());
     tables.close();
-  }
-
-  private void expire(long entry, long hash) {
-    tables.unlink(entry, hash);
-    keyspace.reportExpired(this, entry);
-    keyspace.lazyFree().release(entry);
   }
 }

@@ -60,7 +60,7 @@ final class Eviction {
       nextDatabase = (nextDatabase + 1) % keyspace.databases();
       long entry = database.tables().sample(policy.isExpiringOnly(), keyspace.random());
       if (entry != 0) {
-        return database.evict(entry);
+        return evict(database, entry);
       }
     }
     return 0;
@@ -73,11 +73,20 @@ final class Eviction {
         long entry = poolEntry[best];
         Database database = keyspace.database(poolDatabase[best]);
         if (database.tables().holds(entry, poolHash[best], policy.isExpiringOnly())) {
-          return database.evict(entry);
+          return evict(database, entry);
         }
       }
     }
     return 0;
+  }
+
+  /** Deletes an entry to make room; returns the bytes it occupied. */
+  private long evict(Database database, long entry) {
+    long bytes = keyspace.inspection().memoryUsage(entry);
+    database.tables().unlink(entry, keyspace.hashOf(entry));
+    keyspace.reportEvicted(database, entry);
+    keyspace.lazyFree().release(entry);
+    return bytes;
   }
 
   /** Adds samples of every database to the pool; false when there is nothing to sample. */

@@ -63,7 +63,7 @@ public final class Slots {
   }
 
   /**
-   * One step of a walk over a slot, as {@link Database#scan} is one over the database: it meets
+   * One step of a walk over a slot, as {@link KeyIteration#scan} is one over the database: it meets
    * every entry present throughout it at least once, whatever changes between the steps.
    *
    * @param cursor 0 to begin, then what the last call returned
@@ -72,7 +72,7 @@ public final class Slots {
    */
   public long scan(int slot, long cursor, EntryVisitor visitor) {
     // The slot's part of the walk over all: its cursors end with the slot, and begin with it alone.
-    long next = database.scan(cursor == 0 ? slot : cursor, visitor);
+    long next = database.iteration().scan(cursor == 0 ? slot : cursor, visitor);
     return (next & SlotHashing.SLOTS - 1) == slot ? next : 0;
   }
 }

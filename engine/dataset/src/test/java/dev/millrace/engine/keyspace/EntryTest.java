@@ -86,12 +86,12 @@ class EntryTest {
   void shouldNeverCopyALargeValueForItsExpiryOrItsName() {
     long entry = fixture.set(0, "big", "b".repeat(100_000));
     long blob = Entry.valueAddress(entry);
-    entry = fixture.db(0).setExpire(entry, fixture.hash("big"), fixture.clock.millis);
+    entry = fixture.db(0).expiry().set(entry, fixture.hash("big"), fixture.clock.millis);
     assertThat(Entry.valueAddress(entry)).isEqualTo(blob);
-    assertThat(fixture.db(0).persist(entry, fixture.hash("big"))).isTrue();
+    assertThat(fixture.db(0).expiry().persist(entry, fixture.hash("big"))).isTrue();
     entry = fixture.rename(0, "big", 0, "large");
     assertThat(Entry.valueAddress(entry)).isEqualTo(blob);
-    fixture.db(0).move(entry, fixture.hash("large"), fixture.db(1));
+    fixture.db(0).moves().move(entry, fixture.hash("large"), fixture.db(1));
     assertThat(Entry.valueAddress(fixture.peek(1, "large"))).isEqualTo(blob);
     long copy = fixture.copy(1, "large", 0, "copy");
     assertThat(Entry.valueAddress(copy)).isNotEqualTo(blob);

@@ -29,7 +29,7 @@ class ExpiryTest {
     List<String> keys = new ArrayList<>();
     long cursor = 0;
     do {
-      cursor = fixture.db(0).scan(cursor, entry -> keys.add(KeyspaceFixture.key(entry)));
+      cursor = fixture.db(0).iteration().scan(cursor, entry -> keys.add(KeyspaceFixture.key(entry)));
     } while (cursor != 0);
     return keys;
   }
@@ -87,7 +87,7 @@ class ExpiryTest {
     assertThat(fixture.keyspace.expireSlice(KeyspaceFixture.AMPLE_NANOS)).isZero();
     assertThat(scanned()).isEmpty();
     assertThat(fixture.expired).isEmpty();
-    assertThat(KeyspaceFixture.key(fixture.db(0).randomKey()))
+    assertThat(KeyspaceFixture.key(fixture.db(0).iteration().randomKey()))
         .as("where all are volatile, Redis names an expired key rather than none")
         .isEqualTo("k");
     fixture.keyspace.expiryMode(ExpiryMode.IGNORE);
@@ -119,7 +119,7 @@ class ExpiryTest {
     fixture.set(1, "own elsewhere", "v", at);
     fixture.set(1, "own and deleted", "v", at);
     fixture.delete(1, "own and deleted");
-    fixture.db(0).setExpire(fixture.peek(0, "later"), fixture.hash("later"), at);
+    fixture.db(0).expiry().set(fixture.peek(0, "later"), fixture.hash("later"), at);
     assertThat(fixture.keyspace.ownExpiring()).isEqualTo(4);
     fixture.clock.millis++;
     assertThat(fixture.keyspace.expireSlice(KeyspaceFixture.AMPLE_NANOS)).isEqualTo(4);
@@ -227,7 +227,7 @@ class ExpiryTest {
       there.add("there" + i);
     }
     fixture.clock.millis++;
-    assertThat(KeyspaceFixture.key(fixture.db(0).randomKey())).isIn(there);
+    assertThat(KeyspaceFixture.key(fixture.db(0).iteration().randomKey())).isIn(there);
     assertThat(scanned()).containsExactlyInAnyOrderElementsOf(there);
     assertThat(fixture.db(0).size()).as("what the scan met was deleted").isEqualTo(50);
     assertThat(fixture.expired).hasSize(50);
@@ -239,12 +239,12 @@ class ExpiryTest {
       String key = "k".repeat(length);
       long entry = fixture.set(0, key, "value of " + length);
       long hash = fixture.hash(key);
-      entry = fixture.db(0).setExpire(entry, hash, fixture.clock.millis + length);
+      entry = fixture.db(0).expiry().set(entry, hash, fixture.clock.millis + length);
       assertThat(KeyspaceFixture.key(entry)).isEqualTo(key);
       assertThat(KeyspaceFixture.string(entry)).isEqualTo("value of " + length);
-      assertThat(fixture.db(0).expireAt(entry)).isEqualTo(fixture.clock.millis + length);
-      assertThat(fixture.db(0).persist(entry, hash)).isTrue();
-      assertThat(fixture.db(0).persist(entry, hash)).isFalse();
+      assertThat(fixture.db(0).expiry().at(entry)).isEqualTo(fixture.clock.millis + length);
+      assertThat(fixture.db(0).expiry().persist(entry, hash)).isTrue();
+      assertThat(fixture.db(0).expiry().persist(entry, hash)).isFalse();
       assertThat(KeyspaceFixture.key(entry)).isEqualTo(key);
       assertThat(KeyspaceFixture.string(entry)).isEqualTo("value of " + length);
     }

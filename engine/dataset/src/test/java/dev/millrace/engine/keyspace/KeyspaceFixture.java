@@ -158,13 +158,13 @@ final class KeyspaceFixture implements AutoCloseable {
     long entry = peek(db, key);
     long hash = hash(key);
     long newHash = hash(newKey);
-    return db(db).rename(entry, hash, db(toDb), staged[0], newKey.length(), newHash);
+    return db(db).moves().rename(entry, hash, db(toDb), staged[0], newKey.length(), newHash);
   }
 
   long copy(int db, String key, int toDb, String newKey) {
     long entry = peek(db, key);
     long newHash = hash(newKey);
-    return db(db).copy(entry, db(toDb), staged[0], newKey.length(), newHash);
+    return db(db).moves().copy(entry, db(toDb), staged[0], newKey.length(), newHash);
   }
 
   static String string(long entry) {

@@ -148,7 +148,7 @@ class KeyspaceModelTest {
           }
         }
         case 78 -> {
-          long entry = fixture.db(db).randomKey();
+          long entry = fixture.db(db).iteration().randomKey();
           if (entry != 0) {
             assertThat(live(db, KeyspaceFixture.key(entry))).as(context).isNotNull();
           }
@@ -165,7 +165,7 @@ class KeyspaceModelTest {
       assertThat(entry != 0).as(context).isEqualTo(before != null);
       if (before != null) {
         long at = fixture.clock.millis + random.nextInt(3000);
-        long moved = fixture.db(db).setExpire(entry, fixture.hash(key), at);
+        long moved = fixture.db(db).expiry().set(entry, fixture.hash(key), at);
         Content after = new Content(before.value(), at);
         assertThat(KeyspaceFixture.content(moved)).as(context).isEqualTo(after);
         model.get(db).put(key, after);
@@ -175,7 +175,7 @@ class KeyspaceModelTest {
     void persist(int db, String key, @Nullable Content before) {
       long entry = fixture.findForWrite(db, key);
       if (before != null) {
-        assertThat(fixture.db(db).persist(entry, fixture.hash(key)))
+        assertThat(fixture.db(db).expiry().persist(entry, fixture.hash(key)))
             .as(context)
             .isEqualTo(before.expireAt() != Database.NO_EXPIRY);
         Content after = new Content(before.value(), Database.NO_EXPIRY);
@@ -241,7 +241,7 @@ class KeyspaceModelTest {
       }
       fixture.delete(to, key);
       long entry = fixture.findForWrite(db, key);
-      fixture.db(db).move(entry, fixture.hash(key), fixture.db(to));
+      fixture.db(db).moves().move(entry, fixture.hash(key), fixture.db(to));
       model.get(db).remove(key);
       model.get(to).put(key, before);
     }
@@ -310,7 +310,7 @@ class KeyspaceModelTest {
     Set<String> seen = new HashSet<>();
     long cursor = 0;
     do {
-      cursor = run.fixture.db(0).scan(cursor, entry -> seen.add(KeyspaceFixture.key(entry)));
+      cursor = run.fixture.db(0).iteration().scan(cursor, entry -> seen.add(KeyspaceFixture.key(entry)));
       for (int i = 0; i < 20; i++) {
         String key = run.anyKey();
         if (run.random.nextInt(3) == 0) {

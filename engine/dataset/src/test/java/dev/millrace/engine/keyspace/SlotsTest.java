@@ -59,7 +59,7 @@ class SlotsTest {
     Set<String> shown = new HashSet<>();
     long cursor = 0;
     do {
-      cursor = fixture.db(0).scan(cursor, entry -> shown.add(KeyspaceFixture.key(entry)));
+      cursor = fixture.db(0).iteration().scan(cursor, entry -> shown.add(KeyspaceFixture.key(entry)));
     } while (cursor != 0);
     assertThat(shown).isEqualTo(ours);
     assertThat(fixture.keyspace.shown(fixture.db(0))).isEqualTo(30);
@@ -173,7 +173,7 @@ class SlotsTest {
     do {
       cursor =
           fixture
-              .db(0)
+              .db(0).iteration()
               .scan(
                   cursor,
                   entry -> {
@@ -200,7 +200,7 @@ class SlotsTest {
       draws.put("alone" + i, 0);
     }
     for (int i = 0; i < 200 * 200; i++) {
-      draws.merge(KeyspaceFixture.key(fixture.db(0).randomKey()), 1, Integer::sum);
+      draws.merge(KeyspaceFixture.key(fixture.db(0).iteration().randomKey()), 1, Integer::sum);
     }
     // Five standard deviations around 200.
     assertThat(draws.values()).allMatch(times -> times > 130 && times < 270);

@@ -95,8 +95,8 @@ class SnapshotWalkTest {
       switch (i % 7) {
         case 0 -> fixture.set(db, key, "other");
         case 1 -> fixture.delete(db, key);
-        case 2 -> fixture.db(db).setExpire(entry, fixture.hash(key), 4_000_000_000_000L);
-        case 3 -> fixture.db(db).persist(entry, fixture.hash(key));
+        case 2 -> fixture.db(db).expiry().set(entry, fixture.hash(key), 4_000_000_000_000L);
+        case 3 -> fixture.db(db).expiry().persist(entry, fixture.hash(key));
         case 4 -> fixture.db(db).reserveString(entry, fixture.hash(key), 5000);
         case 5 -> fixture.rename(db, key, (db + 1) % DATABASES, "renamed" + i);
         default -> {

@@ -141,7 +141,7 @@ class HashTypeTest {
       }
       fixture.delete(to);
       long hash = fixture.hash(to);
-      fixture.db().copy(entry, fixture.db(), fixture.stage(0, to), to.length(), hash);
+      fixture.db().moves().copy(entry, fixture.db(), fixture.stage(0, to), to.length(), hash);
       model.put(to, new LinkedHashMap<>(model.get(key)));
       check(to);
     }

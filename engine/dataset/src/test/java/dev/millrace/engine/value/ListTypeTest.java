@@ -186,7 +186,7 @@ class ListTypeTest {
       fixture.delete("copy");
       long entry = fixture.entry(key);
       long hash = fixture.hash("copy");
-      fixture.db().copy(entry, fixture.db(), fixture.stage(0, "copy"), 4, hash);
+      fixture.db().moves().copy(entry, fixture.db(), fixture.stage(0, "copy"), 4, hash);
       assertThat(contents(fixture, "copy")).as(where).isEqualTo(model.get(key));
       fixture.delete("copy");
     }

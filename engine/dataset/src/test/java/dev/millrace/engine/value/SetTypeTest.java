@@ -161,7 +161,7 @@ class SetTypeTest {
       }
       fixture.delete(to);
       long hash = fixture.hash(to);
-      fixture.db().copy(entry, fixture.db(), fixture.stage(0, to), to.length(), hash);
+      fixture.db().moves().copy(entry, fixture.db(), fixture.stage(0, to), to.length(), hash);
       model.put(to, new TreeSet<>(model.get(key)));
       numbersOnly.put(to, numbersOnly.get(key));
       check(to);

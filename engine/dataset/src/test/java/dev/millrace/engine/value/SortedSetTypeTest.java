@@ -171,7 +171,7 @@ class SortedSetTypeTest {
       }
       fixture.delete(to);
       long hash = fixture.hash(to);
-      fixture.db().copy(entry, fixture.db(), fixture.stage(0, to), to.length(), hash);
+      fixture.db().moves().copy(entry, fixture.db(), fixture.stage(0, to), to.length(), hash);
       model.put(to, new HashMap<>(model.get(key)));
       check(to);
     }

@@ -62,7 +62,7 @@ final class DatasetDigest {
       long cursor = 0;
       do {
         cursor =
-            database.scan(
+            database.iteration().scan(
                 cursor,
                 entry -> {
                   byte[] one = new byte[Sha1Mix.BYTES];

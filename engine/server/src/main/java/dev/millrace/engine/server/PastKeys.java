@@ -101,7 +101,7 @@ public final class PastKeys implements AutoCloseable {
         Queue<Long> found = new ArrayDeque<>();
         long cursor = 0;
         do {
-          cursor = database.scan(cursor, found::add);
+          cursor = database.iteration().scan(cursor, found::add);
           while (!found.isEmpty()) {
             long entry = found.remove();
             long key = Entry.keyAddress(entry);

@@ -213,7 +213,7 @@ class KeyspaceSnapshotTest {
       do {
         cursor =
             keyspace
-                .database(database)
+                .database(database).iteration()
                 .scan(
                     cursor,
                     entry ->

@@ -220,7 +220,7 @@ final class DumpCommands implements CommandGroup {
     }
     Database aside = call.keyspace().aside();
     if (old != 0) {
-      database.move(old, hash, aside);
+      database.moves().move(old, hash, aside);
     }
     long entry = 0;
     try {
@@ -237,7 +237,7 @@ final class DumpCommands implements CommandGroup {
       throw BAD_FORMAT;
     } finally {
       if (old != 0 && entry == 0) {
-        aside.move(old, hash, database);
+        aside.moves().move(old, hash, database);
       }
     }
     if (entry == 0) {

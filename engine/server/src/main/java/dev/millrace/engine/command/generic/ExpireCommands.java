@@ -127,7 +127,7 @@ final class ExpireCommands implements CommandGroup {
       event = "del";
       call.effect(2).argument(DEL).argument(call.address(1), call.length(1));
     } else {
-      database.setExpire(entry, hash, Math.max(0, at));
+      database.expiry().set(entry, hash, Math.max(0, at));
       if (inSeconds || relative) {
         propagate(call, at);
       }
@@ -208,7 +208,7 @@ final class ExpireCommands implements CommandGroup {
     Database database = call.database();
     long hash = call.keyHash(1);
     long entry = database.findForWrite(call.address(1), call.length(1), hash);
-    if (entry == 0 || !database.persist(entry, hash)) {
+    if (entry == 0 || !database.expiry().persist(entry, hash)) {
       call.reply().integer(0);
       return;
     }

@@ -103,7 +103,7 @@ final class IterationCommands implements CommandGroup {
     long cursor = 0;
     do {
       cursor =
-          database.scan(
+          database.iteration().scan(
               cursor,
               entry -> {
                 long key = Entry.keyAddress(entry);
@@ -124,7 +124,7 @@ final class IterationCommands implements CommandGroup {
     found.clear();
     long stepsLeft = options.steps();
     do {
-      cursor = database.scan(cursor, found::add);
+      cursor = database.iteration().scan(cursor, found::add);
     } while (cursor != 0 && stepsLeft-- > 0 && found.size() < options.count());
     ReplyWriter reply = call.reply();
     reply.array(2);
@@ -151,7 +151,7 @@ final class IterationCommands implements CommandGroup {
   }
 
   private void randomKey(Call call) {
-    long entry = call.database().randomKey();
+    long entry = call.database().iteration().randomKey();
     call.expiredApart();
     if (entry == 0) {
       call.reply().nullBulk();

@@ -120,7 +120,7 @@ final class RenameCommands implements CommandGroup {
       }
       database.delete(replaced, newHash);
     }
-    database.rename(entry, hash, database, call.address(2), call.length(2), newHash);
+    database.moves().rename(entry, hash, database, call.address(2), call.length(2), newHash);
     call.changed();
     call.keyChanged(1);
     call.keyChanged(2);
@@ -164,7 +164,7 @@ final class RenameCommands implements CommandGroup {
       }
       target.delete(replaced, targetHash);
     }
-    source.copy(entry, target, call.address(2), call.length(2), targetHash);
+    source.moves().copy(entry, target, call.address(2), call.length(2), targetHash);
     call.changed();
     call.keyChanged(target, call.address(2), call.length(2), targetHash);
     call.notify(KeyspaceEvents.GENERIC, "copy_to", target, call.address(2), call.length(2));
@@ -183,7 +183,7 @@ final class RenameCommands implements CommandGroup {
       call.reply().integer(0);
       return;
     }
-    source.move(entry, hash, target);
+    source.moves().move(entry, hash, target);
     call.changed();
     call.keyChanged(1);
     call.keyChanged(target, call.address(1), call.length(1), hash);

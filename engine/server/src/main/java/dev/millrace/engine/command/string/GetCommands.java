@@ -144,7 +144,7 @@ final class GetCommands implements CommandGroup {
     if (expires && !options.expiry.relative && isPast(call, expireAt)) {
       delete(call, entry);
     } else if (expires) {
-      database.setExpire(entry, call.keyHash(1), expireAt);
+      database.expiry().set(entry, call.keyHash(1), expireAt);
       call.changed();
       call.keyChanged(1);
       call.notify(KeyspaceEvents.GENERIC, "expire", 1);
@@ -152,7 +152,7 @@ final class GetCommands implements CommandGroup {
           .argument(PEXPIREAT)
           .argument(call.address(1), call.length(1))
           .argument(expireAt);
-    } else if (options.persists && database.persist(entry, call.keyHash(1))) {
+    } else if (options.persists && database.expiry().persist(entry, call.keyHash(1))) {
       call.changed();
       call.keyChanged(1);
       call.notify(KeyspaceEvents.GENERIC, "persist", 1);

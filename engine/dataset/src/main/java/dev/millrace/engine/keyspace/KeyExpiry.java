@@ -1,0 +1,76 @@
+package dev.millrace.engine.keyspace;
+
+/**
+ * Sets, removes and enforces the expiry of one database's entries.
+ *
+ * <p>The expiry is stored inside the entry, so adding one may move the entry. Every method leaves
+ * an entry in the table of expiring entries exactly when it has an expiry.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class KeyExpiry {
+  private final Keyspace keyspace;
+  private final Database database;
+  private final EntryStore store;
+
+  KeyExpiry(Keyspace keyspace, Database database) {
+    this.keyspace = keyspace;
+    this.database = database;
+    this.store = keyspace.store();
+  }
+
+  /**
+   * Sets when the entry expires, in Unix milliseconds. A time before 1970 counts as 1970.
+   *
+   * @return the entry
+   */
+  public long set(long entry, long hash, long atMillis) {
+    long at = Math.max(0, atMillis);
+    EntryTables tables = database.tables();
+    tables.aboutToChange(hash);
+    if (Entry.hasExpiry(entry)) {
+      Entry.putExpireAt(entry, at);
+      database.noteOwnExpiry(entry, hash);
+      return entry;
+    }
+    if (store.shiftForExpiry(entry, at)) {
+      tables.expiryChanged(entry, hash, false);
+      database.noteOwnExpiry(entry, hash);
+      return entry;
+    }
+    long moved = store.moved(entry, 0, at);
+    tables.relocated(entry, moved, hash);
+    database.noteOwnExpiry(moved, hash);
+    return moved;
+  }
+
+  /** Takes the entry's expiry away; false when it had none. The entry does not move. */
+  public boolean persist(long entry, long hash) {
+    if (!Entry.hasExpiry(entry)) {
+      return false;
+    }
+    EntryTables tables = database.tables();
+    tables.aboutToChange(hash);
+    boolean shifted = store.shiftForExpiry(entry, Database.NO_EXPIRY);
+    assert shifted : "an entry without its expiry is smaller";
+    tables.expiryChanged(entry, hash, true);
+    return true;
+  }
+
+  /** When the entry expires, or {@link Database#NO_EXPIRY}. */
+  public long at(long entry) {
+    return Entry.expireAt(entry);
+  }
+
+  /** As {@link #expire}, for a caller that does not have the key's hash. */
+  void expireNow(long entry) {
+    expire(entry, keyspace.hashOf(entry));
+  }
+
+  /** Deletes an entry that is past its expiry; the listener sees its key before it is freed. */
+  void expire(long entry, long hash) {
+    database.tables().unlink(entry, hash);
+    keyspace.reportExpired(database, entry);
+    keyspace.lazyFree().release(entry);
+  }
+}

@@ -1,0 +1,63 @@
+package dev.millrace.engine.keyspace;
+
+/**
+ * Moves or copies an entry of one database to another key or another database.
+ *
+ * <p>The target key must be absent. A value stored outside its entry always has exactly one owner:
+ * a move hands it over, a copy duplicates it. The target is reported as a new key.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class KeyMoves {
+  private final Keyspace keyspace;
+  private final Database from;
+  private final EntryStore store;
+
+  KeyMoves(Keyspace keyspace, Database from) {
+    this.keyspace = keyspace;
+    this.from = from;
+    this.store = keyspace.store();
+  }
+
+  /**
+   * RENAME: puts the entry under another key, of this or another database, with its value, expiry
+   * and access bits. A value outside the entry is handed over, not copied.
+   *
+   * @param to where it goes; that key must be absent there
+   * @return the entry
+   */
+  public long rename(
+      long entry, long hash, Database to, long newKeyAddress, int newKeyLength, long newHash) {
+    // A snapshot that writes the value in slices notes that in it: before it is copied.
+    from.tables().aboutToChange(hash);
+    long renamed = store.copyUnder(entry, newKeyAddress, newKeyLength, Entry.access(entry));
+    from.tables().unlink(entry, hash);
+    store.freeShell(entry);
+    add(renamed, newHash, to);
+    return renamed;
+  }
+
+  /** MOVE: hands the entry over to another database, where its key must be absent. */
+  public void move(long entry, long hash, Database to) {
+    from.tables().unlink(entry, hash);
+    add(entry, hash, to);
+  }
+
+  /**
+   * COPY: a copy of the entry under a key that must be absent, of this or another database.
+   *
+   * @return the copy
+   */
+  public long copy(long entry, Database to, long newKeyAddress, int newKeyLength, long newHash) {
+    long copy = store.copyUnder(entry, newKeyAddress, newKeyLength, keyspace.recency().initial());
+    store.separate(entry, copy);
+    add(copy, newHash, to);
+    return copy;
+  }
+
+  private void add(long entry, long hash, Database to) {
+    to.tables().link(entry, hash);
+    to.noteOwnExpiry(entry, hash);
+    keyspace.reportAdded(to, entry);
+  }
+}
