@@ -30,50 +30,28 @@ import org.slf4j.LoggerFactory;
  * has it the right number of arguments, may this client run it now, is it queued by a transaction;
  * then it runs, and its effects go to the stream as one unit.
  *
+ * <p>This class is the hot path. {@link ErrorReplies} answers a command that is refused or fails;
+ * {@link WaiterDispatch} resumes one that was blocked on a key.
+ *
  * <p>Owned by: executor thread.
  */
 public final class Dispatcher implements TransactionRunner, ScriptRunner {
-  private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
-  private static final String MEMORY_REFUSED =
-      "OOM the operating system refused to allocate memory for this command.";
-  private static final byte[] MAINT_NOTIFICATIONS =
-      "maint_notifications".getBytes(StandardCharsets.US_ASCII);
-
   private final Call call;
   private final Effects effects;
   private final Effects.Sink sink;
   private final Gatekeeper[] gatekeepers;
   private final CallObserver[] observers;
   private final Request queued = new Request();
-  private final Request served = new Request();
-  private final Attempted attempted = new Attempted();
   private final Statistics statistics;
   private final UnexpectedErrors unexpectedErrors;
-  private final WebRequests webRequests = new WebRequests();
+  private final ErrorReplies errors;
+  private final WaiterDispatch waiters;
   private @Nullable String busy;
   private UnitEnd unitEnd = client -> {};
   private AccessCheck access = AccessCheck.NONE;
 
   /** Null while this server has all keys. */
   private @Nullable SlotCheck slots;
-
-  /** A waiting client's turn, as the work of its command. */
-  private static final class Attempted implements CommandHandler {
-    private @Nullable KeyAttempt attempt;
-    private int argument;
-    private boolean answered;
-
-    void begin(KeyAttempt with, int key) {
-      attempt = with;
-      argument = key;
-    }
-
-    @Override
-    public void run(Call call) {
-      answered = true; // by an error, if it comes to that
-      answered = Objects.requireNonNull(attempt).attempt(call, argument);
-    }
-  }
 
   /** Is told that a unit is over, its effects in the stream and its reply written. */
   @FunctionalInterface
@@ -97,6 +75,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     this.unexpectedErrors = new UnexpectedErrors(statistics);
     this.gatekeepers = gatekeepers.toArray(new Gatekeeper[0]);
     this.observers = observers.toArray(new CallObserver[0]);
+    this.errors = new ErrorReplies(call, statistics, this.observers);
+    this.waiters = new WaiterDispatch(this, call, effects, sink);
   }
 
   /**
@@ -114,7 +94,7 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     } catch (MemoryRefusedError error) {
       // Before the command ran: it could not be judged, or not be queued.
       client.transaction().abort();
-      replyFailure(client, replyMark, error);
+      errors.failed(client, replyMark, error);
     }
     unitEnd.ended(client);
     call.current(null);
@@ -133,7 +113,7 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     if (refusal == null && slots != null && !client.isMasterOrInternal()) {
       String elsewhere = slots.redirection(client, request, command);
       if (elsewhere != null) {
-        redirect(client, command, elsewhere);
+        errors.redirect(client, command, elsewhere);
         return startNanos;
       }
     }
@@ -141,7 +121,7 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
       refusal = refusal(client, request, command, judged);
     }
     if (refusal != null) {
-      refuse(client, request, command, refusal);
+      errors.refuse(client, request, command, refusal);
       return startNanos;
     }
     if (transaction.isOpen()
@@ -206,22 +186,20 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
   private @Nullable Command resolve(Client client, Request request) {
     Command command = (Command) request.command();
     if (command == null) {
-      if (!webRequests.end(client, request)) {
-        refuse(client, request, null, UnknownCommand.refusal(request));
-      }
+      errors.unknownCommand(client, request);
       return null;
     }
     if (command.isContainer() && request.argc() > 1) {
       Command child =
           command.subcommands().get(UnknownCommand.shown(request, 1).toLowerCase(Locale.ROOT));
       if (child == null) {
-        refuseSubcommand(client, request, command);
+        errors.unknownSubcommand(client, request, command);
         return null;
       }
       command = child;
     }
     if (!command.accepts(request.argc())) {
-      refuse(
+      errors.refuse(
           client,
           request,
           command,
@@ -229,17 +207,6 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
       return null;
     }
     return command;
-  }
-
-  private void refuseSubcommand(Client client, Request request, Command container) {
-    String text = UnknownCommand.refusal(request, container);
-    if (request.is(1, MAINT_NOTIFICATIONS)) {
-      // Client libraries ask for it at each connect to see whether it is there: nobody's error.
-      client.transaction().abort();
-      client.reply().error(text);
-    } else {
-      refuse(client, request, null, text);
-    }
   }
 
   /** Why this client may not run that command, whatever state the server is in. */
@@ -300,42 +267,6 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     return null;
   }
 
-  private void refuse(Client client, Request request, @Nullable Command command, String text) {
-    client.transaction().abort();
-    statistics.errorReplied(text);
-    if (command == null) {
-      client.reply().error(text);
-      return;
-    }
-    command.statistics().rejected();
-    if (command.has(Trait.RUNS_QUEUE)) {
-      // Redis tells an EXEC that cannot run why, under the code that ends a transaction.
-      abortTransaction(client);
-      client.reply().error("EXECABORT Transaction discarded because of: " + withoutCode(text));
-    } else {
-      client.reply().error(text);
-    }
-    for (CallObserver observer : observers) {
-      observer.refused(client, request, command);
-    }
-  }
-
-  /** Its keys are elsewhere; a transaction that was to run is over, one that is open is spoilt. */
-  private void redirect(Client client, Command command, String text) {
-    if (command.has(Trait.RUNS_QUEUE)) {
-      abortTransaction(client);
-    } else {
-      client.transaction().abort();
-    }
-    statistics.errorReplied(text);
-    command.statistics().rejected();
-    client.reply().error(text);
-  }
-
-  private static String withoutCode(String text) {
-    return text.startsWith("ERR ") ? text.substring(4) : text;
-  }
-
   private long run(
       Client client, Request request, Command command, long nowMillis, long startNanos) {
     CommandHandler handler = command.handler();
@@ -367,7 +298,7 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
    *
    * @return whether it failed
    */
-  private boolean work(
+  boolean work(
       Client client, Request request, Command command, CommandHandler handler, long nowMillis) {
     call.begin(client, request, command, nowMillis);
     if (command.touchesData()) {
@@ -382,26 +313,14 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
       failed = client.reply().errors() != errorsBefore && !command.has(Trait.RUNS_QUEUE);
     } catch (CommandError | MemoryRefusedError error) {
       failed = true;
-      replyFailure(client, replyMark, error);
+      errors.failed(client, replyMark, error);
     }
     call.end();
     return failed;
   }
 
-  /** What the system has no memory for is answered so, and others go on. */
-  private void replyFailure(Client client, long replyMark, Throwable failure) {
-    String text = MEMORY_REFUSED;
-    if (failure instanceof CommandError error) {
-      text = error.reply();
-    } else {
-      LOG.warn("A command failed: {}", failure.getMessage());
-      client.reply().truncate(replyMark);
-    }
-    statistics.errorReplied(text);
-    client.reply().error(text);
-  }
-
-  private void ended(Client client, Request request, Command command, long nanos) {
+  /** Notifies the observers that a command has finished. */
+  void ended(Client client, Request request, Command command, long nanos) {
     for (CallObserver observer : observers) {
       observer.ran(client, request, command, nanos);
     }
@@ -412,38 +331,9 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     return call.waiters().hasReady();
   }
 
-  /**
-   * Serves the clients that wait for keys which are ready, each as a unit of its own; between two
-   * units.
-   *
-   * @param server what to do for each client: {@link #serve}, and what the caller adds to it
-   */
-  public void serveReady(KeyWaiters.Server server) {
-    call.waiters().serveReady(server);
-    flushEffects();
-  }
-
-  /**
-   * Makes one attempt of a waiting client.
-   *
-   * @return whether the client was answered
-   */
-  public boolean serve(
-      Client client, KeyWait wait, KeyAttempt attempt, int argument, long nowMillis) {
-    long startNanos = System.nanoTime();
-    flushEffects(); // what expired before this one's turn is no part of its unit
-    client.selectBlocked(served);
-    attempted.begin(attempt, argument);
-    boolean failed = work(client, served, wait.command(), attempted, nowMillis);
-    boolean answered = attempted.answered;
-    effects.flushTo(sink);
-    long nanos = System.nanoTime() - startNanos;
-    wait.spent(nanos);
-    wait.command().statistics().ended(nanos, failed);
-    if (answered) {
-      ended(client, served, wait.command(), wait.spentNanos());
-    }
-    return answered;
+  /** Serves the clients that are blocked on keys. */
+  WaiterDispatch waiters() {
+    return waiters;
   }
 
   @Override
@@ -524,11 +414,11 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     Client client = outer.client();
     Transaction transaction = client.transaction();
     if (transaction.isAborted()) {
-      abortTransaction(client);
+      errors.discardTransaction(client);
       throw new CommandError("EXECABORT Transaction discarded because of previous errors.");
     }
     if (outer.watches().mustAbort(client.watcher())) {
-      abortTransaction(client);
+      errors.discardTransaction(client);
       client.reply().nullArray();
       return;
     }
@@ -561,17 +451,11 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     if (!client.user().mayDoAll()) {
       String denied = access.refusalInExec(client, queued, command);
       if (denied != null) {
-        statistics.errorReplied(denied);
-        client.reply().error(denied);
+        errors.reply(client, denied);
         return at;
       }
     }
     return run(client, queued, command, nowMillis, at);
-  }
-
-  private void abortTransaction(Client client) {
-    call.watches().unwatch(client.watcher());
-    client.transaction().close();
   }
 
   /** Writes effects that arose outside any command (expiry, eviction) to the stream. */

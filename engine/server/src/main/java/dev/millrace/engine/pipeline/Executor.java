@@ -408,12 +408,12 @@ public final class Executor implements Runnable {
   private void serveReady() {
     // The unit that made a key ready may have taken long enough for it to expire.
     clock.refresh();
-    dispatcher.serveReady(server);
+    dispatcher.waiters().serveReady(server);
   }
 
   private boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument) {
     long offset = stream.offset();
-    boolean answered = dispatcher.serve(client, wait, attempt, argument, clock.getAsLong());
+    boolean answered = dispatcher.waiters().serve(client, wait, attempt, argument, clock.getAsLong());
     if (stream.offset() != offset) {
       client.wroteUpTo(stream.offset());
     }
