@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
  * <p>Always {@code durable <= written} (L2). A segment goes only when no restart needs it, a
  * retention limit asks for it, and no pin refers to it (L3).
  *
+ * <p>This class owns the offsets and the lock under which the log's structure changes. The
+ * structure itself is in {@link HeldSegments}, {@link HeldBases} and {@link ManifestFile}.
+ *
  * <p>Threads: offsets, {@link #held}, {@link #pin} and {@link #segments} never block and may be
  * used by any thread, the executor included. Everything else does I/O and is for other threads.
  */
@@ -38,34 +41,27 @@ public final class SegmentedLog implements AutoCloseable {
   private final LongSupplier clockMillis;
   private final Recovery recovery;
   private final LogNotes notes;
-  private final PinSet pins = new PinSet();
 
   // Guards changes of manifest, segments and bases, and is held during their I/O. Never taken by
   // the executor.
   private final ReentrantLock structure = new ReentrantLock();
   private final Condition changed = structure.newCondition();
-  private Manifest manifest;
-  private LateSteps late;
-  // Set once; read by all.
-  private volatile boolean listed;
+  private final ManifestFile manifest;
+  private final HeldSegments segments;
+  private final HeldBases bases;
   private boolean closed;
   private @Nullable LogWriter writer;
   // Over what the open segment holds, while it has no writer.
   private int openCrc;
 
   // Replaced whole, by whoever holds the lock; read by all.
-  private volatile Segment[] segments;
-  private volatile List<BaseInfo> bases;
   private volatile LogOptions options;
   private volatile ReplicationHistory history;
-  private volatile long followedFrom = Long.MAX_VALUE;
 
   // Written by the journal thread, read by all.
   private volatile long written;
   private volatile long durable;
-  // Written before a segment is deleted, see retire(); the room after it.
-  private volatile long firstHeld;
-  private volatile long roomBytes = Long.MAX_VALUE;
+
   private volatile @Nullable BaseDraft draft;
 
   SegmentedLog(
@@ -81,17 +77,14 @@ public final class SegmentedLog implements AutoCloseable {
     this.scanner = scanner;
     this.clockMillis = clockMillis;
     this.notes = new LogNotes(ledger, clockMillis);
-    this.manifest = found.manifest();
-    this.late = found.late();
-    this.listed = found.listed();
-    this.segments = found.segments().toArray(Segment[]::new);
-    this.bases = found.bases();
+    this.manifest = new ManifestFile(store, options.name(), found);
+    this.bases = new HeldBases(store, ledger, clockMillis, manifest, found.bases());
+    this.segments = new HeldSegments(store, ledger, clockMillis, bases, found.segments());
     this.history = found.recovery().history();
     this.recovery = found.recovery();
     this.openCrc = (int) found.openCrc().getValue();
     this.written = recovery.end();
     this.durable = recovery.end();
-    this.firstHeld = segments[0].start();
   }
 
   /**
@@ -157,22 +150,14 @@ public final class SegmentedLog implements AutoCloseable {
   /** What is on disk and may be served. Any thread. */
   public OffsetRange held() {
     // End before start: a segment let go in between only makes the range smaller.
-    long end = written;
-    long start = firstHeld;
-    for (Segment segment : segments) {
-      if (segment.isRotten()) {
-        start = Math.max(start, segment.end(end));
-      }
-    }
-    return new OffsetRange(Math.min(start, end), end);
+    return segments.held(written);
   }
 
   /**
    * Where the open segment begins; the executor rolls when it has grown long enough. Any thread.
    */
   public long openSegmentStart() {
-    Segment[] all = segments;
-    return all[all.length - 1].start();
+    return segments.open().start();
   }
 
   /** Offset up to which the stream is in files, readable by anyone. Never decreases. Any thread. */
@@ -190,23 +175,23 @@ public final class SegmentedLog implements AutoCloseable {
    * counted as room. Any thread.
    */
   public long roomBytes() {
-    return roomBytes;
+    return segments.roomBytes();
   }
 
   /** Whether a restart recovers from it: not before its first base, when it began beyond 0. */
   public boolean isRecoverable() {
-    return listed;
+    return manifest.isListed();
   }
 
   /** The segments, oldest first. Any thread. */
   public List<SegmentInfo> segments() {
     long end = written;
-    return Arrays.stream(segments).map(s -> s.info(end)).toList();
+    return Arrays.stream(segments.all()).map(s -> s.info(end)).toList();
   }
 
   /** The bases, newest first. Any thread. */
   public List<BaseInfo> bases() {
-    return bases;
+    return bases.all();
   }
 
   /**
@@ -215,14 +200,7 @@ public final class SegmentedLog implements AutoCloseable {
    * @return null when the log does not reach back that far any more
    */
   public @Nullable Pin pin(long offset) {
-    Pin pin = pins.add(offset);
-    // After it was added: retire() first says what it wants to delete, then looks for pins, so one
-    // of the two sees the other.
-    if (offset < firstHeld) {
-      pin.close();
-      return null;
-    }
-    return pin;
+    return segments.pin(offset);
   }
 
   /**
@@ -233,12 +211,12 @@ public final class SegmentedLog implements AutoCloseable {
    * @param offset {@link Long#MAX_VALUE} when nobody follows any more
    */
   public void keepFor(long offset) {
-    followedFrom = offset;
+    segments.keepFor(offset);
   }
 
   /** Whether somebody holds a part of the log. */
   public boolean isPinned() {
-    return pins.leastOffset() != Long.MAX_VALUE;
+    return segments.isPinned();
   }
 
   /** Opens the log for sending from {@code offset} on; null when that is not held (any more). */
@@ -288,7 +266,7 @@ public final class SegmentedLog implements AutoCloseable {
    * @param offset where the master says the dataset stands
    */
   public BaseDraft newRestartBase(long offset) throws IOException {
-    return new BaseDraft(this, offset, pins.add(Long.MAX_VALUE), 0);
+    return new BaseDraft(this, offset, segments.emptyPin(), 0);
   }
 
   /** Opens a base for sending; it stays readable when it is retired meanwhile. */
@@ -321,17 +299,15 @@ public final class SegmentedLog implements AutoCloseable {
     try {
       Check.that(writer == null, "the journal is still at work");
       Check.that(!isPinned(), "the log is still pinned");
-      RecoveredLog found = next.of(segments);
-      manifest = found.manifest();
-      late = found.late();
-      listed = true;
-      segments = found.segments().toArray(Segment[]::new);
-      bases = found.bases();
+      RecoveredLog found = next.of(segments.all());
+      manifest.replace(found);
+      segments.replace(found.segments());
+      bases.replace(found.bases());
       history = found.recovery().history();
       openCrc = (int) found.openCrc().getValue();
       written = found.recovery().end();
       durable = written;
-      firstHeld = segments[0].start();
+      segments.holdAll();
     } finally {
       structure.unlock();
     }
@@ -350,8 +326,7 @@ public final class SegmentedLog implements AutoCloseable {
     structure.lock();
     try {
       Check.that(writer == null && !closed, "a log has one journal");
-      Segment[] all = segments;
-      LogWriter opened = new LogWriter(this, all[all.length - 1], openCrc);
+      LogWriter opened = new LogWriter(this, segments.open(), openCrc);
       writer = opened;
       return opened;
     } finally {
@@ -387,12 +362,8 @@ public final class SegmentedLog implements AutoCloseable {
     structure.lock();
     try {
       Check.that(segment.start() == written, "a gap before a segment", segment.start(), written);
-      if (listed) {
-        write(manifest.plus(segment.name()));
-      }
-      Segment[] all = Arrays.copyOf(segments, segments.length + 1);
-      all[all.length - 1] = segment;
-      segments = all;
+      manifest.addSegment(segment.name());
+      segments.add(segment);
       changed.signalAll();
     } finally {
       structure.unlock();
@@ -400,48 +371,13 @@ public final class SegmentedLog implements AutoCloseable {
     retire();
   }
 
-  /**
-   * Makes a finished draft the base.
-   *
-   * <pre>
-   * 1. the draft is forced           crash: a leftover temporary file, removed at start
-   * 2. unlearn one of that offset    crash: the old one stands; its length is not known any more
-   * 3. rename, force the directory   crash: a base that the manifest does not list, removed at start
-   * 4. replace the manifest          crash: the new base stands; the older one is retired at start
-   * 5. note it in the ledger         crash: its length is not known, so not compared
-   * 6. retire older bases, then segments
-   * </pre>
-   */
+  /** Makes a finished draft the base. Crash steps: see {@link HeldBases#adopt}. */
   void adopt(BaseDraft draft) throws IOException {
-    BaseName name = new BaseName(draft.offset());
     structure.lock();
     try {
       awaitSegmentAt(draft.offset());
-      if (bases.stream().anyMatch(b -> b.offset() == draft.offset())) {
-        // It takes that one's name: what the ledger says of its length must not outlive it.
-        ledger.append(new LedgerRecord.BaseRetired(draft.offset(), nowMillis()));
-        ledger.sync();
-      }
-      store.rename(draft.temporaryName(), name.fileName());
-      store.syncDirectory();
-      Manifest with = LogFiles.manifestOf(manifest, name, segments);
-      try {
-        write(with);
-      } catch (IOException e) {
-        if (!name.equals(manifest.base())) {
-          store.delete(name.fileName());
-        }
-        throw e;
-      }
-      if (!listed) {
-        listed = true;
-        store.delete(LogFiles.REPLICAS_ONLY);
-      }
-      ledger.append(
-          new LedgerRecord.BaseAdopted(
-              draft.offset(), draft.bytesWritten(), nowMillis(), draft.crc32c()));
-      ledger.syncWhereThereIsRoom();
-      retireBases(LogFiles.baseInfo(store, name, draft.bytesWritten()));
+      bases.adopt(draft, segments.all());
+      bases.keepNewest(options.basesKept());
     } finally {
       structure.unlock();
     }
@@ -452,22 +388,15 @@ public final class SegmentedLog implements AutoCloseable {
   void finishStart() throws IOException {
     structure.lock();
     try {
-      late.finish();
+      manifest.finishLateSteps();
     } finally {
       structure.unlock();
     }
   }
 
-  private void write(Manifest with) throws IOException {
-    // One may be an older manifest.
-    late.finish();
-    with.write(store, options.name());
-    manifest = with;
-  }
-
   private void awaitSegmentAt(long offset) throws IOException {
-    while (Arrays.stream(segments).noneMatch(s -> s.start() == offset)) {
-      if (closed || writer == null || offset < segments[0].start()) {
+    while (Arrays.stream(segments.all()).noneMatch(s -> s.start() == offset)) {
+      if (closed || writer == null || offset < segments.all()[0].start()) {
         throw new IOException("no segment starts at offset " + offset + ", and none will be created");
       }
       try {
@@ -479,90 +408,18 @@ public final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  private void retireBases(BaseInfo newest) throws IOException {
-    List<BaseInfo> all = new ArrayList<>(bases);
-    all.removeIf(b -> b.offset() == newest.offset());
-    all.add(newest);
-    all.sort(Comparator.comparingLong(BaseInfo::offset).reversed());
-    bases = List.copyOf(all);
-    while (bases.size() > options.basesKept()) {
-      deleteOldestBase();
-    }
-  }
-
-  private long deleteOldestBase() throws IOException {
-    BaseInfo oldest = bases.getLast();
-    bases = List.copyOf(bases.subList(0, bases.size() - 1));
-    store.delete(new BaseName(oldest.offset()).fileName());
-    ledger.append(new LedgerRecord.BaseRetired(oldest.offset(), nowMillis()));
-    return oldest.bytes();
-  }
-
   /** Deletes the oldest segments that nothing needs and a retention limit lets go. Not executor. */
   void retire() throws IOException {
     structure.lock();
     try {
-      // Not asked again after each: some file systems give room back only a while later.
-      // Half of no limit, for what goes is added.
-      long free = Math.min(store.usableBytes(), Long.MAX_VALUE >> 1);
-      if (isInMemory()) {
-        forgetBases();
-      }
-      while (true) {
-        Segment[] all = segments;
-        String reason =
-            isInMemory()
-                ? Retention.reasonToForget(all, written, nowMillis())
-                : Retention.reasonToRetire(
-                    all, bases, written, followedFrom, free, options, nowMillis());
-        if (reason == null) {
-          break;
-        }
-        Segment oldest = all[0];
-        long end = oldest.end(written);
-        if (!isInMemory() && end > bases.getLast().offset()) {
-          free += deleteOldestBase();
-          continue;
-        }
-        firstHeld = end;
-        if (pins.leastOffset() < end && !(isInMemory() && Retention.isTooMuch(end, written))) {
-          firstHeld = oldest.start();
-          break;
-        }
-        // Crash: it is gone or it is there again; in front of the first listed one both are good.
-        segments = Arrays.copyOfRange(all, 1, all.length);
-        ledger.append(new LedgerRecord.Retired(oldest.start(), end, nowMillis(), reason));
-        store.delete(oldest.name().fileName());
-        free += end - oldest.start();
-      }
-      roomBytes = free + Retention.bytesForReplicas(segments, bases);
+      segments.retire(() -> written, () -> options);
     } finally {
       structure.unlock();
     }
   }
 
-  /**
-   * A base in memory goes with the last replica that is sent it. Nobody begins to read one later:
-   * whoever needs one has held the log there since before it was written.
-   */
-  private void forgetBases() throws IOException {
-    long needed = pins.leastOffset();
-    for (BaseInfo base : bases) {
-      if (base.offset() < needed) {
-        store.delete(new BaseName(base.offset()).fileName());
-      }
-    }
-    bases = bases.stream().filter(b -> b.offset() >= needed).toList();
-  }
-
   Segment segmentAt(long offset) {
-    Segment[] all = segments;
-    for (int i = all.length - 1; i >= 0; i--) {
-      if (all[i].start() <= offset) {
-        return all[i];
-      }
-    }
-    throw new IllegalStateException("offset " + offset + " is before the log");
+    return segments.at(offset);
   }
 
   void requireVerified(Segment segment, LongConsumer pace) throws IOException {

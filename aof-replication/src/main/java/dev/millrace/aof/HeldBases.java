@@ -1,0 +1,124 @@
+package dev.millrace.aof;
+
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.backlog.ReplicationHistory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The bases of an open log, newest first, at most one per offset. A base is added only after its
+ * file is durable and the manifest lists it.
+ *
+ * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #all} is for any thread.
+ */
+final class HeldBases {
+  private final SegmentStore store;
+  private final Ledger ledger;
+  private final LongSupplier clockMillis;
+  private final ManifestFile manifest;
+
+  // Immutable and replaced whole, so that readers need no lock.
+  private volatile List<BaseInfo> bases;
+
+  HeldBases(
+      SegmentStore store,
+      Ledger ledger,
+      LongSupplier clockMillis,
+      ManifestFile manifest,
+      List<BaseInfo> found) {
+    this.store = store;
+    this.ledger = ledger;
+    this.clockMillis = clockMillis;
+    this.manifest = manifest;
+    this.bases = found;
+  }
+
+  List<BaseInfo> all() {
+    return bases;
+  }
+
+  /** Continues with the bases of a log that has replaced this one on disk. */
+  void replace(List<BaseInfo> found) {
+    bases = found;
+  }
+
+  /**
+   * Makes a finished draft the base.
+   *
+   * <pre>
+   * 1. the draft is fsynced          crash: a leftover temporary file, removed at start
+   * 2. unlearn one of that offset    crash: the old one stands; its length is not known any more
+   * 3. rename, fsync the directory   crash: a base that the manifest does not list, removed at start
+   * 4. replace the manifest          crash: the new base stands; the older one is retired at start
+   * 5. note it in the ledger         crash: its length is not known, so not compared
+   * 6. the caller retires older bases, then segments
+   * </pre>
+   */
+  void adopt(BaseDraft draft, Segment[] segments) throws IOException {
+    long offset = draft.offset();
+    BaseName name = new BaseName(offset);
+    if (bases.stream().anyMatch(b -> b.offset() == offset)) {
+      // The draft replaces that file, so the length that the ledger has for it must go first.
+      ledger.append(new LedgerRecord.BaseRetired(offset, clockMillis.getAsLong()));
+      ledger.sync();
+    }
+    store.rename(draft.temporaryName(), name.fileName());
+    store.syncDirectory();
+    manifest.setBase(name, segments);
+    ledger.append(
+        new LedgerRecord.BaseAdopted(
+            offset, draft.bytesWritten(), clockMillis.getAsLong(), draft.crc32c()));
+    ledger.syncWhereThereIsRoom();
+    add(LogFiles.baseInfo(store, name, draft.bytesWritten()));
+  }
+
+  private void add(BaseInfo base) {
+    List<BaseInfo> all = new ArrayList<>(bases);
+    all.removeIf(b -> b.offset() == base.offset());
+    all.add(base);
+    all.sort(Comparator.comparingLong(BaseInfo::offset).reversed());
+    bases = List.copyOf(all);
+  }
+
+  /** Deletes all bases but the newest {@code count}. */
+  void keepNewest(int count) throws IOException {
+    while (bases.size() > count) {
+      deleteOldest();
+    }
+  }
+
+  /** Deletes the oldest base; returns the bytes that this frees. */
+  long deleteOldest() throws IOException {
+    BaseInfo oldest = bases.getLast();
+    bases = List.copyOf(bases.subList(0, bases.size() - 1));
+    store.delete(new BaseName(oldest.offset()).fileName());
+    ledger.append(new LedgerRecord.BaseRetired(oldest.offset(), clockMillis.getAsLong()));
+    return oldest.bytes();
+  }
+
+  /**
+   * For a log in memory: deletes the bases before the least pinned offset. No replica asks for one
+   * later, because a replica that needs a base has pinned its offset since before it was written.
+   */
+  void forgetBefore(long pinnedOffset) throws IOException {
+    for (BaseInfo base : bases) {
+      if (base.offset() < pinnedOffset) {
+        store.delete(new BaseName(base.offset()).fileName());
+      }
+    }
+    bases = bases.stream().filter(b -> b.offset() >= pinnedOffset).toList();
+  }
+}

@@ -1,0 +1,94 @@
+package dev.millrace.aof;
+
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.backlog.ReplicationHistory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The manifest of an open log: what it lists now, and the only way to rewrite it.
+ *
+ * <p>The copy in memory changes only after the file has. Steps that the start postponed for lack of
+ * disk space run before any rewrite, because one of them may write an older manifest.
+ *
+ * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #isListed} is for any thread.
+ */
+final class ManifestFile {
+  private final SegmentStore store;
+  private final String logName;
+  private Manifest manifest;
+  private LateSteps late;
+  // Never goes back to false.
+  private volatile boolean listed;
+
+  ManifestFile(SegmentStore store, String logName, RecoveredLog found) {
+    this.store = store;
+    this.logName = logName;
+    this.manifest = found.manifest();
+    this.late = found.late();
+    this.listed = found.listed();
+  }
+
+  /** Whether a manifest is kept on disk, so that a restart recovers from the log. */
+  boolean isListed() {
+    return listed;
+  }
+
+  /** Continues with the manifest of a log that has replaced this one on disk. */
+  void replace(RecoveredLog found) {
+    manifest = found.manifest();
+    late = found.late();
+    listed = true;
+  }
+
+  /** Lists a new open segment, if a manifest is kept. */
+  void addSegment(SegmentName segment) throws IOException {
+    if (listed) {
+      write(manifest.plus(segment));
+    }
+  }
+
+  /**
+   * Lists a base and the segments from its offset on; a manifest is kept from now on. If the
+   * manifest cannot be written, the base's file is deleted unless the old manifest lists it too.
+   */
+  void setBase(BaseName base, Segment[] segments) throws IOException {
+    Manifest with = LogFiles.manifestOf(manifest, base, segments);
+    try {
+      write(with);
+    } catch (IOException e) {
+      if (!base.equals(manifest.base())) {
+        store.delete(base.fileName());
+      }
+      throw e;
+    }
+    if (!listed) {
+      listed = true;
+      store.delete(LogFiles.REPLICAS_ONLY);
+    }
+  }
+
+  /** Writes what the start postponed for lack of disk space. */
+  void finishLateSteps() throws IOException {
+    late.finish();
+  }
+
+  private void write(Manifest with) throws IOException {
+    late.finish();
+    with.write(store, logName);
+    manifest = with;
+  }
+}
