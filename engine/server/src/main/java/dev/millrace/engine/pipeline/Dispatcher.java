@@ -30,22 +30,24 @@ import org.slf4j.LoggerFactory;
  * has it the right number of arguments, may this client run it now, is it queued by a transaction;
  * then it runs, and its effects go to the stream as one unit.
  *
- * <p>This class is the hot path. {@link ErrorReplies} answers a command that is refused or fails;
- * {@link WaiterDispatch} resumes one that was blocked on a key.
+ * <p>This class is the hot path. {@link ErrorReplies} answers a command that is refused or fails.
+ * Commands that do not come straight from a client are run by {@link TransactionDispatch} (EXEC),
+ * {@link ScriptDispatch} (scripts) and {@link WaiterDispatch} (blocked on a key).
  *
  * <p>Owned by: executor thread.
  */
-public final class Dispatcher implements TransactionRunner, ScriptRunner {
+public final class Dispatcher {
   private final Call call;
   private final Effects effects;
   private final Effects.Sink sink;
   private final Gatekeeper[] gatekeepers;
   private final CallObserver[] observers;
-  private final Request queued = new Request();
   private final Statistics statistics;
   private final UnexpectedErrors unexpectedErrors;
   private final ErrorReplies errors;
   private final WaiterDispatch waiters;
+  private final TransactionDispatch transactions;
+  private final ScriptDispatch scripts;
   private @Nullable String busy;
   private UnitEnd unitEnd = client -> {};
   private AccessCheck access = AccessCheck.NONE;
@@ -77,6 +79,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     this.observers = observers.toArray(new CallObserver[0]);
     this.errors = new ErrorReplies(call, statistics, this.observers);
     this.waiters = new WaiterDispatch(this, call, effects, sink);
+    this.transactions = new TransactionDispatch(this, effects, sink, errors);
+    this.scripts = new ScriptDispatch(this, effects, statistics, this.observers);
   }
 
   /**
@@ -267,7 +271,8 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     return null;
   }
 
-  private long run(
+  /** Runs a command that has passed all checks; returns when it ended, in nanoseconds. */
+  long run(
       Client client, Request request, Command command, long nowMillis, long startNanos) {
     CommandHandler handler = command.handler();
     assert handler != null;
@@ -331,17 +336,31 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
     return call.waiters().hasReady();
   }
 
+  /** Runs the commands that a client has queued since MULTI. */
+  public TransactionRunner transactions() {
+    return transactions;
+  }
+
+  /** Runs the commands that scripts call. */
+  public ScriptRunner scripts() {
+    return scripts;
+  }
+
+  AccessCheck access() {
+    return access;
+  }
+
+  @Nullable SlotCheck slots() {
+    return slots;
+  }
+
   /** Serves the clients that are blocked on keys. */
   WaiterDispatch waiters() {
     return waiters;
   }
 
-  @Override
-  public @Nullable String refusal(Command command) {
-    return refusal(command, Asked.INDIRECTLY);
-  }
-
-  private @Nullable String refusal(Command command, Asked asked) {
+  /** Why the server cannot run a command at this moment (memory, disk, replicas), or null. */
+  @Nullable String refusal(Command command, Asked asked) {
     for (Gatekeeper gatekeeper : gatekeepers) {
       String refusal = gatekeeper.refusal(command, asked);
       if (refusal != null) {
@@ -349,113 +368,6 @@ public final class Dispatcher implements TransactionRunner, ScriptRunner {
       }
     }
     return null;
-  }
-
-  @Override
-  public @Nullable String denial(Client caller, Request request, Command command) {
-    String denied =
-        caller.user().mayDoAll() ? null : access.refusalInScript(caller, request, command);
-    return denied != null || slots == null || caller.isMasterOrInternal()
-        ? denied
-        : slots.refusalInScript(caller, request, command);
-  }
-
-  @Override
-  public boolean isInCluster() {
-    return slots != null;
-  }
-
-  @Override
-  public int slot(Client caller, Request request, Command command) {
-    return slots == null || caller.isMasterOrInternal() ? -1 : slots.slot(caller, request, command);
-  }
-
-  @Override
-  public boolean mayRun(Client caller, Request request, Command command) {
-    return caller.user().mayDoAll() || access.allows(caller, request, command);
-  }
-
-  @Override
-  public void run(
-      Client client, Request request, Command command, long nowMillis, boolean propagate) {
-    int mark = effects.count();
-    CommandHandler handler = command.handler();
-    assert handler != null;
-    statistics.commandStarted();
-    long startNanos = System.nanoTime();
-    boolean failed = work(client, request, command, handler, nowMillis);
-    if (!propagate) {
-      effects.truncate(mark);
-    }
-    long nanos = System.nanoTime() - startNanos;
-    command.statistics().ran(nanos, failed);
-    for (CallObserver observer : observers) {
-      observer.ranInScript(client, request, command, nanos);
-    }
-  }
-
-  @Override
-  public void errorReplied(String error) {
-    statistics.errorReplied(error);
-  }
-
-  @Override
-  public int effects() {
-    return effects.count();
-  }
-
-  @Override
-  public void forgetEffects(int mark) {
-    effects.truncate(mark);
-  }
-
-  @Override
-  public void exec(Call outer) {
-    Client client = outer.client();
-    Transaction transaction = client.transaction();
-    if (transaction.isAborted()) {
-      errors.discardTransaction(client);
-      throw new CommandError("EXECABORT Transaction discarded because of previous errors.");
-    }
-    if (outer.watches().mustAbort(client.watcher())) {
-      errors.discardTransaction(client);
-      client.reply().nullArray();
-      return;
-    }
-    outer.watches().unwatch(client.watcher());
-    long nowMillis = outer.nowMillis();
-    Request execRequest = outer.request();
-    Command exec = outer.command();
-    long replyStart = client.reply().bytesPending();
-    client.reply().array(transaction.size());
-    client.executing();
-    long at = System.nanoTime();
-    for (int i = 0; i < transaction.size(); i++) {
-      transaction.select(i, queued);
-      at = runQueued(client, nowMillis, at);
-    }
-    // Queued commands' bytes live in the queue: the unit is written before it goes.
-    effects.flushTo(sink);
-    transaction.close();
-    client.executed(replyStart);
-    outer.begin(client, execRequest, exec, nowMillis);
-  }
-
-  private long runQueued(Client client, long nowMillis, long at) {
-    Command command = (Command) queued.command();
-    assert command != null;
-    if (command.isContainer()) {
-      command = command.subcommands().get(queued.text(1).toLowerCase(Locale.ROOT));
-      assert command != null;
-    }
-    if (!client.user().mayDoAll()) {
-      String denied = access.refusalInExec(client, queued, command);
-      if (denied != null) {
-        errors.reply(client, denied);
-        return at;
-      }
-    }
-    return run(client, queued, command, nowMillis, at);
   }
 
   /** Writes effects that arose outside any command (expiry, eviction) to the stream. */

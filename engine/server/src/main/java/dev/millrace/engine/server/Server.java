@@ -113,7 +113,7 @@ public final class Server {
     pausedExpiry = new PausedExpiry(clients, dataset, loading, link::isSet);
     clients.onPause(pausedExpiry::paused);
     clientParts = new ClientParts(config, commands, dataset, clients, statistics);
-    scripts = new ScriptParts(config, commands, dataset.replies, this::dispatching);
+    scripts = new ScriptParts(config, commands, dataset.replies, () -> dispatching().scripts());
     gauges = new Gauges(config, dataset, loading, clientParts.eviction, scripts.footprint);
     dataset.onLibrary = source -> scripts.libraries.load(source, true);
     parts.join(new SharedParts(dataset.types, dataset.scratch));
@@ -303,7 +303,7 @@ public final class Server {
             CommandGroups.units(
                 scripts,
                 config.persistence.rdbcompression::value,
-                call -> dispatching().exec(call)),
+                call -> dispatching().transactions().exec(call)),
             CommandGroups.replication(
                 () -> replication,
                 () -> role,

@@ -132,7 +132,7 @@ public final class CommandRunner implements AutoCloseable {
     DeletionPropagation.tell(keyspace, types.hashes(), effects, call);
     dispatcher =
         new Dispatcher(call, effects, this::record, new Statistics(), List.of(), List.of());
-    scriptEngine = new ScriptEngine(table, pool, this::dispatcher, () -> 5_000, List::of);
+    scriptEngine = new ScriptEngine(table, pool, dispatcher::scripts, () -> 5_000, List::of);
     scripts = new Scripts(scriptEngine);
     libraries = new Libraries(scriptEngine);
     ServerParts parts = new ServerParts(List.of(others));
@@ -150,13 +150,9 @@ public final class CommandRunner implements AutoCloseable {
         new GenericCommands(payload, () -> true, () -> false, () -> memoryLimited, () -> {}),
         new ListCommands(types.lists()),
         new SortCommands(types, memory),
-        new TransactionCommands(dispatcher),
+        new TransactionCommands(dispatcher.transactions()),
         new ScriptCommands(scriptEngine, scripts),
         new FunctionCommands(scriptEngine, libraries, () -> true));
-  }
-
-  private Dispatcher dispatcher() {
-    return dispatcher;
   }
 
   /** What scripts run on. */

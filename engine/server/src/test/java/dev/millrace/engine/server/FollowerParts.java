@@ -63,7 +63,7 @@ final class FollowerParts implements AutoCloseable {
         new Dispatcher(
             dataset.call, dataset.effects, stream, new Statistics(), List.of(), List.of());
     commands.add(Command.named("note").arity(2).handledBy(call -> applied.add(call.text(1))));
-    commands.addAll(new TransactionCommands(dispatcher));
+    commands.addAll(new TransactionCommands(dispatcher.transactions()));
     Client master = dataset.newObeyedClient(1);
     applier =
         new MasterStream(

@@ -1,0 +1,115 @@
+package dev.millrace.engine.pipeline;
+
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.command.CommandHandler;
+import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.KeyAttempt;
+import dev.millrace.engine.command.KeyWait;
+import dev.millrace.engine.command.KeyWaiters;
+import dev.millrace.engine.command.Trait;
+import dev.millrace.engine.command.Transaction;
+import dev.millrace.engine.command.script.ScriptRunner;
+import dev.millrace.engine.command.transaction.TransactionRunner;
+import dev.millrace.engine.memory.MemoryRefusedError;
+import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import dev.millrace.engine.protocol.Request;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the commands that a script calls.
+ *
+ * <p>They belong to the caller's unit: nothing here writes effects to the replication stream, so
+ * the script may still discard them. ACL and hash slot checks apply to the script's caller, not to
+ * the client that runs the commands.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class ScriptDispatch implements ScriptRunner {
+  private final Dispatcher dispatcher;
+  private final Effects effects;
+  private final Statistics statistics;
+  private final CallObserver[] observers;
+
+  ScriptDispatch(
+      Dispatcher dispatcher, Effects effects, Statistics statistics, CallObserver[] observers) {
+    this.dispatcher = dispatcher;
+    this.effects = effects;
+    this.statistics = statistics;
+    this.observers = observers;
+  }
+
+  @Override
+  public @Nullable String refusal(Command command) {
+    return dispatcher.refusal(command, Asked.INDIRECTLY);
+  }
+
+  @Override
+  public @Nullable String denial(Client caller, Request request, Command command) {
+    String denied =
+        caller.user().mayDoAll() ? null : dispatcher.access().refusalInScript(caller, request, command);
+    SlotCheck slots = dispatcher.slots();
+    return denied != null || slots == null || caller.isMasterOrInternal()
+        ? denied
+        : slots.refusalInScript(caller, request, command);
+  }
+
+  @Override
+  public boolean isInCluster() {
+    return dispatcher.slots() != null;
+  }
+
+  @Override
+  public int slot(Client caller, Request request, Command command) {
+    SlotCheck slots = dispatcher.slots();
+    return slots == null || caller.isMasterOrInternal() ? -1 : slots.slot(caller, request, command);
+  }
+
+  @Override
+  public boolean mayRun(Client caller, Request request, Command command) {
+    return caller.user().mayDoAll() || dispatcher.access().allows(caller, request, command);
+  }
+
+  @Override
+  public void run(
+      Client client, Request request, Command command, long nowMillis, boolean propagate) {
+    int mark = effects.count();
+    CommandHandler handler = command.handler();
+    assert handler != null;
+    statistics.commandStarted();
+    long startNanos = System.nanoTime();
+    boolean failed = dispatcher.work(client, request, command, handler, nowMillis);
+    if (!propagate) {
+      effects.truncate(mark);
+    }
+    long nanos = System.nanoTime() - startNanos;
+    command.statistics().ran(nanos, failed);
+    for (CallObserver observer : observers) {
+      observer.ranInScript(client, request, command, nanos);
+    }
+  }
+
+  @Override
+  public void errorReplied(String error) {
+    statistics.errorReplied(error);
+  }
+
+  @Override
+  public int effects() {
+    return effects.count();
+  }
+
+  @Override
+  public void forgetEffects(int mark) {
+    effects.truncate(mark);
+  }
+}

@@ -1,0 +1,98 @@
+package dev.millrace.engine.pipeline;
+
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.command.CommandHandler;
+import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.KeyAttempt;
+import dev.millrace.engine.command.KeyWait;
+import dev.millrace.engine.command.KeyWaiters;
+import dev.millrace.engine.command.Trait;
+import dev.millrace.engine.command.Transaction;
+import dev.millrace.engine.command.script.ScriptRunner;
+import dev.millrace.engine.command.transaction.TransactionRunner;
+import dev.millrace.engine.memory.MemoryRefusedError;
+import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import dev.millrace.engine.protocol.Request;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs EXEC: the queued commands as one unit, or none of them if one was rejected or a watched key
+ * has changed. ACL rules are checked again for each, because they may have changed since it was
+ * queued.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class TransactionDispatch implements TransactionRunner {
+  private final Dispatcher dispatcher;
+  private final Effects effects;
+  private final Effects.Sink sink;
+  private final ErrorReplies errors;
+  private final Request queued = new Request();
+
+  TransactionDispatch(
+      Dispatcher dispatcher, Effects effects, Effects.Sink sink, ErrorReplies errors) {
+    this.dispatcher = dispatcher;
+    this.effects = effects;
+    this.sink = sink;
+    this.errors = errors;
+  }
+
+  @Override
+  public void exec(Call outer) {
+    Client client = outer.client();
+    Transaction transaction = client.transaction();
+    if (transaction.isAborted()) {
+      errors.discardTransaction(client);
+      throw new CommandError("EXECABORT Transaction discarded because of previous errors.");
+    }
+    if (outer.watches().mustAbort(client.watcher())) {
+      errors.discardTransaction(client);
+      client.reply().nullArray();
+      return;
+    }
+    outer.watches().unwatch(client.watcher());
+    long nowMillis = outer.nowMillis();
+    Request execRequest = outer.request();
+    Command exec = outer.command();
+    long replyStart = client.reply().bytesPending();
+    client.reply().array(transaction.size());
+    client.executing();
+    long at = System.nanoTime();
+    for (int i = 0; i < transaction.size(); i++) {
+      transaction.select(i, queued);
+      at = runQueued(client, nowMillis, at);
+    }
+    // Queued commands' bytes live in the queue: the unit is written before it goes.
+    effects.flushTo(sink);
+    transaction.close();
+    client.executed(replyStart);
+    outer.begin(client, execRequest, exec, nowMillis);
+  }
+
+  private long runQueued(Client client, long nowMillis, long at) {
+    Command command = (Command) queued.command();
+    assert command != null;
+    if (command.isContainer()) {
+      command = command.subcommands().get(queued.text(1).toLowerCase(Locale.ROOT));
+      assert command != null;
+    }
+    if (!client.user().mayDoAll()) {
+      String denied = dispatcher.access().refusalInExec(client, queued, command);
+      if (denied != null) {
+        errors.reply(client, denied);
+        return at;
+      }
+    }
+    return dispatcher.run(client, queued, command, nowMillis, at);
+  }
+}
