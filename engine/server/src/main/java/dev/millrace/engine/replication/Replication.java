@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The master: answers PSYNC from memory, from the log, or by a full sync, keeps the links alive,
- * and counts acknowledgements.
+ * The master's side of replication: the stream's history and offset, and the links to replicas from
+ * the moment they are attached. It keeps the links alive and counts acknowledgements; {@link
+ * Resyncs} answers PSYNC and SYNC.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,59 +37,45 @@ public final class Replication implements Periodic {
   private static final long SECOND_MILLIS = 1000;
 
   private final Replicas replicas = new Replicas();
-  private final ReplicationCounters counters = new ReplicationCounters();
   private final ReplicationStream stream;
-  private final Backlog backlog;
-  private final DiskLog log;
+  private final ReplicaFeeds feeds;
   private final Clients clients;
-  private final Feeder feeder;
-  private final TransferThreads threads;
-  private final FullSyncs fullSyncs;
   private final RequestRing ring;
   private final ReplicationTerms settings;
   private final KeptLog keptLog;
   private final WriteWaits waits;
   private final ResyncAudit audit;
   private final RdbChannels rdbChannels;
-  private final CommandPlaces places;
+  private final Resyncs resyncs;
 
   private ReplicationHistory history;
   private volatile long agreedOffset = Long.MAX_VALUE;
   private long lastPingMillis;
   private long nextSecondMillis;
-  private long fullSyncCount;
-  private long partialOkCount;
-  private long partialErrorCount;
 
   /** A master whose stream is {@code history}'s. */
   public Replication(
       ReplicationStream stream,
-      Backlog backlog,
-      DiskLog log,
+      ReplicaFeeds feeds,
       ReplicationHistory history,
       Clients clients,
-      Feeder feeder,
-      TransferThreads threads,
       FullSyncs fullSyncs,
       RequestRing ring,
       KeptLog keptLog,
       ReplicationTerms settings) {
     this.stream = stream;
-    this.backlog = backlog;
-    this.log = log;
+    this.feeds = feeds;
     this.history = history;
     this.clients = clients;
-    this.feeder = feeder;
-    this.threads = threads;
-    this.fullSyncs = fullSyncs;
     this.ring = ring;
     this.settings = settings;
     this.keptLog = keptLog;
     this.waits = new WriteWaits(replicas, keptLog, clients);
     this.audit =
         new ResyncAudit(System::nanoTime, end -> stream.control(StreamEvent.Kind.CONTROL, end));
-    this.places = new CommandPlaces(backlog, threads, ring);
-    this.rdbChannels = new RdbChannels(replicas, backlog, clients, feeder, fullSyncs, audit, ring);
+    this.rdbChannels =
+        new RdbChannels(replicas, feeds.backlog(), clients, feeds.feeder(), fullSyncs, audit, ring);
+    this.resyncs = new Resyncs(this, stream, feeds, fullSyncs, rdbChannels, clients, ring, settings);
   }
 
   /** Takes up the decisions of earlier starts; before this one's first. */
@@ -98,7 +85,7 @@ public final class Replication implements Periodic {
 
   /** The log on disk. */
   public DiskLog log() {
-    return log;
+    return feeds.log();
   }
 
   public Replicas replicas() {
@@ -106,7 +93,7 @@ public final class Replication implements Periodic {
   }
 
   public ReplicationCounters counters() {
-    return counters;
+    return feeds.counters();
   }
 
   public ReplicationHistory history() {
@@ -135,7 +122,7 @@ public final class Replication implements Periodic {
    */
   public long askForAcknowledgements() {
     stream.getAck();
-    feeder.hurry();
+    feeds.feeder().hurry();
     return stream.offset();
   }
 
@@ -164,19 +151,19 @@ public final class Replication implements Periodic {
 
   /** What memory holds. */
   public OffsetRange held() {
-    return backlog.held();
+    return feeds.backlog().held();
   }
 
   public long fullSyncCount() {
-    return fullSyncCount;
+    return resyncs.fullSyncCount();
   }
 
   public long partialOkCount() {
-    return partialOkCount;
+    return resyncs.partialOkCount();
   }
 
   public long partialErrorCount() {
-    return partialErrorCount;
+    return resyncs.partialErrorCount();
   }
 
   /** The last resync decisions. */
@@ -186,138 +173,13 @@ public final class Replication implements Periodic {
 
   /** CONFIG RESETSTAT. */
   public void resetStatistics() {
-    fullSyncCount = 0;
-    partialOkCount = 0;
-    partialErrorCount = 0;
-    counters.reset();
+    resyncs.resetStatistics();
+    feeds.counters().reset();
   }
 
-  /** PSYNC: {@code asked} is a replication ID or "?", {@code firstByte} counts from 1. */
-  void psync(Client client, String asked, long firstByte, long nowMillis) {
-    psync(client, asked, firstByte, Place.NOT_LOOKED_AT, nowMillis);
-  }
-
-  private void psync(Client client, String asked, long firstByte, Place place, long nowMillis) {
-    Connection connection = begin(client);
-    stream.publish();
-    Replica replica = replicas.of(client);
-    if (replica.main() != null || replica.wantsOnlyDataset()) {
-      dataset(
-          replica,
-          connection,
-          (offset, database) -> "+FULLRESYNC " + history.id() + " " + offset + "\r\n",
-          nowMillis);
-      return;
-    }
-    ReplicationId id = ReplicationId.tryParse(asked);
-    ResyncDecision decision = decide(connection, id, firstByte - 1, place != Place.WITHIN_ONE);
-    if (place == Place.NOT_LOOKED_AT && replica.understandsPsync2()) {
-      places.look(
-          decision,
-          log,
-          found -> {
-            if (clients.byId(client.id()) == client) {
-              psync(client, asked, firstByte, found, nowMillis);
-            }
-          });
-      return;
-    }
-    boolean full = decision.outcome() == ResyncDecision.Outcome.FULL;
-    Replica channel = replica.channel();
-    if (full && isForTwoByValkey(replica)) {
-      // What is decided is noted when the dataset is asked for.
-      if (!asked.equals("?")) {
-        partialErrorCount++;
-      }
-      client.reply().simple("DUALCHANNELSYNC");
-      return;
-    }
-    if (channel == null || full) {
-      note(replica, decision, nowMillis);
-    }
-    ReplicaSender sender = attach(replica, connection, nowMillis);
-    if (full) {
-      if (!asked.equals("?")) {
-        partialErrorCount++;
-      }
-      if (replica.wantsNoDataset()) {
-        streamOnly(replica, sender, nowMillis);
-      } else if (replica.understandsRdbChannel() && settings.rdbChannel()) {
-        fullSyncCount++;
-        rdbChannels.invite(replica, sender);
-      } else {
-        fullSync(replica, sender, true);
-      }
-      return;
-    }
-    fullSyncs.keepLog();
-    long start = firstByte - 1;
-    BacklogReader reader =
-        decision.outcome() == ResyncDecision.Outcome.FROM_BACKLOG
-            ? backlog.openReader(start)
-            : null;
-    sender.line(
-        replica.understandsPsync2() ? "+CONTINUE " + history.id() + "\r\n" : "+CONTINUE\r\n");
-    if (channel == null) {
-      partialOkCount++;
-      replica.state(Replica.State.ONLINE);
-      acknowledged(replica, start, -1, nowMillis);
-    } else {
-      // A part of the full sync whose base its second connection is sent.
-      replica.state(Replica.State.SEND_BASE_AND_STREAM);
-    }
-    feeder.add(sender);
-    sender.start(reader, start);
-  }
-
-  private boolean isForTwoByValkey(Replica replica) {
-    return replica.understandsDualChannel()
-        && !replica.understandsRdbChannel()
-        && !replica.wantsNoDataset()
-        && replica.channel() == null
-        && settings.rdbChannel()
-        && fullSyncs.mayTakeBase();
-  }
-
-  /** In place of a full sync: the stream from here on, after a dataset of no keys. */
-  private void streamOnly(Replica replica, ReplicaSender sender, long nowMillis) {
-    LOG.info("replica {} gets no dataset, as it asked", replica.remoteAddress());
-    fullSyncs.keepLog();
-    if (!stream.isFollowing()) {
-      // It knows of no database yet.
-      stream.forgetSelected();
-    }
-    long offset = stream.offset();
-    byte[] noKeys = fullSyncs.noKeys(offset);
-    sender.line("+FULLRESYNC " + history.id() + " " + offset + "\r\n$" + noKeys.length + "\r\n");
-    sender.bytes(noKeys);
-    replica.state(Replica.State.ONLINE);
-    acknowledged(replica, offset, -1, nowMillis);
-    feeder.add(sender);
-    sender.start(backlog.openReader(offset), offset);
-  }
-
-  /** SYNC: the whole dataset, without a line before it. */
-  void sync(Client client, long nowMillis) {
-    Connection connection = begin(client);
-    Replica replica = replicas.of(client);
-    stream.publish();
-    if (replica.main() == null && replica.isDatasetForAnother()) {
-      dataset(
-          replica,
-          connection,
-          (offset, database) ->
-              "$ENDOFF:%d %s %d %d\r\n".formatted(offset, history.id(), database, client.id()),
-          nowMillis);
-      return;
-    }
-    if (replica.main() != null || replica.wantsOnlyDataset()) {
-      dataset(replica, connection, RdbChannels.Announcement.NONE, nowMillis);
-      return;
-    }
-    replica.neverAcknowledges();
-    note(replica, decide(connection, null, -1), nowMillis);
-    fullSync(replica, attach(replica, connection, nowMillis), false);
+  /** Answers PSYNC and SYNC. */
+  Resyncs resyncs() {
+    return resyncs;
   }
 
   /** REPLCONF main-ch-client-id: a replica's second connection says whose it is. */
@@ -330,115 +192,17 @@ public final class Replication implements Periodic {
     rdbChannels.introduceSecond(main, channelClientId);
   }
 
-  private void dataset(
-      Replica channel,
-      Connection connection,
-      RdbChannels.Announcement announcement,
-      long nowMillis) {
-    if (channel.main() == null) {
-      fullSyncCount++;
-      note(channel, decide(connection, null, -1), nowMillis);
-    }
-    ReplicaSender sender =
-        senderTo(connection, rdbChannels.progressOf(channel), () -> Long.MAX_VALUE);
-    channel.sender(sender);
-    channel.heardOf(nowMillis);
-    channel.client().replyMode(Client.ReplyMode.STREAM);
-    rdbChannels.serve(channel, sender, announcement);
-  }
-
-  private ReplicaSender senderTo(
-      Connection connection, ReplicaSender.Listener listener, LongSupplier shownUpTo) {
-    return new ReplicaSender(connection, backlog, log, threads, counters, listener, shownUpTo);
-  }
-
-  private ResyncDecision decide(Connection connection, @Nullable ReplicationId id, long start) {
-    return decide(connection, id, start, true);
-  }
-
-  private ResyncDecision decide(
-      Connection connection, @Nullable ReplicationId id, long start, boolean betweenCommands) {
-    return ResyncPolicy.decide(
-        new ResyncRequest(
-            connection.remoteAddress(),
-            id,
-            start,
-            betweenCommands,
-            history,
-            stream.offset(),
-            backlog.held(),
-            log.isRunning() ? log.require().held() : null,
-            fullSyncs.datasetBytes(),
-            settings.maxGapPercent()));
-  }
-
-  private Connection begin(Client client) {
-    Connection connection = client.connection();
-    if (connection == null || (client.replica() != null && isAttached(client))) {
-      throw new CommandError("ERR this link follows the stream already");
-    }
-    if (client.reply().bytesPending() > 0) {
-      throw new CommandError("ERR SYNC and PSYNC are invalid with pending output");
-    }
-    return connection;
-  }
-
-  private boolean isAttached(Client client) {
-    return client.replica() instanceof Replica replica
-        && replica.state() != Replica.State.HANDSHAKE;
-  }
-
-  private ReplicaSender attach(Replica replica, Connection connection, long nowMillis) {
+  /** Counts a replica as attached; returns its sender, which is not started yet. */
+  ReplicaSender attach(Replica replica, Connection connection, long nowMillis) {
     // Those with a name are the ones that agree.
     boolean agrees = !replica.nodeName().isEmpty();
     ReplicaSender sender =
-        senderTo(connection, new Progress(replica), () -> agrees ? Long.MAX_VALUE : agreedOffset);
+        feeds.senderTo(connection, new Progress(replica), () -> agrees ? Long.MAX_VALUE : agreedOffset);
     replica.sender(sender);
     replica.client().replyMode(Client.ReplyMode.STREAM);
     replica.heardOf(nowMillis);
     replicas.attach(replica);
     return sender;
-  }
-
-  private void fullSync(Replica replica, ReplicaSender sender, boolean announced) {
-    fullSyncCount++;
-    replica.state(Replica.State.WAIT_BASE);
-    fullSyncs.request(
-        new FullSyncs.Waiting() {
-          @Override
-          public boolean getsNoStream() {
-            // An old SYNC: backup tools ask so, take the dataset and hang up.
-            return !announced;
-          }
-
-          @Override
-          public void cut(long offset, int database) {
-            if (announced) {
-              sender.line("+FULLRESYNC " + history.id() + " " + offset + "\r\n");
-            }
-          }
-
-          @Override
-          public void ready(BaseFile base) {
-            if (sender.isClosed()) {
-              base.pin().close();
-              return;
-            }
-            replica.state(Replica.State.SEND_BASE);
-            ResyncAudit.Entry resync = replica.resync();
-            if (resync != null) {
-              resync.sends(base);
-            }
-            feeder.add(sender);
-            sender.startFromBase(base);
-          }
-
-          @Override
-          public void failed(String reason) {
-            LOG.warn("full sync of replica {} failed: {}", replica.remoteAddress(), reason);
-            close(replica);
-          }
-        });
   }
 
   private final class Progress implements ReplicaSender.Listener {
@@ -493,12 +257,6 @@ public final class Replication implements Periodic {
     }
   }
 
-  private void note(Replica replica, ResyncDecision decision, long nowMillis) {
-    LOG.info("{}", decision.explanation());
-    replica.resync(audit.decided(decision, stream.offset(), nowMillis));
-    stream.control(StreamEvent.Kind.CONTROL, decision);
-  }
-
   private void reached(Replica replica, long offset) {
     ResyncAudit.Entry resync = replica.resync();
     if (resync != null && replica.state() == Replica.State.ONLINE) {
@@ -531,7 +289,7 @@ public final class Replication implements Periodic {
     if (client.replica() instanceof Replica replica) {
       ReplicaSender sender = replica.sender();
       if (sender != null) {
-        feeder.remove(sender);
+        feeds.feeder().remove(sender);
       }
       ResyncAudit.Entry resync = replica.resync();
       if (resync != null && !RdbChannels.isSentDatasetAlone(replica)) {

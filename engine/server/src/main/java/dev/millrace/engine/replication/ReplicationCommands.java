@@ -154,7 +154,7 @@ public final class ReplicationCommands implements CommandGroup {
       takeOver(call);
     }
     refuseWithoutStream();
-    replication.get().psync(call.client(), call.text(1), firstByte, call.nowMillis());
+    replication.get().resyncs().psync(call.client(), call.text(1), firstByte, call.nowMillis());
   }
 
   /** The master we follow hands its part over to us: from here on it follows us. */
@@ -181,7 +181,7 @@ public final class ReplicationCommands implements CommandGroup {
 
   private void sync(Call call) {
     refuseWithoutStream();
-    replication.get().sync(call.client(), call.nowMillis());
+    replication.get().resyncs().sync(call.client(), call.nowMillis());
   }
 
   private void replconf(Call call) {

@@ -6,6 +6,7 @@ import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.replication.Failover;
 import dev.millrace.engine.replication.FullSyncs;
 import dev.millrace.engine.replication.KeptLog;
+import dev.millrace.engine.replication.ReplicaFeeds;
 import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.ReplicationDirectives;
 import dev.millrace.engine.replication.Role;
@@ -54,12 +55,9 @@ final class ReplicationParts implements AutoCloseable {
     replication =
         new Replication(
             stream.stream,
-            stream.backlog,
-            stream.log,
+            new ReplicaFeeds(stream.backlog, stream.feeder, stream.log, transfers),
             startup.history(),
             clients,
-            stream.feeder,
-            transfers,
             fullSyncs,
             requests,
             log,

@@ -1,0 +1,79 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.ResyncDecision;
+import dev.millrace.aof.ResyncEntry;
+import dev.millrace.aof.ResyncPolicy;
+import dev.millrace.aof.ResyncRequest;
+import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.BacklogReader;
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.backlog.StreamEvent;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.net.Connection;
+import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.replication.CommandPlaces.Place;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The two ways in which the replication stream reaches replicas: from the backlog, driven by the
+ * feeder, and from the AOF, by transfer threads. Every sender is made here, so that it can switch
+ * between the two and all count their bytes in one place.
+ *
+ * <p>Immutable; any thread.
+ */
+public final class ReplicaFeeds {
+  private final Backlog backlog;
+  private final Feeder feeder;
+  private final DiskLog log;
+  private final TransferThreads threads;
+  private final ReplicationCounters counters = new ReplicationCounters();
+
+  /** Feeds from a backlog and an AOF that hold the same stream. */
+  public ReplicaFeeds(Backlog backlog, Feeder feeder, DiskLog log, TransferThreads threads) {
+    this.backlog = backlog;
+    this.feeder = feeder;
+    this.log = log;
+    this.threads = threads;
+  }
+
+  /**
+   * A sender for one connection, not started yet.
+   *
+   * @param shownUpTo the offset beyond which nothing is sent from memory yet; any thread
+   */
+  ReplicaSender senderTo(
+      Connection connection, ReplicaSender.Listener listener, LongSupplier shownUpTo) {
+    return new ReplicaSender(connection, backlog, log, threads, counters, listener, shownUpTo);
+  }
+
+  Backlog backlog() {
+    return backlog;
+  }
+
+  Feeder feeder() {
+    return feeder;
+  }
+
+  DiskLog log() {
+    return log;
+  }
+
+  TransferThreads threads() {
+    return threads;
+  }
+
+  ReplicationCounters counters() {
+    return counters;
+  }
+}

@@ -1,0 +1,315 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.ResyncDecision;
+import dev.millrace.aof.ResyncEntry;
+import dev.millrace.aof.ResyncPolicy;
+import dev.millrace.aof.ResyncRequest;
+import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.BacklogReader;
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.backlog.StreamEvent;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.net.Connection;
+import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.replication.CommandPlaces.Place;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers PSYNC and SYNC: by a partial resync from memory or from the AOF, or by a full sync over
+ * one or two connections. {@link ResyncPolicy} chooses; this class gathers the facts for it, records
+ * and counts the decision, and starts the replica's sender at the matching offset.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class Resyncs {
+  private static final Logger LOG = LoggerFactory.getLogger(Resyncs.class);
+
+  private final Replication master;
+  private final ReplicationStream stream;
+  private final ReplicaFeeds feeds;
+  private final FullSyncs fullSyncs;
+  private final RdbChannels rdbChannels;
+  private final Clients clients;
+  private final ReplicationTerms settings;
+  private final CommandPlaces places;
+
+  private long fullSyncCount;
+  private long partialOkCount;
+  private long partialErrorCount;
+
+  Resyncs(
+      Replication master,
+      ReplicationStream stream,
+      ReplicaFeeds feeds,
+      FullSyncs fullSyncs,
+      RdbChannels rdbChannels,
+      Clients clients,
+      RequestRing ring,
+      ReplicationTerms settings) {
+    this.master = master;
+    this.stream = stream;
+    this.feeds = feeds;
+    this.fullSyncs = fullSyncs;
+    this.rdbChannels = rdbChannels;
+    this.clients = clients;
+    this.settings = settings;
+    this.places = new CommandPlaces(feeds.backlog(), feeds.threads(), ring);
+  }
+
+  long fullSyncCount() {
+    return fullSyncCount;
+  }
+
+  long partialOkCount() {
+    return partialOkCount;
+  }
+
+  long partialErrorCount() {
+    return partialErrorCount;
+  }
+
+  void resetStatistics() {
+    fullSyncCount = 0;
+    partialOkCount = 0;
+    partialErrorCount = 0;
+  }
+
+  /** PSYNC: {@code asked} is a replication ID or "?", {@code firstByte} counts from 1. */
+  void psync(Client client, String asked, long firstByte, long nowMillis) {
+    psync(client, asked, firstByte, Place.NOT_LOOKED_AT, nowMillis);
+  }
+
+  private void psync(Client client, String asked, long firstByte, Place place, long nowMillis) {
+    Connection connection = begin(client);
+    stream.publish();
+    Replica replica = master.replicas().of(client);
+    if (replica.main() != null || replica.wantsOnlyDataset()) {
+      dataset(
+          replica,
+          connection,
+          (offset, database) -> "+FULLRESYNC " + master.history().id() + " " + offset + "\r\n",
+          nowMillis);
+      return;
+    }
+    ReplicationId id = ReplicationId.tryParse(asked);
+    ResyncDecision decision = decide(connection, id, firstByte - 1, place != Place.WITHIN_ONE);
+    if (place == Place.NOT_LOOKED_AT && replica.understandsPsync2()) {
+      places.look(
+          decision,
+          feeds.log(),
+          found -> {
+            if (clients.byId(client.id()) == client) {
+              psync(client, asked, firstByte, found, nowMillis);
+            }
+          });
+      return;
+    }
+    boolean full = decision.outcome() == ResyncDecision.Outcome.FULL;
+    Replica channel = replica.channel();
+    if (full && isForTwoByValkey(replica)) {
+      // What is decided is noted when the dataset is asked for.
+      if (!asked.equals("?")) {
+        partialErrorCount++;
+      }
+      client.reply().simple("DUALCHANNELSYNC");
+      return;
+    }
+    if (channel == null || full) {
+      note(replica, decision, nowMillis);
+    }
+    ReplicaSender sender = master.attach(replica, connection, nowMillis);
+    if (full) {
+      if (!asked.equals("?")) {
+        partialErrorCount++;
+      }
+      if (replica.wantsNoDataset()) {
+        streamOnly(replica, sender, nowMillis);
+      } else if (replica.understandsRdbChannel() && settings.rdbChannel()) {
+        fullSyncCount++;
+        rdbChannels.invite(replica, sender);
+      } else {
+        fullSync(replica, sender, true);
+      }
+      return;
+    }
+    fullSyncs.keepLog();
+    long start = firstByte - 1;
+    BacklogReader reader =
+        decision.outcome() == ResyncDecision.Outcome.FROM_BACKLOG
+            ? feeds.backlog().openReader(start)
+            : null;
+    sender.line(
+        replica.understandsPsync2() ? "+CONTINUE " + master.history().id() + "\r\n" : "+CONTINUE\r\n");
+    if (channel == null) {
+      partialOkCount++;
+      replica.state(Replica.State.ONLINE);
+      master.acknowledged(replica, start, -1, nowMillis);
+    } else {
+      // A part of the full sync whose base its second connection is sent.
+      replica.state(Replica.State.SEND_BASE_AND_STREAM);
+    }
+    feeds.feeder().add(sender);
+    sender.start(reader, start);
+  }
+
+  private boolean isForTwoByValkey(Replica replica) {
+    return replica.understandsDualChannel()
+        && !replica.understandsRdbChannel()
+        && !replica.wantsNoDataset()
+        && replica.channel() == null
+        && settings.rdbChannel()
+        && fullSyncs.mayTakeBase();
+  }
+
+  /** In place of a full sync: the stream from here on, after a dataset of no keys. */
+  private void streamOnly(Replica replica, ReplicaSender sender, long nowMillis) {
+    LOG.info("replica {} gets no dataset, as it asked", replica.remoteAddress());
+    fullSyncs.keepLog();
+    if (!stream.isFollowing()) {
+      // It knows of no database yet.
+      stream.forgetSelected();
+    }
+    long offset = stream.offset();
+    byte[] noKeys = fullSyncs.noKeys(offset);
+    sender.line("+FULLRESYNC " + master.history().id() + " " + offset + "\r\n$" + noKeys.length + "\r\n");
+    sender.bytes(noKeys);
+    replica.state(Replica.State.ONLINE);
+    master.acknowledged(replica, offset, -1, nowMillis);
+    feeds.feeder().add(sender);
+    sender.start(feeds.backlog().openReader(offset), offset);
+  }
+
+  /** SYNC: the whole dataset, without a line before it. */
+  void sync(Client client, long nowMillis) {
+    Connection connection = begin(client);
+    Replica replica = master.replicas().of(client);
+    stream.publish();
+    if (replica.main() == null && replica.isDatasetForAnother()) {
+      dataset(
+          replica,
+          connection,
+          (offset, database) ->
+              "$ENDOFF:%d %s %d %d\r\n".formatted(offset, master.history().id(), database, client.id()),
+          nowMillis);
+      return;
+    }
+    if (replica.main() != null || replica.wantsOnlyDataset()) {
+      dataset(replica, connection, RdbChannels.Announcement.NONE, nowMillis);
+      return;
+    }
+    replica.neverAcknowledges();
+    note(replica, decide(connection, null, -1), nowMillis);
+    fullSync(replica, master.attach(replica, connection, nowMillis), false);
+  }
+
+  private void dataset(
+      Replica channel,
+      Connection connection,
+      RdbChannels.Announcement announcement,
+      long nowMillis) {
+    if (channel.main() == null) {
+      fullSyncCount++;
+      note(channel, decide(connection, null, -1), nowMillis);
+    }
+    ReplicaSender sender =
+        feeds.senderTo(connection, rdbChannels.progressOf(channel), () -> Long.MAX_VALUE);
+    channel.sender(sender);
+    channel.heardOf(nowMillis);
+    channel.client().replyMode(Client.ReplyMode.STREAM);
+    rdbChannels.serve(channel, sender, announcement);
+  }
+
+  private ResyncDecision decide(Connection connection, @Nullable ReplicationId id, long start) {
+    return decide(connection, id, start, true);
+  }
+
+  private ResyncDecision decide(
+      Connection connection, @Nullable ReplicationId id, long start, boolean betweenCommands) {
+    return ResyncPolicy.decide(
+        new ResyncRequest(
+            connection.remoteAddress(),
+            id,
+            start,
+            betweenCommands,
+            master.history(),
+            stream.offset(),
+            feeds.backlog().held(),
+            feeds.log().isRunning() ? feeds.log().require().held() : null,
+            fullSyncs.datasetBytes(),
+            settings.maxGapPercent()));
+  }
+
+  private Connection begin(Client client) {
+    Connection connection = client.connection();
+    if (connection == null || (client.replica() != null && isAttached(client))) {
+      throw new CommandError("ERR this link follows the stream already");
+    }
+    if (client.reply().bytesPending() > 0) {
+      throw new CommandError("ERR SYNC and PSYNC are invalid with pending output");
+    }
+    return connection;
+  }
+
+  private boolean isAttached(Client client) {
+    return client.replica() instanceof Replica replica
+        && replica.state() != Replica.State.HANDSHAKE;
+  }
+
+  private void fullSync(Replica replica, ReplicaSender sender, boolean announced) {
+    fullSyncCount++;
+    replica.state(Replica.State.WAIT_BASE);
+    fullSyncs.request(
+        new FullSyncs.Waiting() {
+          @Override
+          public boolean getsNoStream() {
+            // An old SYNC: backup tools ask so, take the dataset and hang up.
+            return !announced;
+          }
+
+          @Override
+          public void cut(long offset, int database) {
+            if (announced) {
+              sender.line("+FULLRESYNC " + master.history().id() + " " + offset + "\r\n");
+            }
+          }
+
+          @Override
+          public void ready(BaseFile base) {
+            if (sender.isClosed()) {
+              base.pin().close();
+              return;
+            }
+            replica.state(Replica.State.SEND_BASE);
+            ResyncAudit.Entry resync = replica.resync();
+            if (resync != null) {
+              resync.sends(base);
+            }
+            feeds.feeder().add(sender);
+            sender.startFromBase(base);
+          }
+
+          @Override
+          public void failed(String reason) {
+            LOG.warn("full sync of replica {} failed: {}", replica.remoteAddress(), reason);
+            Replication.close(replica);
+          }
+        });
+  }
+
+  private void note(Replica replica, ResyncDecision decision, long nowMillis) {
+    LOG.info("{}", decision.explanation());
+    replica.resync(master.audit().decided(decision, stream.offset(), nowMillis));
+    stream.control(StreamEvent.Kind.CONTROL, decision);
+  }
+}
