@@ -1,23 +1,12 @@
 package dev.millrace.aof;
 
 import dev.millrace.backlog.OffsetRange;
-import dev.millrace.backlog.ReplicationHistory;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The segments of an open log, oldest first, and the pins that keep them (L3).
@@ -148,39 +137,46 @@ final class HeldSegments {
    */
   void retire(LongSupplier written, Supplier<LogOptions> options) throws IOException {
     boolean inMemory = store.isInMemory();
-      // Not asked again after each: some file systems give room back only a while later.
-      // Half of no limit, for what goes is added.
-      long free = Math.min(store.usableBytes(), Long.MAX_VALUE >> 1);
-      if (inMemory) {
-        bases.forgetBefore(pins.leastOffset());
+    // Not asked again after each: some file systems give room back only a while later.
+    // Half of no limit, for what goes is added.
+    long free = Math.min(store.usableBytes(), Long.MAX_VALUE >> 1);
+    if (inMemory) {
+      bases.forgetBefore(pins.leastOffset());
+    }
+    while (true) {
+      Segment[] all = segments;
+      String reason =
+          inMemory
+              ? Retention.reasonToForget(all, written.getAsLong(), clockMillis.getAsLong())
+              : Retention.reasonToRetire(
+                  all,
+                  bases.all(),
+                  written.getAsLong(),
+                  followedFrom,
+                  free,
+                  options.get(),
+                  clockMillis.getAsLong());
+      if (reason == null) {
+        break;
       }
-      while (true) {
-        Segment[] all = segments;
-        String reason =
-            inMemory
-                ? Retention.reasonToForget(all, written.getAsLong(), clockMillis.getAsLong())
-                : Retention.reasonToRetire(
-                    all, bases.all(), written.getAsLong(), followedFrom, free, options.get(), clockMillis.getAsLong());
-        if (reason == null) {
-          break;
-        }
-        Segment oldest = all[0];
-        long end = oldest.end(written.getAsLong());
-        if (!inMemory && end > bases.all().getLast().offset()) {
-          free += bases.deleteOldest();
-          continue;
-        }
-        firstHeld = end;
-        if (pins.leastOffset() < end && !(inMemory && Retention.isTooMuch(end, written.getAsLong()))) {
-          firstHeld = oldest.start();
-          break;
-        }
-        // Crash: it is gone or it is there again; in front of the first listed one both are good.
-        segments = Arrays.copyOfRange(all, 1, all.length);
-        ledger.append(new LedgerRecord.Retired(oldest.start(), end, clockMillis.getAsLong(), reason));
-        store.delete(oldest.name().fileName());
-        free += end - oldest.start();
+      Segment oldest = all[0];
+      long end = oldest.end(written.getAsLong());
+      if (!inMemory && end > bases.all().getLast().offset()) {
+        free += bases.deleteOldest();
+        continue;
       }
-      roomBytes = free + Retention.bytesForReplicas(segments, bases.all());
+      firstHeld = end;
+      if (pins.leastOffset() < end
+          && !(inMemory && Retention.isTooMuch(end, written.getAsLong()))) {
+        firstHeld = oldest.start();
+        break;
+      }
+      // Crash: it is gone or it is there again; in front of the first listed one both are good.
+      segments = Arrays.copyOfRange(all, 1, all.length);
+      ledger.append(new LedgerRecord.Retired(oldest.start(), end, clockMillis.getAsLong(), reason));
+      store.delete(oldest.name().fileName());
+      free += end - oldest.start();
+    }
+    roomBytes = free + Retention.bytesForReplicas(segments, bases.all());
   }
 }

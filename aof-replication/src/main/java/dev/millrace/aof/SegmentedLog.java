@@ -4,9 +4,7 @@ import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
@@ -397,7 +395,8 @@ public final class SegmentedLog implements AutoCloseable {
   private void awaitSegmentAt(long offset) throws IOException {
     while (Arrays.stream(segments.all()).noneMatch(s -> s.start() == offset)) {
       if (closed || writer == null || offset < segments.all()[0].start()) {
-        throw new IOException("no segment starts at offset " + offset + ", and none will be created");
+        throw new IOException(
+            "no segment starts at offset " + offset + ", and none will be created");
       }
       try {
         var _ = changed.await(1, TimeUnit.SECONDS);

@@ -2,7 +2,6 @@ package dev.millrace.engine.keyspace;
 
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.struct.EntryVisitor;
 
 /**
  * One database: its entries by key, and those of them that expire. Keys come as an address, a

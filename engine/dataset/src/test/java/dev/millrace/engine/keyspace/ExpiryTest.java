@@ -29,7 +29,8 @@ class ExpiryTest {
     List<String> keys = new ArrayList<>();
     long cursor = 0;
     do {
-      cursor = fixture.db(0).iteration().scan(cursor, entry -> keys.add(KeyspaceFixture.key(entry)));
+      cursor =
+          fixture.db(0).iteration().scan(cursor, entry -> keys.add(KeyspaceFixture.key(entry)));
     } while (cursor != 0);
     return keys;
   }

@@ -310,7 +310,8 @@ class KeyspaceModelTest {
     Set<String> seen = new HashSet<>();
     long cursor = 0;
     do {
-      cursor = run.fixture.db(0).iteration().scan(cursor, entry -> seen.add(KeyspaceFixture.key(entry)));
+      cursor =
+          run.fixture.db(0).iteration().scan(cursor, entry -> seen.add(KeyspaceFixture.key(entry)));
       for (int i = 0; i < 20; i++) {
         String key = run.anyKey();
         if (run.random.nextInt(3) == 0) {

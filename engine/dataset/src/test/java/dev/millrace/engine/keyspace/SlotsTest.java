@@ -59,7 +59,8 @@ class SlotsTest {
     Set<String> shown = new HashSet<>();
     long cursor = 0;
     do {
-      cursor = fixture.db(0).iteration().scan(cursor, entry -> shown.add(KeyspaceFixture.key(entry)));
+      cursor =
+          fixture.db(0).iteration().scan(cursor, entry -> shown.add(KeyspaceFixture.key(entry)));
     } while (cursor != 0);
     assertThat(shown).isEqualTo(ours);
     assertThat(fixture.keyspace.shown(fixture.db(0))).isEqualTo(30);
@@ -173,7 +174,8 @@ class SlotsTest {
     do {
       cursor =
           fixture
-              .db(0).iteration()
+              .db(0)
+              .iteration()
               .scan(
                   cursor,
                   entry -> {

@@ -62,14 +62,16 @@ final class DatasetDigest {
       long cursor = 0;
       do {
         cursor =
-            database.iteration().scan(
-                cursor,
-                entry -> {
-                  byte[] one = new byte[Sha1Mix.BYTES];
-                  sha1.mix(one, Entry.keyAddress(entry), Entry.keyLength(entry));
-                  value(one, entry, types);
-                  sha1.xor(all, one);
-                });
+            database
+                .iteration()
+                .scan(
+                    cursor,
+                    entry -> {
+                      byte[] one = new byte[Sha1Mix.BYTES];
+                      sha1.mix(one, Entry.keyAddress(entry), Entry.keyLength(entry));
+                      value(one, entry, types);
+                      sha1.xor(all, one);
+                    });
       } while (cursor != 0);
     }
     return HexFormat.of().formatHex(all);

@@ -7,9 +7,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.Effects;
-import dev.millrace.engine.command.KeyAttempt;
 import dev.millrace.engine.command.KeyWait;
-import dev.millrace.engine.command.KeyWaiters;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.command.script.ScriptRunner;
@@ -17,13 +15,9 @@ import dev.millrace.engine.command.transaction.TransactionRunner;
 import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.pipeline.Gatekeeper.Asked;
 import dev.millrace.engine.protocol.Request;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The rules between a decoded request and its handler, in Redis's order: does the command exist,
@@ -272,8 +266,7 @@ public final class Dispatcher {
   }
 
   /** Runs a command that has passed all checks; returns when it ended, in nanoseconds. */
-  long run(
-      Client client, Request request, Command command, long nowMillis, long startNanos) {
+  long run(Client client, Request request, Command command, long nowMillis, long startNanos) {
     CommandHandler handler = command.handler();
     assert handler != null;
     statistics.commandStarted();

@@ -413,7 +413,8 @@ public final class Executor implements Runnable {
 
   private boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument) {
     long offset = stream.offset();
-    boolean answered = dispatcher.waiters().serve(client, wait, attempt, argument, clock.getAsLong());
+    boolean answered =
+        dispatcher.waiters().serve(client, wait, attempt, argument, clock.getAsLong());
     if (stream.offset() != offset) {
       client.wroteUpTo(stream.offset());
     }

@@ -1,29 +1,13 @@
 package dev.millrace.engine.pipeline;
 
-import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
-import dev.millrace.engine.command.CommandError;
-import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.Effects;
-import dev.millrace.engine.command.KeyAttempt;
-import dev.millrace.engine.command.KeyWait;
-import dev.millrace.engine.command.KeyWaiters;
-import dev.millrace.engine.command.Trait;
-import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.command.script.ScriptRunner;
-import dev.millrace.engine.command.transaction.TransactionRunner;
-import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.pipeline.Gatekeeper.Asked;
 import dev.millrace.engine.protocol.Request;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
-import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs the commands that a script calls.
@@ -56,7 +40,9 @@ final class ScriptDispatch implements ScriptRunner {
   @Override
   public @Nullable String denial(Client caller, Request request, Command command) {
     String denied =
-        caller.user().mayDoAll() ? null : dispatcher.access().refusalInScript(caller, request, command);
+        caller.user().mayDoAll()
+            ? null
+            : dispatcher.access().refusalInScript(caller, request, command);
     SlotCheck slots = dispatcher.slots();
     return denied != null || slots == null || caller.isMasterOrInternal()
         ? denied

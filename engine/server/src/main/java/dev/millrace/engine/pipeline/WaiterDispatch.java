@@ -2,28 +2,14 @@ package dev.millrace.engine.pipeline;
 
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
-import dev.millrace.engine.command.Command;
-import dev.millrace.engine.command.CommandError;
-import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.KeyAttempt;
 import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.command.KeyWaiters;
-import dev.millrace.engine.command.Trait;
-import dev.millrace.engine.command.Transaction;
-import dev.millrace.engine.command.script.ScriptRunner;
-import dev.millrace.engine.command.transaction.TransactionRunner;
-import dev.millrace.engine.memory.MemoryRefusedError;
-import dev.millrace.engine.pipeline.Gatekeeper.Asked;
 import dev.millrace.engine.protocol.Request;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Resumes commands that are blocked on keys, such as BLPOP, once a key is ready.
@@ -83,8 +69,7 @@ final class WaiterDispatch {
    *
    * @return whether the client was answered
    */
-  boolean serve(
-      Client client, KeyWait wait, KeyAttempt attempt, int argument, long nowMillis) {
+  boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument, long nowMillis) {
     long startNanos = System.nanoTime();
     dispatcher.flushEffects(); // what expired before this one's turn is no part of its unit
     client.selectBlocked(served);

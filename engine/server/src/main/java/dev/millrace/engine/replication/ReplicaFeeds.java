@@ -1,29 +1,9 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.ResyncDecision;
-import dev.millrace.aof.ResyncEntry;
-import dev.millrace.aof.ResyncPolicy;
-import dev.millrace.aof.ResyncRequest;
 import dev.millrace.backlog.Backlog;
-import dev.millrace.backlog.BacklogReader;
-import dev.millrace.backlog.OffsetRange;
-import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.backlog.ReplicationId;
-import dev.millrace.backlog.StreamEvent;
-import dev.millrace.engine.command.Client;
-import dev.millrace.engine.command.Clients;
-import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.persistence.DiskLog;
-import dev.millrace.engine.pipeline.Periodic;
-import dev.millrace.engine.pipeline.ReplicationStream;
-import dev.millrace.engine.pipeline.RequestRing;
-import dev.millrace.engine.replication.CommandPlaces.Place;
-import java.util.List;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The two ways in which the replication stream reaches replicas: from the backlog, driven by the

@@ -1,26 +1,17 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.ResyncDecision;
 import dev.millrace.aof.ResyncEntry;
-import dev.millrace.aof.ResyncPolicy;
-import dev.millrace.aof.ResyncRequest;
-import dev.millrace.backlog.Backlog;
-import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.backlog.ReplicationId;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
-import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
-import dev.millrace.engine.replication.CommandPlaces.Place;
 import java.util.List;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,7 +66,8 @@ public final class Replication implements Periodic {
         new ResyncAudit(System::nanoTime, end -> stream.control(StreamEvent.Kind.CONTROL, end));
     this.rdbChannels =
         new RdbChannels(replicas, feeds.backlog(), clients, feeds.feeder(), fullSyncs, audit, ring);
-    this.resyncs = new Resyncs(this, stream, feeds, fullSyncs, rdbChannels, clients, ring, settings);
+    this.resyncs =
+        new Resyncs(this, stream, feeds, fullSyncs, rdbChannels, clients, ring, settings);
   }
 
   /** Takes up the decisions of earlier starts; before this one's first. */
@@ -197,7 +189,8 @@ public final class Replication implements Periodic {
     // Those with a name are the ones that agree.
     boolean agrees = !replica.nodeName().isEmpty();
     ReplicaSender sender =
-        feeds.senderTo(connection, new Progress(replica), () -> agrees ? Long.MAX_VALUE : agreedOffset);
+        feeds.senderTo(
+            connection, new Progress(replica), () -> agrees ? Long.MAX_VALUE : agreedOffset);
     replica.sender(sender);
     replica.client().replyMode(Client.ReplyMode.STREAM);
     replica.heardOf(nowMillis);

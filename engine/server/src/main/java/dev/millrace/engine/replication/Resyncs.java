@@ -1,34 +1,26 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.ResyncDecision;
-import dev.millrace.aof.ResyncEntry;
 import dev.millrace.aof.ResyncPolicy;
 import dev.millrace.aof.ResyncRequest;
-import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
-import dev.millrace.backlog.OffsetRange;
-import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.net.Connection;
-import dev.millrace.engine.persistence.DiskLog;
-import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.replication.CommandPlaces.Place;
-import java.util.List;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Answers PSYNC and SYNC: by a partial resync from memory or from the AOF, or by a full sync over
- * one or two connections. {@link ResyncPolicy} chooses; this class gathers the facts for it, records
- * and counts the decision, and starts the replica's sender at the matching offset.
+ * one or two connections. {@link ResyncPolicy} chooses; this class gathers the facts for it,
+ * records and counts the decision, and starts the replica's sender at the matching offset.
  *
  * <p>Owned by: executor thread.
  */
@@ -150,7 +142,9 @@ final class Resyncs {
             ? feeds.backlog().openReader(start)
             : null;
     sender.line(
-        replica.understandsPsync2() ? "+CONTINUE " + master.history().id() + "\r\n" : "+CONTINUE\r\n");
+        replica.understandsPsync2()
+            ? "+CONTINUE " + master.history().id() + "\r\n"
+            : "+CONTINUE\r\n");
     if (channel == null) {
       partialOkCount++;
       replica.state(Replica.State.ONLINE);
@@ -182,7 +176,8 @@ final class Resyncs {
     }
     long offset = stream.offset();
     byte[] noKeys = fullSyncs.noKeys(offset);
-    sender.line("+FULLRESYNC " + master.history().id() + " " + offset + "\r\n$" + noKeys.length + "\r\n");
+    sender.line(
+        "+FULLRESYNC " + master.history().id() + " " + offset + "\r\n$" + noKeys.length + "\r\n");
     sender.bytes(noKeys);
     replica.state(Replica.State.ONLINE);
     master.acknowledged(replica, offset, -1, nowMillis);
@@ -200,7 +195,8 @@ final class Resyncs {
           replica,
           connection,
           (offset, database) ->
-              "$ENDOFF:%d %s %d %d\r\n".formatted(offset, master.history().id(), database, client.id()),
+              "$ENDOFF:%d %s %d %d\r\n"
+                  .formatted(offset, master.history().id(), database, client.id()),
           nowMillis);
       return;
     }

@@ -213,7 +213,8 @@ class KeyspaceSnapshotTest {
       do {
         cursor =
             keyspace
-                .database(database).iteration()
+                .database(database)
+                .iteration()
                 .scan(
                     cursor,
                     entry ->

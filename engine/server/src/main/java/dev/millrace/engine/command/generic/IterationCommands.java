@@ -103,16 +103,18 @@ final class IterationCommands implements CommandGroup {
     long cursor = 0;
     do {
       cursor =
-          database.iteration().scan(
-              cursor,
-              entry -> {
-                long key = Entry.keyAddress(entry);
-                int length = Entry.keyLength(entry);
-                if (everything || GlobPattern.matches(pattern, patternLength, key, length)) {
-                  reply.bulk(key, length);
-                  matched[0]++;
-                }
-              });
+          database
+              .iteration()
+              .scan(
+                  cursor,
+                  entry -> {
+                    long key = Entry.keyAddress(entry);
+                    int length = Entry.keyLength(entry);
+                    if (everything || GlobPattern.matches(pattern, patternLength, key, length)) {
+                      reply.bulk(key, length);
+                      matched[0]++;
+                    }
+                  });
     } while (cursor != 0);
     reply.endArray(matched[0]);
   }
