@@ -35,7 +35,7 @@ final class LogCommands {
             CommandGroups.units(
                 scripts,
                 config.persistence.rdbcompression::value,
-                call -> Objects.requireNonNull(dataset.replaying).exec(call)),
+                call -> Objects.requireNonNull(dataset.replaying).transactions().exec(call)),
             parts.commandsOn(new SharedParts(dataset.types, dataset.scratch)),
             between());
   }

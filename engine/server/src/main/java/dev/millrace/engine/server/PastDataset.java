@@ -36,7 +36,10 @@ final class PastDataset implements AutoCloseable {
     dataset.keyspace.evictionPolicy(policy);
     scripts =
         new ScriptParts(
-            config, commands, dataset.replies, () -> Objects.requireNonNull(dataset.replaying));
+            config,
+            commands,
+            dataset.replies,
+            () -> Objects.requireNonNull(dataset.replaying).scripts());
     dataset.onLibrary = source -> scripts.libraries.load(source, true);
     LogCommands.declare(commands, config, dataset, scripts, parts);
   }
