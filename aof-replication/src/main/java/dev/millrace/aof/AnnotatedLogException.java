@@ -12,7 +12,7 @@ public final class AnnotatedLogException extends LogDamagedException {
     super(
         file,
         offset,
-        "annotations of a redis-server",
+        "unsupported redis-server AOF annotations",
         "redis-cli BGREWRITEAOF, on that redis-server");
   }
 }

@@ -14,7 +14,7 @@ public record BaseName(long offset) implements Comparable<BaseName> {
 
   public BaseName {
     if (offset < 0) {
-      throw new IllegalArgumentException("a base cannot stand at " + offset);
+      throw new IllegalArgumentException("invalid base offset " + offset);
     }
   }
 

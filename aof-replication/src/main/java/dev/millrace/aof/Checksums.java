@@ -70,7 +70,7 @@ final class Checksums {
       for (long at = 0; at < bytes; ) {
         buffer.clear().limit((int) Math.min(READ_BYTES, bytes - at));
         if (!file.readFully(buffer, at)) {
-          throw new EOFException(file.name() + " was cut short while it was read");
+          throw new EOFException(file.name() + " was truncated while it was being read");
         }
         int read = buffer.position();
         at += read;

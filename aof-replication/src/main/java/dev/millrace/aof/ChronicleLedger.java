@@ -116,7 +116,7 @@ final class ChronicleLedger implements Ledger {
     try {
       force();
     } catch (DiskFullException e) {
-      SegmentedLog.LOGGER.warn("the ledger is behind the log: {}", e.getMessage());
+      SegmentedLog.LOGGER.warn("Cannot sync the ledger, so it lags behind the AOF: {}", e.getMessage());
     }
   }
 
@@ -222,7 +222,7 @@ final class ChronicleLedger implements Ledger {
   /** Begins a generation with all that is known, and deletes those before it. */
   private LedgerGeneration nextGeneration() throws IOException {
     if (!awaitRoom()) {
-      throw new IOException("closed while there was no room for the ledger");
+      throw new IOException("closed while waiting for disk space for the ledger");
     }
     synchronized (this) {
       // What was not awaited meanwhile is in this generation too; what comes now is awaited again.
@@ -309,7 +309,7 @@ final class ChronicleLedger implements Ledger {
     failures = 0;
     if (missed && !isDoneWithout()) {
       missed = false;
-      SegmentedLog.LOGGER.warn("{} is kept again", files.directory());
+      SegmentedLog.LOGGER.warn("Ledger {} is being written again", files.directory());
     }
   }
 
@@ -328,7 +328,7 @@ final class ChronicleLedger implements Ledger {
     failures++;
     if (failures == 1) {
       SegmentedLog.LOGGER.warn(
-          "{} was lost and is begun anew: {}", files.directory(), failure.toString());
+          "Ledger {} was lost and is being recreated: {}", files.directory(), failure.toString());
       return true;
     }
     IOException stale = null;
@@ -347,7 +347,7 @@ final class ChronicleLedger implements Ledger {
     if (failures == 3) {
       missed = true;
       SegmentedLog.LOGGER.error(
-          "{} cannot be kept, the log goes on without it: {}",
+          "Cannot write ledger {}; the AOF continues without it: {}",
           files.directory(),
           failure.toString());
     }
@@ -384,13 +384,13 @@ final class ChronicleLedger implements Ledger {
           doneWithout = true;
           missed = true;
           SegmentedLog.LOGGER.warn(
-              "the log goes on without {} until there is room for it: {} bytes are left",
+              "Not enough disk space for ledger {}; the AOF continues without it until space" + " is freed: {} bytes free",
               files.directory(),
               room);
         }
         unwritable =
             new DiskFullException(
-                "no room for the ledger: " + room + " bytes left",
+                "not enough disk space for the ledger: " + room + " bytes free",
                 new IOException("volume of " + files.directory()));
         notifyAll();
         if (closing) {

@@ -42,7 +42,7 @@ final class Descriptors {
     try (Arena arena = Arena.ofConfined()) {
       long fd = InMemory.CREATE.call(arena.allocateFrom(name).address(), MFD_CLOEXEC);
       if (fd < 0) {
-        throw new IOException("cannot create a file in memory: " + SystemCall.describe(fd));
+        throw new IOException("cannot create an in-memory file: " + SystemCall.describe(fd));
       }
       return (int) fd;
     }
@@ -75,7 +75,7 @@ final class Descriptors {
       result = FSYNC.call(descriptor);
     } while (result == -SystemCall.EINTR);
     if (result < 0 && !SystemCall.isUnsupported(result)) {
-      throw new IOException("cannot force " + path + ": " + SystemCall.describe(result));
+      throw new IOException("cannot fsync " + path + ": " + SystemCall.describe(result));
     }
   }
 

@@ -74,7 +74,7 @@ public final class DirectoryLock implements AutoCloseable {
         }
         if (ending && !told) {
           told = true;
-          SegmentedLog.LOGGER.info("waiting for {}, which is ending, to leave {}", found[0], whole);
+          SegmentedLog.LOGGER.info("Waiting for {}, which is shutting down, to release {}", found[0], whole);
         }
         LockSupport.parkNanos(POLL_NANOS);
       }
@@ -82,7 +82,7 @@ public final class DirectoryLock implements AutoCloseable {
       throw e;
     } catch (IOException e) {
       SegmentedLog.LOGGER.warn(
-          "{} cannot be locked ({}): nothing keeps a second server from using it too",
+          "Cannot lock {} ({}): a second server could use the same directory undetected",
           whole,
           e.getMessage());
     }
@@ -109,7 +109,7 @@ public final class DirectoryLock implements AutoCloseable {
         return true;
       }
     }
-    throw new IOException(path + " does not keep what is written to it");
+    throw new IOException(path + " does not retain the data written to it");
   }
 
   private boolean isNamed(LockFile locked) {
@@ -144,7 +144,7 @@ public final class DirectoryLock implements AutoCloseable {
         held.write(text(ending));
       } catch (IOException e) {
         // It is the lock that counts.
-        SegmentedLog.LOGGER.debug("{} does not say who has it: {}", path, e.toString());
+        SegmentedLog.LOGGER.debug("Cannot write the owner to lock file {}: {}", path, e.toString());
       }
     }
   }

@@ -98,7 +98,7 @@ final class FileSegmentFile implements SegmentFile {
       interrupted |= Thread.interrupted();
       reopen(used);
       // Java tells of the interrupt alone, also where the force has failed.
-      throw new InterruptedIOException("interrupted while " + path + " was forced");
+      throw new InterruptedIOException("interrupted during fsync of " + path);
     } catch (IOException e) {
       throw told(e, path);
     } finally {
@@ -236,6 +236,6 @@ final class FileSegmentFile implements SegmentFile {
       Path parent = path.toAbsolutePath().getParent();
       full = parent != null && Files.exists(parent) && FileSegmentStore.usableBytes(parent) == 0;
     }
-    return full ? new DiskFullException("no room for " + path + ": " + e.getMessage(), e) : e;
+    return full ? new DiskFullException("not enough disk space for " + path + ": " + e.getMessage(), e) : e;
   }
 }

@@ -150,7 +150,7 @@ public final class Journal implements EventHandler<StreamEvent> {
   @Override
   public void onShutdown() {
     if (!isOver()) {
-      release(JournalState.FAILED, "the ring ended before the stream did");
+      release(JournalState.FAILED, "the stream ring shut down before the end of the stream");
     }
   }
 
@@ -316,9 +316,7 @@ public final class Journal implements EventHandler<StreamEvent> {
       }
       if (again == null || again.offset() < writer.written()) {
         throw new IOException(
-            "what was written from offset "
-                + from
-                + " on could not be forced to the disk, and memory does not hold it any more");
+            "fsync failed for the data from offset " + from + " on, and that data is no longer in memory");
       }
     }
     writer.rewritten();
@@ -377,9 +375,9 @@ public final class Journal implements EventHandler<StreamEvent> {
   private void enter(JournalState newState, String why) {
     state = newState;
     if (newState == JournalState.RUNNING || newState == JournalState.STOPPED) {
-      SegmentedLog.LOGGER.info("journal: {}", newState);
+      SegmentedLog.LOGGER.info("AOF journal: {}", newState);
     } else {
-      SegmentedLog.LOGGER.error("journal: {}: {}", newState, why);
+      SegmentedLog.LOGGER.error("AOF journal: {}: {}", newState, why);
     }
     failureListener.journalIs(newState, why);
   }

@@ -25,7 +25,7 @@ final class LateSteps {
     try {
       finish();
     } catch (DiskFullException e) {
-      SegmentedLog.LOGGER.warn("put off until there is room: {}", e.getMessage());
+      SegmentedLog.LOGGER.warn("AOF file operation postponed until disk space is freed: {}", e.getMessage());
     }
   }
 

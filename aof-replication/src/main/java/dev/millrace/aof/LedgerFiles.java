@@ -142,7 +142,7 @@ final class LedgerFiles {
         throw failure != null
             ? failure
             : new IOException(
-                "the ledger in " + files.directory + " changes faster than it is read");
+                "the ledger in " + files.directory + " changes faster than it can be read");
       }
       LockSupport.parkNanos(attempt * READ_AGAIN_NANOS);
     }

@@ -62,7 +62,7 @@ final class LedgerGeneration implements AutoCloseable {
     try {
       PriorityHook.add(0, () -> {});
     } catch (IllegalStateException ending) {
-      SegmentedLog.LOGGER.debug("the ledger is opened while the process ends");
+      SegmentedLog.LOGGER.debug("cannot open the ledger while the process is shutting down");
     }
   }
 
@@ -132,7 +132,7 @@ final class LedgerGeneration implements AutoCloseable {
   void requireWhole() throws IOException {
     for (Map.Entry<String, Long> file : sizes.entrySet()) {
       if (Files.size(directory.resolve(file.getKey())) < file.getValue()) {
-        throw new IOException(directory.resolve(file.getKey()) + " was cut short");
+        throw new IOException(directory.resolve(file.getKey()) + " is truncated");
       }
     }
     for (String name : FileSegmentStore.existing(directory).list()) {

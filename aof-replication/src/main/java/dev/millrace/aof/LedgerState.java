@@ -110,11 +110,7 @@ final class LedgerState {
 
   /** Says that the log ends before what was durable. */
   String endsTooEarly(long end) {
-    return "the log ends although it was durable up to "
-        + durable
-        + " once: "
-        + (durable - end)
-        + " bytes are lost";
+    return "the AOF ends before offset " + durable + ", up to which it had been fsynced: " + (durable - end) + " bytes are lost";
   }
 
   /** Where the server stopped in order; -1 when it did not. */

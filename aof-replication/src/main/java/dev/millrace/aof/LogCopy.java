@@ -71,10 +71,10 @@ public final class LogCopy {
       }
       long end = name.startOffset() + sizeOf(log, name);
       if (segments.isEmpty() && end < offset) {
-        throw new IOException("the log ends at " + end + ", before " + offset);
+        throw new IOException("the AOF ends at offset " + end + ", before " + offset);
       }
       if (!segments.isEmpty() && end != segments.getFirst().startOffset()) {
-        throw new IOException("the log has a gap from " + end + " on");
+        throw new IOException("the AOF has a gap starting at offset " + end);
       }
       segments.addFirst(name);
       long start = name.startOffset();
@@ -83,8 +83,8 @@ public final class LogCopy {
       }
     }
     String first =
-        held.bases().isEmpty() ? "it has no base" : "its first is " + held.bases().getFirst();
-    throw new IOException("the log has no dataset from before " + offset + ": " + first);
+        held.bases().isEmpty() ? "it has no base" : "its oldest base is " + held.bases().getFirst();
+    throw new IOException("the AOF has no base at or before offset " + offset + ": " + first);
   }
 
   private static long sizeOf(SegmentStore log, SegmentName name) throws IOException {

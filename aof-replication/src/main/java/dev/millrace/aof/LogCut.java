@@ -57,7 +57,7 @@ public final class LogCut implements AutoCloseable {
       }
     }
     if (store.usableBytes() < ROOM_BESIDE_BYTES) {
-      throw new IOException("the volume has no room for the log to change");
+      throw new IOException("not enough disk space to roll back the AOF");
     }
   }
 

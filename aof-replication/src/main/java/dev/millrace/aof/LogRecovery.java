@@ -83,7 +83,7 @@ final class LogRecovery {
     LogFiles files = LogFiles.list(store);
     for (String leftover : files.leftovers()) {
       store.delete(leftover);
-      report.add("removed " + leftover + ", left unfinished by a crash");
+      report.add("removed " + leftover + ", left incomplete by a crash");
     }
     if (finishChange()) {
       files = LogFiles.list(store);
@@ -91,7 +91,7 @@ final class LogRecovery {
     Manifest manifest = readManifest();
     if (files.replicasOnly()) {
       if (manifest == null) {
-        report.add("removed a log that was kept only for replicas");
+        report.add("removed an AOF that was kept only for replicas");
         LogStart.deleteAll(store, options.name());
         files = LogFiles.list(store);
       }
@@ -101,7 +101,7 @@ final class LogRecovery {
       return beginFresh();
     }
     if (manifest == null) {
-      report.add(Manifest.fileName(options.name()) + " was lost and is written anew");
+      report.add(Manifest.fileName(options.name()) + " was missing and has been recreated");
     }
     return recoverFrom(files, manifest);
   }
@@ -110,7 +110,7 @@ final class LogRecovery {
     for (String name : store.list()) {
       LogStart.Replacement replacement = LogStart.Replacement.parse(name);
       if (replacement != null) {
-        report.add("finished replacing the log by " + name);
+        report.add("finished replacing the AOF with " + name);
         readLedger();
         ReplicationHistory history = ReplicationHistory.ofMaster(replacement.id());
         LogStart.finish(options, store, ledger, clockMillis.getAsLong(), replacement, history);
@@ -129,7 +129,7 @@ final class LogRecovery {
   }
 
   private void finishRollback(String name, LogRollback.Step rollback) throws IOException {
-    report.add("finished rolling the log back, of which " + name + " was left");
+    report.add("finished an interrupted AOF rollback, which had left " + name);
     readLedger();
     ReplicationHistory known = state.history();
     ReplicationHistory history =
@@ -215,7 +215,7 @@ final class LogRecovery {
    */
   private @Nullable Manifest withoutLost(LostEnd lost, @Nullable Manifest listed)
       throws IOException {
-    String gone = "the log has lost its end: " + lost;
+    String gone = "the end of the AOF is lost: " + lost;
     requireMayEndEarly(lost.first(), lost.first().startOffset(), gone);
     for (SegmentName name : lost.empty()) {
       store.delete(name.fileName());
@@ -237,7 +237,7 @@ final class LogRecovery {
           "millrace aof truncate " + store.directory() + " " + end);
     }
     lacksEnd = true;
-    report.add(how + "; what is there is loaded, as aof-load-truncated is yes");
+    report.add(how + "; loading the rest because aof-load-truncated is yes");
   }
 
   private void readLedger() throws IOException {
@@ -248,14 +248,14 @@ final class LogRecovery {
     try {
       state = LedgerState.of(ledger.records());
     } catch (IOException e) {
-      report.add("the ledger cannot be read and is begun anew: " + e.getMessage());
+      report.add("the ledger cannot be read and is being recreated: " + e.getMessage());
       ledger.close();
       ledger = ledgers.open(true);
       state = new LedgerState();
     }
     ledgerLost = state.isEmpty();
     if (ledgerLost) {
-      report.add("the ledger was lost and is rebuilt from the segments");
+      report.add("the ledger is missing and is being rebuilt from the segments");
     }
   }
 
@@ -269,8 +269,8 @@ final class LogRecovery {
         throw new LogDamagedException(
             base.fileName(),
             base.offset(),
-            "a base of " + file.size() + " bytes, it had " + noted.bytes(),
-            "restore it from a copy");
+            "wrong base size (" + file.size() + " bytes, expected " + noted.bytes() + ")",
+            "restore it from a backup");
       }
     }
   }
@@ -291,7 +291,7 @@ final class LogRecovery {
     cutBytes = last.fileEnd() - end;
     if (cutBytes > 0) {
       String where = last.name() + ", at replication offset " + end;
-      report.add("cut a torn tail of " + cutBytes + " bytes off " + where);
+      report.add("truncated a torn tail of " + cutBytes + " bytes from " + where);
     }
     LedgerRecord.Cut cut =
         new LedgerRecord.Cut(last.name().startOffset(), end, cutBytes, clockMillis.getAsLong());
@@ -392,7 +392,7 @@ final class LogRecovery {
       if (newer || kept.size() >= options.basesKept()) {
         store.delete(name.fileName());
         report.add(
-            "removed " + name + (newer ? ", which was not adopted yet" : ", which was replaced"));
+            "removed " + name + (newer ? ", which had not been adopted yet" : ", which had been replaced"));
         continue;
       }
       try (SegmentFile file = store.openToRead(name.fileName())) {

@@ -68,7 +68,7 @@ final class LogStart {
       throws IOException {
     if (store.exists(Manifest.fileName(options.name()))) {
       throw new FileAlreadyExistsException(
-          store.directory() + " holds a log that a restart recovers from");
+          store.directory() + " already contains an AOF that a restart would load");
     }
     if (!store.exists(LogFiles.REPLICAS_ONLY)) {
       store.create(LogFiles.REPLICAS_ONLY).close();

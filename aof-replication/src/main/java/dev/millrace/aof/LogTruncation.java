@@ -39,13 +39,13 @@ public final class LogTruncation {
       throws IOException {
     if (store.exists(LogFiles.REPLICAS_ONLY)) {
       throw new FileAlreadyExistsException(
-          store.directory() + " is a log that only replicas read; it needs no mending");
+          store.directory() + " is an AOF kept only for replicas; it needs no repair");
     }
     LogFiles files = LogFiles.list(store);
     Manifest manifest = Manifest.read(store, options.name());
     BaseName base = manifest == null ? null : manifest.base();
     if (base != null && base.offset() > offset) {
-      throw new IllegalArgumentException("the base stands after " + offset + ": " + base);
+      throw new IllegalArgumentException("the base is after offset " + offset + ": " + base);
     }
     SegmentName last = null;
     List<SegmentName> later = new ArrayList<>();
@@ -57,7 +57,7 @@ public final class LogTruncation {
       }
     }
     if (last == null) {
-      throw new IllegalArgumentException("the log does not reach back to " + offset);
+      throw new IllegalArgumentException("the AOF does not reach back to offset " + offset);
     }
     long end = wholeCommandsEnd(store, last, scanner, offset);
     note(ledgers, new LedgerRecord.Cut(last.startOffset(), end, 0, clockMillis.getAsLong()));
@@ -94,7 +94,7 @@ public final class LogTruncation {
       ledger.sync();
     } catch (IOException e) {
       // A ledger that cannot be read cannot contradict the cut: the next start begins a new one.
-      SegmentedLog.LOGGER.warn("the cut is not noted: {}", e.toString());
+      SegmentedLog.LOGGER.warn("Cannot record the truncation in the ledger: {}", e.toString());
     }
   }
 

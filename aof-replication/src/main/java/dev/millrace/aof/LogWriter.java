@@ -177,7 +177,7 @@ final class LogWriter {
       file.close();
     } catch (IOException e) {
       // What the file holds past the durable offset is in doubt already.
-      SegmentedLog.LOGGER.warn("closing {}: {}", file.name(), e.toString());
+      SegmentedLog.LOGGER.warn("Error closing {}: {}", file.name(), e.toString());
     }
   }
 }

@@ -45,8 +45,8 @@ record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
   @Override
   public String toString() {
     return missing.isEmpty()
-        ? empty + " hold nothing, and what is before them has no whole end"
-        : missing + " are missing" + (empty.isEmpty() ? "" : ", " + empty + " hold nothing");
+        ? empty + " are empty, and the data before them ends in an incomplete command"
+        : missing + " are missing" + (empty.isEmpty() ? "" : ", " + empty + " are empty");
   }
 
   boolean isNone() {

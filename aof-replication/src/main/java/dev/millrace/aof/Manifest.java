@@ -100,7 +100,7 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
     long baseSequence = 0;
     List<Entry> segments = new ArrayList<>();
     if (!text.isEmpty() && !text.endsWith("\n")) {
-      throw new IllegalArgumentException("the last line is cut short");
+      throw new IllegalArgumentException("the last line is truncated");
     }
     int number = 0;
     for (String line : text.lines().toList()) {
@@ -135,7 +135,7 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
           Entry last = segments.isEmpty() ? null : segments.getLast();
           if (last != null
               && (sequence <= last.sequence() || name.compareTo(last.segment()) <= 0)) {
-            throw new IllegalArgumentException("line " + number + " does not follow its sequence");
+            throw new IllegalArgumentException("line " + number + " is out of sequence");
           }
           segments.add(new Entry(name, sequence));
         }
@@ -147,7 +147,7 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
   }
 
   private static IllegalArgumentException notUnderstood(int number, String line) {
-    return new IllegalArgumentException("line " + number + " is not understood: " + line);
+    return new IllegalArgumentException("line " + number + " is invalid: " + line);
   }
 
   /** Reads a log's manifest; null when there is none. */
@@ -159,11 +159,11 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
     try (SegmentFile file = store.openToRead(fileName(logName))) {
       long size = file.size();
       if (size > 1 << 26) {
-        throw new IllegalArgumentException("it has " + size + " bytes");
+        throw new IllegalArgumentException("it is too large: " + size + " bytes");
       }
       ByteBuffer bytes = ByteBuffer.allocate((int) size);
       if (!file.readFully(bytes, 0)) {
-        throw new IOException("the manifest grew shorter while it was read");
+        throw new IOException("the manifest was truncated while it was being read");
       }
       Manifest manifest = parse(StandardCharsets.UTF_8.decode(bytes.flip()).toString());
       if (manifest.segments().isEmpty()) {

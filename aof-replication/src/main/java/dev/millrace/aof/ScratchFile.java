@@ -26,7 +26,7 @@ public final class ScratchFile {
       try {
         return onDisk(directory);
       } catch (IOException e) {
-        SegmentedLog.LOGGER.debug("{} takes no files", directory, e);
+        SegmentedLog.LOGGER.debug("Cannot create a scratch file in {}", directory, e);
       }
     }
     int descriptor = Descriptors.openInMemory("scratch");

@@ -103,7 +103,7 @@ final class Segment {
         return;
       }
     }
-    throw damaged(store, start(), "the content is not what was written (" + problem + ")");
+    throw damaged(store, start(), "corrupt content (" + problem + ")");
   }
 
   private @Nullable String problem(

@@ -39,8 +39,8 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
         throw new LogDamagedException(
             files.segments().getFirst().fileName(),
             first,
-            "the log begins in the middle of the stream and has no base",
-            "restore its base from a copy");
+            "the AOF starts in the middle of the stream and has no base",
+            "restore its base from a backup");
       }
     }
     long from = base == null ? 0 : base.offset();
@@ -70,14 +70,14 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
     BaseName base = listed.base();
     if (base != null && !files.bases().contains(base)) {
       throw new LogDamagedException(
-          base.fileName(), base.offset(), "the base is missing", "restore it from a copy");
+          base.fileName(), base.offset(), "the base is missing", "restore it from a backup");
     }
     for (Manifest.Entry entry : listed.segments()) {
       if (!files.segments().contains(entry.segment())) {
         throw new LogDamagedException(
             entry.segment().fileName(),
             entry.segment().startOffset(),
-            "a segment that " + Manifest.fileName(options.name()) + " lists is missing",
+            "a segment listed in " + Manifest.fileName(options.name()) + " is missing",
             "millrace aof truncate " + store.directory() + " " + entry.segment().startOffset());
       }
     }
@@ -91,7 +91,7 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
       throw new LogDamagedException(
           name.fileName(),
           from,
-          "the segment at the base is missing",
+          "the segment that starts at the base is missing",
           "millrace aof truncate " + store.directory() + " " + from);
     }
     store.create(name.fileName()).close();
@@ -109,7 +109,7 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
     throw new LogDamagedException(
         link.name().fileName(),
         offset,
-        "the segment ends at " + link.end() + " but the next one begins at " + nextStart,
+        "the segment ends at " + link.end() + " but the next one starts at " + nextStart,
         "millrace aof truncate " + store.directory() + " " + offset);
   }
 
@@ -126,7 +126,7 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
         next = link.name().startOffset();
       } else {
         next = -1;
-        report.add(link.name() + " does not reach the log and is not used");
+        report.add(link.name() + " is not contiguous with the AOF and is ignored");
       }
     }
     return older;

@@ -91,16 +91,16 @@ final class SegmentCheck {
     List<LedgerRecord.Checkpoint> checkpoints = state.checkpoints(name().startOffset());
     LedgerRecord.Checkpoint wrong = firstWrong(checkpoints).orElse(null);
     if (wrong != null) {
-      throw damaged(wrong.from(), "bytes up to " + wrong.offset() + " are not those written");
+      throw damaged(wrong.from(), "checksum mismatch in the bytes up to " + wrong.offset());
     }
     if (seal != null) {
       long from = checkpoints.isEmpty() ? name().startOffset() : checkpoints.getLast().offset();
-      throw damaged(from, "its bytes are not those that were sealed");
+      throw damaged(from, "checksum mismatch in a sealed segment");
     }
     // No checksum covers all of it: it must at least be made of whole commands.
     long units = withContent(store, link, scanner::wholeUnitsEnd);
     if (units < link.end() - name().startOffset()) {
-      throw damaged(name().startOffset() + units, "no whole command");
+      throw damaged(name().startOffset() + units, "no complete command");
     }
   }
 
@@ -135,7 +135,7 @@ final class SegmentCheck {
     if (wrong != null) {
       long trusted = Math.max(wrong.from(), Math.min(state.durable(), wrong.offset()));
       if (wrong.offset() <= bytesEnd && wrong.offset() <= state.durable()) {
-        throw damaged(wrong.from(), "bytes up to " + wrong.offset() + " are not those written");
+        throw damaged(wrong.from(), "checksum mismatch in the bytes up to " + wrong.offset());
       }
       if (wrong.offset() <= bytesEnd) {
         report.add("bytes from " + trusted + " to " + wrong.offset() + " were torn by a crash");
@@ -143,7 +143,7 @@ final class SegmentCheck {
       }
     }
     if (end < state.durable() && state.durable() <= bytesEnd) {
-      throw damaged(end, "no whole command where the bytes were durable");
+      throw damaged(end, "no complete command in data that had been fsynced");
     }
     if (end < link.end() && isAnnotation(end - start)) {
       throw new AnnotatedLogException(name().fileName(), end);
@@ -180,7 +180,7 @@ final class SegmentCheck {
       while (at < last) {
         bytes.clear().limit((int) Math.min(REWRITTEN_BYTES, last - at));
         if (!file.readFully(bytes, at)) {
-          throw new IOException(name() + " grew shorter while it was read");
+          throw new IOException(name() + " was truncated while it was being read");
         }
         file.write(bytes.flip(), at);
         at += bytes.limit();

@@ -64,7 +64,7 @@ public interface SegmentFile extends Closeable {
     for (long at = from; at < to; at += piece.limit()) {
       piece.clear().limit((int) Math.min(piece.capacity(), to - at));
       if (!readFully(piece, at)) {
-        throw new IOException(name() + " ends before it should");
+        throw new IOException("unexpected end of file in " + name());
       }
       copy.write(piece.flip(), at - from);
     }

@@ -19,7 +19,7 @@ public record SegmentName(long startOffset) implements Comparable<SegmentName> {
 
   public SegmentName {
     if (startOffset < 0) {
-      throw new IllegalArgumentException("a segment cannot start at " + startOffset);
+      throw new IllegalArgumentException("invalid segment start offset " + startOffset);
     }
   }
 

@@ -37,7 +37,7 @@ public final class ThreadPriority {
           try {
             giveWay(nice);
           } catch (IOException e) {
-            LOGGER.debug("{} runs at the priority of all threads: {}", name, e.getMessage());
+            LOGGER.debug("Cannot lower the priority of thread {}: {}", name, e.getMessage());
           }
           work.run();
         });

@@ -184,7 +184,7 @@ class LogRecoveryTest {
       SegmentedLog log = reopen(store, fixture.ledger.reopened());
       assertThat(log.recovery().end()).as("seed %d", seed).isEqualTo(stream.end());
       assertThat(log.recovery().cutBytes()).isEqualTo(tail.length);
-      assertThat(log.recovery().report()).anyMatch(line -> line.contains("cut a torn tail"));
+      assertThat(log.recovery().report()).anyMatch(line -> line.contains("truncated a torn tail"));
     }
   }
 
@@ -313,7 +313,7 @@ class LogRecoveryTest {
     shorter.put(middle, Arrays.copyOf(whole, whole.length - 1));
     assertThatThrownBy(() -> reopen(shorter, fixture.ledger.reopened()))
         .isInstanceOf(LogDamagedException.class)
-        .hasMessageContaining("but the next one begins");
+        .hasMessageContaining("but the next one starts");
     MemoryStore missing = fixture.store.copy();
     missing.delete(middle);
     assertThatThrownBy(() -> reopen(missing, fixture.ledger.reopened()))
@@ -325,7 +325,7 @@ class LogRecoveryTest {
   void shouldRebuildALostLedgerAndRefuseWhatIsNoCommand() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentedLog log = reopen(fixture.store.copy(), lost());
-    assertThat(log.recovery().report()).anyMatch(line -> line.contains("ledger was lost"));
+    assertThat(log.recovery().report()).anyMatch(line -> line.contains("ledger is missing"));
     assertThat(LogFixture.replayed(log, 0)).isEqualTo(stream.bytes());
     assertThat(log.history().previousId()).isNull();
     assertThat(log.segments().get(0).crc32c()).isNotNull();

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Measures copies of memory that has not been touched for long.")
+    description = "Measure the speed of copying memory that has been idle for a long time.")
 @SuppressWarnings("NullAway.Init") // picocli sets the options
 public final class ColdCopies implements Callable<Integer> {
   private static final long SEED = 20_26;
@@ -36,16 +36,16 @@ public final class ColdCopies implements Callable<Integer> {
   @Option(
       names = "--megabytes",
       split = ",",
-      description = "How much; 2 stay in the caches and do not get cold.",
+      description = "Megabytes to copy; 2 MB stay in the CPU caches and do not get cold.",
       defaultValue = "2,1024,4096")
   private List<Integer> megabytes;
 
-  @Option(names = "--seconds", description = "How long for each.", defaultValue = "15")
+  @Option(names = "--seconds", description = "Duration of each measurement.", defaultValue = "15")
   private int seconds;
 
   @Option(
       names = "--cold-seconds",
-      description = "So long nothing is touched before.",
+      description = "Idle time before each copy.",
       defaultValue = "10")
   private int coldSeconds;
 

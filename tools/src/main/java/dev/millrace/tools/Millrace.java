@@ -87,7 +87,7 @@ public final class Millrace {
   }
 
   /** The server; the launcher script starts it directly, with a heap of its own. */
-  @Command(name = "server", description = "The server; takes redis.conf and its directives.")
+  @Command(name = "server", description = "Run the server. Takes redis.conf and its directives.")
   private static final class ServerCommand implements Callable<Integer> {
     @Unmatched private List<String> arguments = new ArrayList<>();
 
@@ -101,7 +101,7 @@ public final class Millrace {
   /** A Sentinel; the launcher script starts it directly too. */
   @Command(
       name = "sentinel",
-      description = "Watches servers, and replaces a master that is gone; takes sentinel.conf.")
+      description = "Run a Sentinel: monitor masters and fail over to a replica. Takes sentinel.conf.")
   private static final class SentinelCommand implements Callable<Integer> {
     @Unmatched private List<String> arguments = new ArrayList<>();
 
@@ -116,7 +116,7 @@ public final class Millrace {
   /** A voter; the launcher script starts it directly too. */
   @Command(
       name = "voter",
-      description = "Says with others which server leads; takes --consensus-voters host:port ….")
+      description = "Run a voter: one member of the Raft group that elects the leader. Takes" + " --consensus-voters host:port ….")
   private static final class VoterCommand implements Callable<Integer> {
     @Unmatched private List<String> arguments = new ArrayList<>();
 

@@ -58,7 +58,7 @@ final class ReplyCounter {
       }
       if (line.length() == LINE_MAX) {
         throw new IllegalStateException(
-            "a reply's first line has no end: " + line.substring(0, 80));
+            "unterminated first line of a reply: " + line.substring(0, 80));
       }
       line.append(next);
     }
@@ -68,7 +68,7 @@ final class ReplyCounter {
   private int endOfLine() {
     char type = line.charAt(0);
     if (type == '-') {
-      throw new IllegalStateException("the server said: " + line);
+      throw new IllegalStateException("the server replied: " + line);
     }
     if (type == '$' || type == '*') {
       long length = Long.parseLong(line, 1, line.length() - 1, 10);
@@ -84,7 +84,7 @@ final class ReplyCounter {
       return end();
     }
     if (type != '+' && type != ':') {
-      throw new IllegalStateException("not a reply of RESP2: " + line);
+      throw new IllegalStateException("not a RESP2 reply: " + line);
     }
     line.setLength(0);
     return end();

@@ -29,20 +29,20 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Writes that a failover does not lose: their price, and the time of a failover.")
+    description = "Measure consensus mode: the cost of synchronous replication, and the failover time.")
 final class Agreement implements Callable<Integer> {
   private static final int VALUE_BYTES = 64;
   private static final long KEYS = 100_000;
   private static final int LOOK_MILLIS = 5;
   private static final long READY_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
-  @Option(names = "--rounds", description = "So often each is measured.", defaultValue = "7")
+  @Option(names = "--rounds", description = "Number of rounds per measurement.", defaultValue = "7")
   private int rounds = 7;
 
-  @Option(names = "--seconds", description = "So long each time.", defaultValue = "3")
+  @Option(names = "--seconds", description = "Duration of each round.", defaultValue = "3")
   private double seconds = 3;
 
-  @Option(names = "--failovers", description = "So many leaders are killed.", defaultValue = "50")
+  @Option(names = "--failovers", description = "Number of leaders to kill.", defaultValue = "50")
   private int failovers = 50;
 
   @Mixin private final Contest contest;
@@ -98,15 +98,14 @@ final class Agreement implements Callable<Integer> {
         if (side == group) {
           List<Double> times = killLeaders(group);
           table.decimal("from kill -9 to the next write, s", Contest.median(times));
-          table.decimal("the longest of them, s", times.getLast());
+          table.decimal("longest failover, s", times.getLast());
         }
       }
       contest.print(
           table.markdown(
               String.format(
                   Locale.ROOT,
-                  "%d clients write %d bytes each, one after the other, with appendfsync always;"
-                      + " medians of %d rounds. %d leaders were killed.",
+                  "%d clients write %d bytes each, without pipelining, with appendfsync" + " always; medians of %d rounds. %d leaders were killed.",
                   contest.connections(),
                   VALUE_BYTES,
                   rounds,
@@ -246,7 +245,7 @@ final class Agreement implements Callable<Integer> {
     long deadline = System.nanoTime() + READY_NANOS_MAX;
     while (!condition.holds()) {
       if (System.nanoTime() > deadline) {
-        throw new IOException(side.title + " does not come to serve");
+        throw new IOException(side.title + " did not become ready");
       }
       TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
     }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Has replicas of a stock master apply what they have missed.")
+    description = "Measure how fast replicas of a stock master apply the writes they missed.")
 final class Apply implements Callable<Integer> {
   private static final long SECONDS_MAX = 120;
   private static final int PIPELINE = 64;
@@ -36,13 +36,13 @@ final class Apply implements Callable<Integer> {
   @Option(names = "--writes", description = "SETs missed per round.", defaultValue = "2000000")
   private int writes;
 
-  @Option(names = "--keys", description = "Different keys, at random.", defaultValue = "100000")
+  @Option(names = "--keys", description = "Number of distinct keys, chosen at random.", defaultValue = "100000")
   private int keys;
 
-  @Option(names = "--value-bytes", description = "Length of a value.", defaultValue = "64")
+  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "64")
   private int valueBytes;
 
-  @Option(names = "--rounds", description = "Rounds after a first one.", defaultValue = "5")
+  @Option(names = "--rounds", description = "Number of rounds after the first.", defaultValue = "5")
   private int rounds;
 
   @Mixin private final Contest contest;
@@ -60,7 +60,7 @@ final class Apply implements Callable<Integer> {
 
     void awaitLevel(PlainClient master) throws IOException, InterruptedException {
       if (replica.awaitLevel(master, TimeUnit.SECONDS.toNanos(SECONDS_MAX)).isEmpty()) {
-        throw new IOException(server.name() + " does not get level with its master");
+        throw new IOException(server.name() + " did not catch up with its master");
       }
     }
   }
@@ -137,7 +137,7 @@ final class Apply implements Callable<Integer> {
     for (Follower each : followers) {
       table.contender(each.server.name());
       table.count("writes applied per second", Math.round(writes / Contest.median(each.seconds)));
-      table.decimal("processor time for each, µs", Contest.median(each.micros));
+      table.decimal("CPU time per write, µs", Contest.median(each.micros));
     }
     contest.print(
         table.markdown(

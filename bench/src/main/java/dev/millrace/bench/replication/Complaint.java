@@ -28,42 +28,42 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Writes at full speed while a slow replica copies the dataset.")
+    description = "Write at full speed during the full sync of a slow replica.")
 final class Complaint implements Callable<Integer> {
 
-  @Option(names = "--seconds", description = "How long is written.", defaultValue = "90")
+  @Option(names = "--seconds", description = "How long to write.", defaultValue = "90")
   private double seconds;
 
   @Option(
       names = "--writes-max",
-      description = "No more are done, however fast.",
+      description = "Maximum number of writes.",
       defaultValue = "100000000")
   private long writesMax;
 
-  @Option(names = "--keys", description = "Keys there are, and written.", defaultValue = "1000000")
+  @Option(names = "--keys", description = "Number of keys that are preloaded and then written to.", defaultValue = "1000000")
   private long keys;
 
-  @Option(names = "--value-bytes", description = "Length of a value.", defaultValue = "500")
+  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "500")
   private int valueBytes;
 
-  @Option(names = "--pipeline", description = "Writes sent at once.", defaultValue = "1")
+  @Option(names = "--pipeline", description = "Pipeline depth.", defaultValue = "1")
   private int pipeline;
 
   @Option(
       names = "--link-megabytes",
-      description = "Megabytes per second that the replica's link carries.",
+      description = "Bandwidth of the replica's link, in MB/s.",
       defaultValue = "10")
   private double linkMegabytes;
 
   @Option(
       names = "--replica-buffer",
-      description = "client-output-buffer-limit of replicas; Redis's default when not given.",
+      description = "client-output-buffer-limit for replicas (default: Redis's).",
       defaultValue = "256mb 64mb 60")
   private String replicaBuffer = "";
 
   @Option(
       names = "--level-seconds",
-      description = "How long it is waited for the replica after the writing.",
+      description = "How long to wait for the replica after the writes end.",
       defaultValue = "900")
   private double levelSeconds;
 
@@ -87,9 +87,7 @@ final class Complaint implements Callable<Integer> {
         table.markdown(
             String.format(
                 Locale.ROOT,
-                "%,.0f s of SETs at full speed, %d connections, pipeline %d, %d-byte values, %,d keys"
-                    + " there before; a stock replica that begins its copy with the writing, by a link"
-                    + " of %.1f MB/s; client-output-buffer-limit replica %s.",
+                "%,.0f s of SETs at full speed, %d connections, pipeline %d, %d-byte values," + " %,d preloaded keys; a stock replica starts its full sync when the writes" + " start, over a link of %.1f MB/s; client-output-buffer-limit replica %s.",
                 seconds,
                 contest.connections(),
                 pipeline,
@@ -117,7 +115,7 @@ final class Complaint implements Callable<Integer> {
         contest.say("%s: writing for %.0f s", contender.title(), seconds);
         Measured load = writeAtFullSpeed(master);
         OptionalLong lag = replica.lagBytes(client);
-        contest.say("%s: waiting until the replica is level", contender.title());
+        contest.say("%s: waiting for the replica to catch up", contender.title());
         OptionalLong level = replica.awaitLevel(client, Contest.nanos(levelSeconds));
         MemoryWatch.Figures highest = memory.highest();
 
@@ -125,20 +123,20 @@ final class Complaint implements Callable<Integer> {
         table.count("writes done", load.requests());
         table.put("writes/s", String.format(Locale.ROOT, "%,.0f", load.requestsPerSecond()));
         table.count("full syncs", client.info("stats", "sync_full"));
-        table.count("partial syncs", client.info("stats", "sync_partial_ok"));
+        table.count("partial resyncs", client.info("stats", "sync_partial_ok"));
         table.count("times the master dropped the replica's link", link.drops());
         if (lag.isPresent()) {
-          table.megabytes("stream the replica lacks when the writing ends, MB", lag.getAsLong());
+          table.megabytes("replica lag when the writes end, MB", lag.getAsLong());
         } else {
-          table.put("stream the replica lacks when the writing ends, MB", "has no dataset yet");
+          table.put("replica lag when the writes end, MB", "has no dataset yet");
         }
-        table.megabytes("received by the replica in all, MB", replica.receivedBytes());
-        table.seconds("from then until it is level, s", level);
+        table.megabytes("total received by the replica, MB", replica.receivedBytes());
+        table.seconds("time to catch up after that, s", level);
         table.megabytes(
-            "peak of the master's used_memory above the dataset's, MB",
+            "master's peak used_memory above the dataset, MB",
             highest.usedBytes() - before.usedBytes());
         table.megabytes(
-            "peak of its resident memory above that before, MB",
+            "master's peak growth in resident memory, MB",
             highest.residentBytes() - before.residentBytes());
       }
     }

@@ -37,7 +37,7 @@ final class Contest {
 
   @Option(
       names = "--redis-server",
-      description = "The Redis to compare with, and the replica.",
+      description = "The redis-server to compare with; also used as the replica.",
       defaultValue = "redis-server")
   private String redisServer = "redis-server";
 
@@ -53,10 +53,10 @@ final class Contest {
       description = "A directive for all masters. Repeatable.")
   private List<String> allDirectives = List.of();
 
-  @Option(names = "--millrace-only", description = "Measures Millrace alone.")
+  @Option(names = "--millrace-only", description = "Measure only Millrace.")
   private boolean millraceOnly;
 
-  @Option(names = "--connections", description = "Clients that write.", defaultValue = "50")
+  @Option(names = "--connections", description = "Number of writing clients.", defaultValue = "50")
   private int connections = 50;
 
   @Spec(Spec.Target.MIXEE)
@@ -115,7 +115,7 @@ final class Contest {
     say("%s: writing %,d keys", server.contender().title(), keys);
     client.fill(keys, value(valueBytes));
     if (Long.parseLong(client.call("DBSIZE")) != keys) {
-      throw new IOException("there are not as many keys as were written");
+      throw new IOException("the key count differs from the number of keys written");
     }
   }
 
@@ -151,7 +151,7 @@ final class Contest {
   /** Refuses what cannot be measured. */
   void requirePositive(String option, double value) {
     if (!(value > 0)) {
-      throw refused(option + " must be more than 0");
+      throw refused(option + " must be greater than 0");
     }
   }
 

@@ -19,12 +19,12 @@ final class LoadedDataset {
   @Option(names = "--rate", description = "Writes per second.", defaultValue = "1000")
   private double rate;
 
-  @Option(names = "--value-bytes", description = "Length of a value.", defaultValue = "1000")
+  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "1000")
   private int valueBytes;
 
   @Option(
       names = "--undisturbed-seconds",
-      description = "So many are measured before anything else happens.",
+      description = "Seconds of undisturbed baseline measurement.",
       defaultValue = "60")
   private double undisturbedSeconds;
 

@@ -97,7 +97,7 @@ final class MemoryWatch implements AutoCloseable {
   /** The highest figures since {@link #restart}, this moment's included. */
   synchronized Figures highest() throws IOException {
     if (failure != null) {
-      throw new IOException("memory could not be looked at", failure);
+      throw new IOException("cannot read the memory usage", failure);
     }
     look(true);
     return highest;

@@ -28,28 +28,28 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Takes a replica away while its master is written to, and lets it come back.")
+    description = "Disconnect a replica while its master takes writes, then reconnect it.")
 final class Outage implements Callable<Integer> {
   private static final String LARGE_BACKLOG = "1gb";
 
-  @Option(names = "--seconds", description = "How long it is away.", defaultValue = "600")
+  @Option(names = "--seconds", description = "Duration of the outage.", defaultValue = "600")
   private double seconds;
 
   @Option(
       names = "--level-seconds",
-      description = "How long it is waited until it is level, at first and after its return.",
+      description = "How long to wait for the replica to catch up, initially and after it reconnects.",
       defaultValue = "900")
   private double levelSeconds;
 
   @Option(
       names = "--replica-idle",
-      description = "The replica runs when nothing else does, as if on another machine.")
+      description = "Run the replica only when the CPU is otherwise idle, to simulate a separate host.")
   private boolean replicaIdle;
 
   @Option(
       names = "--replica-cpus",
       paramLabel = "LIST",
-      description = "The replica runs on these processors, by taskset; else on all.",
+      description = "Pin the replica to these cores with taskset (default: all cores).",
       defaultValue = "")
   private String replicaCpus = "";
 
@@ -75,7 +75,7 @@ final class Outage implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     dataset.check(contest);
     if (dataset.undisturbedSeconds() > seconds) {
-      throw contest.refused("--undisturbed-seconds is a part of --seconds");
+      throw contest.refused("--undisturbed-seconds must not exceed --seconds");
     }
     Contender redis = contest.redis();
     Table table = new Table();
@@ -91,16 +91,14 @@ final class Outage implements Callable<Integer> {
         table.markdown(
             String.format(
                 Locale.ROOT,
-                "%,d keys of %d bytes; the replica is away for %,.0f s of %,.0f writes/s, the last"
-                    + " %.0f s of them undisturbed; then it returns%s, the writing goes on. Latency"
-                    + " counts from when a write was due.",
+                "%,d keys of %d bytes; the replica is disconnected for %,.0f s of %,.0f" + " writes/s, the last %.0f s of them undisturbed; then it reconnects%s while" + " the writes continue. Latency is measured from each write's scheduled time.",
                 dataset.keys(),
                 dataset.valueBytes(),
                 seconds,
                 dataset.rate(),
                 dataset.undisturbedSeconds(),
                 (replicaIdle ? ", under SCHED_IDLE" : "")
-                    + (replicaCpus.isEmpty() ? "" : ", on processors " + replicaCpus))));
+                    + (replicaCpus.isEmpty() ? "" : ", on cores " + replicaCpus))));
     return 0;
   }
 
@@ -109,10 +107,10 @@ final class Outage implements Callable<Integer> {
         PlainClient client = new PlainClient(master.port());
         MemoryWatch memory = new MemoryWatch(master, false)) {
       dataset.fill(contest, master, client);
-      contest.say("%s: the replica copies the dataset", contender.title());
+      contest.say("%s: initial full sync of the replica", contender.title());
       try (Replica replica = Replica.stock(contest.redisServer(), prefix(), master.port())) {
         if (replica.awaitLevel(client, Contest.nanos(levelSeconds)).isEmpty()) {
-          throw new IOException("the replica does not become level at first");
+          throw new IOException("the replica did not finish its initial sync");
         }
         return takeAway(master, client, memory, replica);
       }
@@ -138,7 +136,7 @@ final class Outage implements Callable<Integer> {
     long fullBefore = client.info("stats", "sync_full");
     long partialBefore = client.info("stats", "sync_partial_ok");
     replica.takeAway(client);
-    contest.say("%s: the replica is away for %.0f s", title, seconds);
+    contest.say("%s: the replica is disconnected for %.0f s", title, seconds);
     double secondsMax = seconds + levelSeconds + 60;
     try (SteadyLoad load = dataset.write(contest, master, secondsMax)) {
       Thread.sleep((long) ((seconds - dataset.undisturbedSeconds()) * 1000));
@@ -146,7 +144,7 @@ final class Outage implements Callable<Integer> {
       Thread.sleep((long) (dataset.undisturbedSeconds() * 1000));
       Histogram undisturbed = load.latencies();
       MemoryWatch.Figures before = memory.restart();
-      contest.say("%s: the replica returns", title);
+      contest.say("%s: the replica reconnects", title);
       Thread.sleep(Contest.SETTLE_MILLIS);
       load.latencies(); // what the look at memory may have held up belongs to neither part
       replica.resume();
@@ -166,25 +164,25 @@ final class Outage implements Callable<Integer> {
 
   private static void report(String title, Outcome outcome, Table table) {
     table.contender(title);
-    table.seconds("from the return until level, s", outcome.levelNanos());
+    table.seconds("from reconnect until caught up, s", outcome.levelNanos());
     table.count("full syncs", outcome.fullSyncs());
-    table.count("partial syncs", outcome.partialSyncs());
+    table.count("partial resyncs", outcome.partialSyncs());
     table.megabytes("transferred to the replica, MB", outcome.transferredBytes());
     for (double percentile : List.of(99.0, 99.9)) {
       double quiet = outcome.undisturbed().getValueAtPercentile(percentile) / 1000.0;
       double returning = outcome.returning().getValueAtPercentile(percentile) / 1000.0;
       String name = percentile == 99.0 ? "p99" : "p99.9";
       table.decimal("master's " + name + " undisturbed, ms", quiet);
-      table.decimal("master's " + name + " while it returns, ms", returning);
+      table.decimal("master's " + name + " during the resync, ms", returning);
       table.decimal("ratio of " + name, returning / Math.max(quiet, 0.001));
     }
     table.decimal(
-        "master's longest while it returns, ms", outcome.returning().getMaxValue() / 1000.0);
+        "master's max latency during the resync, ms", outcome.returning().getMaxValue() / 1000.0);
     table.megabytes(
-        "growth of the master's used_memory while it returns, MB",
+        "growth of the master's used_memory during the resync, MB",
         outcome.highest().usedBytes() - outcome.before().usedBytes());
     table.megabytes(
-        "growth of its resident memory while it returns, MB",
+        "growth of its resident memory during the resync, MB",
         outcome.highest().residentBytes() - outcome.before().residentBytes());
   }
 }

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 @Command(
     name = "bench/replication",
     mixinStandardHelpOptions = true,
-    description = "Measures a master beside its replica, and its snapshots, Millrace and Redis.")
+    description = "Measure replication and snapshots on Millrace and on Redis.")
 public final class ReplicationRuns {
   private ReplicationRuns() {}
 

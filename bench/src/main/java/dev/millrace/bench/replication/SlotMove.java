@@ -34,24 +34,24 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Moves slots to another master while clients write to all of them.")
+    description = "Migrate slots to another master while clients write to all slots.")
 final class SlotMove implements Callable<Integer> {
   private static final int LOOK_MILLIS = 100;
   private static final long DELETED_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
   private static final BigInteger DATABASE_0 = digestOfDatabase0();
 
-  @Option(names = "--slots", description = "So many are moved.", defaultValue = "8192")
+  @Option(names = "--slots", description = "Number of slots to migrate.", defaultValue = "8192")
   private int slots;
 
-  @Option(names = "--gigabytes", description = "What is in them.", defaultValue = "2")
+  @Option(names = "--gigabytes", description = "Size of the data in those slots.", defaultValue = "2")
   private double gigabytes;
 
-  @Option(names = "--value-bytes", description = "Length of a value.", defaultValue = "1000")
+  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "1000")
   private int valueBytes;
 
   @Option(
       names = "--hash-fields",
-      description = "Fields of one hash that is moved, too.",
+      description = "Number of fields in one hash that is also migrated.",
       defaultValue = "3000000")
   private long hashFields;
 
@@ -60,7 +60,7 @@ final class SlotMove implements Callable<Integer> {
 
   @Option(
       names = "--undisturbed-seconds",
-      description = "So many are measured before anything else happens.",
+      description = "Seconds of undisturbed baseline measurement.",
       defaultValue = "20")
   private double undisturbedSeconds;
 
@@ -68,12 +68,11 @@ final class SlotMove implements Callable<Integer> {
       names = "--kill-after",
       paramLabel = "SECONDS",
       description =
-          "So long after the move began its source is killed and started anew; 0: never."
-              + " Millrace alone, with appendfsync always.",
+          "Kill and restart the source this long after the migration starts; 0 means never." + " Millrace only, with appendfsync always.",
       defaultValue = "0")
   private double killAfterSeconds;
 
-  @Option(names = "--redis-cli", description = "What moves slots.", defaultValue = "redis-cli")
+  @Option(names = "--redis-cli", description = "The redis-cli executable that migrates the slots on Redis.", defaultValue = "redis-cli")
   private String redisCli = "redis-cli";
 
   @Mixin private final Contest contest;
@@ -86,7 +85,7 @@ final class SlotMove implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     contest.requirePositive("--slots", slots);
     if (slots > ClusterNodes.SLOTS) {
-      throw contest.refused("there are " + ClusterNodes.SLOTS + " slots");
+      throw contest.refused("a cluster has only " + ClusterNodes.SLOTS + " slots");
     }
     contest.requirePositive("--gigabytes", gigabytes);
     contest.requirePositive("--value-bytes", valueBytes);
@@ -109,9 +108,7 @@ final class SlotMove implements Callable<Integer> {
         table.markdown(
             String.format(
                 Locale.ROOT,
-                "%,d of %,d slots move with %,d keys of %d bytes and a hash of %,d fields, under %,.0f"
-                    + " writes/s to all slots. Latency counts from when a write was due until it is"
-                    + " confirmed by whoever has the key then.",
+                "%,d of %,d slots migrate with %,d keys of %d bytes and a hash of %,d" + " fields, under %,.0f writes/s to all slots. Latency is measured from each" + " write's scheduled time until the node that then owns the key acknowledges" + " it.",
                 slots,
                 ClusterNodes.SLOTS,
                 keys(),
@@ -154,13 +151,13 @@ final class SlotMove implements Callable<Integer> {
         writers.latencies(); // as long again is not counted: the JVMs compile what is hot
         sleep(undisturbedSeconds);
         Histogram undisturbed = writers.latencies();
-        contest.say("%s: the slots move", contender.title());
+        contest.say("%s: migrating the slots", contender.title());
         long start = System.nanoTime();
         String held = way.move(nodes);
-        table.decimal("time it took, s", (System.nanoTime() - start) / 1e9);
+        table.decimal("duration, s", (System.nanoTime() - start) / 1e9);
         report(undisturbed, writers.latencies(), table);
-        table.put("writes to these slots held back, ms", held);
-        table.count("keys written meanwhile, each as confirmed last", writers.take());
+        table.put("writes to these slots paused, ms", held);
+        table.count("keys written meanwhile, each with its last acknowledged value", writers.take());
       }
       contest.say("%s: comparing the datasets", contender.title());
       awaitDigest(nodes, before);
@@ -175,7 +172,7 @@ final class SlotMove implements Callable<Integer> {
       String name =
           percentile == 100 ? "longest" : "p" + Double.toString(percentile).replace(".0", "");
       table.decimal(name + " undisturbed, ms", undisturbed.getValueAtPercentile(percentile) / 1e3);
-      table.decimal(name + " meanwhile, ms", moving.getValueAtPercentile(percentile) / 1e3);
+      table.decimal(name + " during the migration, ms", moving.getValueAtPercentile(percentile) / 1e3);
     }
   }
 
@@ -217,7 +214,7 @@ final class SlotMove implements Callable<Integer> {
     String state = status(target, "state");
     while (!state.equals("completed")) {
       if (state.matches("failed|canceled")) {
-        throw new IOException("the slots did not move: " + status(target, "last_error"));
+        throw new IOException("slot migration failed: " + status(target, "last_error"));
       }
       TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
       state = status(target, "state");

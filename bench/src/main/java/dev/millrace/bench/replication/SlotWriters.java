@@ -159,7 +159,7 @@ final class SlotWriters implements AutoCloseable {
         }
         if (left.size() == before) {
           if (System.nanoTime() - due > PATIENCE_NANOS) {
-            throw new IOException("a write was not taken for ten minutes");
+            throw new IOException("a write was not accepted for ten minutes");
           }
           LockSupport.parkNanos(RETRY_NANOS);
         }
@@ -204,7 +204,7 @@ final class SlotWriters implements AutoCloseable {
         String[] words = answer.split("[ :]", -1);
         portOfSlot[Integer.parseInt(words[1])] = Integer.parseInt(words[words.length - 1]);
       } else if (!answer.matches("-(TRYAGAIN|CLUSTERDOWN|LOADING) .*")) {
-        throw new IOException("a write was answered " + answer);
+        throw new IOException("unexpected reply to a write: " + answer);
       }
     }
 

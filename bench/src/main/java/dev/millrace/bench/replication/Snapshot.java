@@ -25,19 +25,19 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Takes a snapshot of a server that is written to.")
+    description = "Take a snapshot of a server under write load.")
 final class Snapshot implements Callable<Integer> {
   private static final long LOOK_MILLIS = 20;
 
   @Option(
       names = "--warm-seconds",
-      description = "Written before, not measured: a JVM compiles what is hot.",
+      description = "Seconds of unmeasured warm-up writes, for the JIT compiler.",
       defaultValue = "15")
   private double warmSeconds;
 
   @Option(
       names = "--save-seconds",
-      description = "How long a snapshot may take.",
+      description = "Timeout for a snapshot.",
       defaultValue = "600")
   private double saveSeconds;
 
@@ -59,8 +59,7 @@ final class Snapshot implements Callable<Integer> {
         table.markdown(
             String.format(
                 Locale.ROOT,
-                "BGSAVE of %,d keys of %d bytes under %,.0f writes/s; %.0f s undisturbed before it."
-                    + " Latency counts from when a write was due.",
+                "BGSAVE of %,d keys of %d bytes under %,.0f writes/s, after %.0f s" + " undisturbed. Latency is measured from each write's scheduled time.",
                 dataset.keys(),
                 dataset.valueBytes(),
                 dataset.rate(),
@@ -94,7 +93,7 @@ final class Snapshot implements Callable<Integer> {
         table.megabytes(
             "growth of its resident memory, MB", highest.residentBytes() - before.residentBytes());
         table.megabytes(
-            "growth of the memory of it and its child together, MB",
+            "combined memory growth of the server and its child, MB",
             highest.togetherBytes() - before.togetherBytes());
         table.megabytes("growth of used_memory, MB", highest.usedBytes() - before.usedBytes());
         table.megabytes("current_cow_peak, MB", highest.copiedBytes());
@@ -132,7 +131,7 @@ final class Snapshot implements Callable<Integer> {
         return System.nanoTime() - start;
       }
       if (System.nanoTime() - start > Contest.nanos(saveSeconds)) {
-        throw new IOException("the snapshot is not done after " + saveSeconds + " s");
+        throw new IOException("the snapshot did not finish within " + saveSeconds + " s");
       }
       Thread.sleep(LOOK_MILLIS);
     }

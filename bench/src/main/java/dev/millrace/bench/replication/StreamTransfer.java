@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Reads a stream by PSYNC, and its segment files by a bare sendfile.")
+    description = "Compare reading a replication stream by PSYNC with a bare sendfile of its segment files.")
 final class StreamTransfer implements Callable<Integer> {
   private static final int READ_BYTES = 1 << 20;
   private static final int KEYS = 1000;
@@ -47,10 +47,10 @@ final class StreamTransfer implements Callable<Integer> {
   @Option(names = "--gigabytes", description = "Length of the stream.", defaultValue = "1")
   private double gigabytes;
 
-  @Option(names = "--value-bytes", description = "Length of a value.", defaultValue = "1000")
+  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "1000")
   private int valueBytes;
 
-  @Option(names = "--rounds", description = "Rounds after the first one.", defaultValue = "7")
+  @Option(names = "--rounds", description = "Number of rounds after the first.", defaultValue = "7")
   private int rounds;
 
   @Mixin private final Contest contest;
@@ -104,7 +104,7 @@ final class StreamTransfer implements Callable<Integer> {
       table.decimal("bare sendfile", megabytesPerSecond(bytes, median(bareNanos)));
       table.decimal("PSYNC", megabytesPerSecond(bytes, median(psyncNanos)));
       table.decimal(
-          "PSYNC for the first time, with the segments' checksums",
+          "first PSYNC, which verifies the segment checksums",
           megabytesPerSecond(bytes, first));
       Arrays.sort(ratios);
       contest.print(
@@ -142,13 +142,13 @@ final class StreamTransfer implements Callable<Integer> {
       socket.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.US_ASCII)));
       String answer = line(socket);
       if (!answer.startsWith("+CONTINUE")) {
-        throw new IOException("PSYNC was answered by " + answer);
+        throw new IOException("unexpected reply to PSYNC: " + answer);
       }
       read(socket, bytes);
     }
     long nanos = System.nanoTime() - start;
     if (client.info("stats", "sync_full") != fullBefore) {
-      throw new IOException("that was a full sync");
+      throw new IOException("expected a partial resync, got a full sync");
     }
     return nanos;
   }

@@ -56,7 +56,7 @@ public final class ClusterNodes {
     try (PlainClient client = new PlainClient(server.port())) {
       while (!client.call("CLUSTER INFO").contains(wanted)) {
         if (System.nanoTime() > deadline) {
-          throw new IOException(server.name() + " does not come to " + wanted);
+          throw new IOException(server.name() + " did not reach " + wanted);
         }
         TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
       }

@@ -89,7 +89,7 @@ public final class Replica implements AutoCloseable {
   public void takeAway(PlainClient master) throws IOException, InterruptedException {
     pause();
     if (Integer.parseInt(master.call("CLIENT KILL TYPE replica")) != 1) {
-      throw new IOException("the master had not this one replica");
+      throw new IOException("the master did not have exactly one replica");
     }
   }
 

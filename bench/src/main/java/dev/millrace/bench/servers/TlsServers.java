@@ -52,7 +52,7 @@ public final class TlsServers {
             .start();
     String said = new String(openssl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     if (openssl.waitFor() != 0) {
-      throw new IOException("openssl made no certificate: " + said);
+      throw new IOException("openssl did not create a certificate: " + said);
     }
   }
 }

@@ -29,7 +29,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Measures what a command allocates on the Java heap of Millrace.")
+    description = "Measure how much each command allocates on Millrace's Java heap.")
 @SuppressWarnings("NullAway.Init") // picocli sets the options
 public final class Allocation implements Callable<Integer> {
   private static final int CONNECTIONS = 50;
@@ -38,19 +38,19 @@ public final class Allocation implements Callable<Integer> {
   private static final Pattern THREAD =
       Pattern.compile("^\"([^\"]+)\".* allocated=([0-9.]+)([KMG]?)", Pattern.MULTILINE);
 
-  @Option(names = "--tests", split = ",", description = "What to send.", defaultValue = "set,get")
+  @Option(names = "--tests", split = ",", description = "The workloads to run.", defaultValue = "set,get")
   private List<String> tests;
 
-  @Option(names = "--pipelines", split = ",", description = "How deep.", defaultValue = "1,16,64")
+  @Option(names = "--pipelines", split = ",", description = "Pipeline depths.", defaultValue = "1,16,64")
   private List<Integer> pipelines;
 
   @Option(
       names = "--requests",
-      description = "Requests of each work, at pipeline 1; up to eight times as many with others.",
+      description = "Requests per workload at pipeline 1; up to eight times as many with deeper pipelines.",
       defaultValue = "400000")
   private long requests;
 
-  @Option(names = "--keys", description = "Different keys.", defaultValue = "100000")
+  @Option(names = "--keys", description = "Number of distinct keys.", defaultValue = "100000")
   private long keys;
 
   private final PrintWriter progress = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
@@ -63,7 +63,7 @@ public final class Allocation implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     StringBuilder table = new StringBuilder();
-    table.append("| work | bytes per command | of these by |\n|---|---:|---|\n");
+    table.append("| workload | bytes per command | allocated by |\n|---|---:|---|\n");
     Load load = new OwnLoad(new Options(CONNECTIONS, requests, keys, VALUE_BYTES, false));
     try (MeasuredServer server =
         new MeasuredServer(Contender.millrace(), List.of(), Durability.EVERYSEC.directives())) {

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Measures the memory of collections in Millrace beside Redis.")
+    description = "Measure the memory use of collections in Millrace and in Redis.")
 @SuppressWarnings("NullAway.Init") // picocli sets the options
 public final class CollectionMemory implements Callable<Integer> {
   /**
@@ -111,26 +111,26 @@ public final class CollectionMemory implements Callable<Integer> {
 
   @Option(
       names = "--collections",
-      description = "Small collections of each kind.",
+      description = "Number of small collections of each kind.",
       defaultValue = "1000000")
   private long collections;
 
-  @Option(names = "--members", description = "Members of each large one.", defaultValue = "5000000")
+  @Option(names = "--members", description = "Number of members in each large collection.", defaultValue = "5000000")
   private long members;
 
   @Option(
       names = "--kinds",
       split = ",",
-      description = "Which: ${COMPLETION-CANDIDATES}. All when not given.")
+      description = "Kinds to measure: ${COMPLETION-CANDIDATES} (default: all).")
   private List<Kind> kinds = List.of(Kind.values());
 
   @Option(
       names = "--redis-server",
-      description = "The Redis to compare with.",
+      description = "The redis-server to compare with.",
       defaultValue = "redis-server")
   private Path redisServer;
 
-  @Option(names = "--out", description = "Writes the table to this file too.")
+  @Option(names = "--out", description = "Also write the table to this file.")
   private @Nullable Path out;
 
   private final PrintWriter progress = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
@@ -146,7 +146,7 @@ public final class CollectionMemory implements Callable<Integer> {
     table.append(
         String.format(
             Locale.ROOT,
-            "%,d small collections, %,d members of a large one; bytes of each.%n%n",
+            "%,d small collections, %,d members per large one; bytes per collection or member.%n%n",
             collections,
             members));
     table.append("| | Redis | Millrace | ratio | Redis, resident | Millrace, resident | ratio |\n");

@@ -51,14 +51,14 @@ final class RatioChart {
         18,
         THROUGHPUT,
         "start",
-        "requests per second, Millrace / other: more is better");
+        "requests per second, Millrace / other: higher is better");
     text(
         svg,
         LABEL_WIDTH,
         36,
         PROCESSOR,
         "start",
-        "processor time per request, Millrace / other: less is better");
+        "CPU time per request, Millrace / other: lower is better");
     int y = TOP;
     for (Report.Line line : lines) {
       text(

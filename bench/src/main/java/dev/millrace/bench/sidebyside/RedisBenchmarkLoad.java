@@ -98,6 +98,6 @@ final class RedisBenchmarkLoad implements Load {
         return fields;
       }
     }
-    throw new IOException("redis-benchmark said: " + output);
+    throw new IOException("redis-benchmark printed: " + output);
   }
 }

@@ -34,7 +34,7 @@ final class Report {
 
   /** A run that is over only once the replicas have all of it. */
   void addLevel(Load load, Work work, Contender contender, Sample sample) {
-    add(samples, new Run(load.title() + ", until the replicas have it", work), contender, sample);
+    add(samples, new Run(load.title() + ", until the replicas have caught up", work), contender, sample);
   }
 
   void addAtRate(Work work, double perSecond, Contender contender, Sample sample) {
@@ -118,7 +118,7 @@ final class Report {
     text.append(
         """
 
-        | work | beside | rounds | Millrace req/s | its req/s | ratio | Millrace p50 / p99 ms | its p50 / p99 ms | load |
+        | workload | compared with | rounds | Millrace req/s | its req/s | ratio | Millrace p50 / p99 ms | its p50 / p99 ms | load |
         |---|---|---:|---:|---:|---:|---:|---:|---|
         """);
     for (Line line : lines(samples)) {
@@ -144,7 +144,7 @@ final class Report {
     text.append(
         """
 
-        | processor time per request | beside | Millrace µs | its µs | ratio | load's own µs, on either |
+        | CPU time per request | compared with | Millrace µs | its µs | ratio | load generator µs, on each |
         |---|---|---:|---:|---:|---:|
         """);
     for (Line line : lines(samples)) {
@@ -166,7 +166,7 @@ final class Report {
     text.append(
         """
 
-        | latency at a constant rate | rate | beside | Millrace p50 / p99 / p99.9 ms | its p50 / p99 / p99.9 ms | ratio of p99.9 |
+        | latency at a constant rate | rate | compared with | Millrace p50 / p99 / p99.9 ms | its p50 / p99 / p99.9 ms | ratio of p99.9 |
         |---|---|---|---:|---:|---:|
         """);
     for (Line line : lines(atRate)) {

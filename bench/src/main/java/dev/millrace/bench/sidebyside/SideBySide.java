@@ -38,7 +38,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Measures Millrace beside Redis, in turn.")
+    description = "Benchmark Millrace and Redis in alternating runs.")
 @SuppressWarnings("NullAway.Init") // picocli sets the options
 public final class SideBySide implements Callable<Integer> {
   private static final long LEVEL_SECONDS_MAX = 120;
@@ -48,20 +48,19 @@ public final class SideBySide implements Callable<Integer> {
   /** Lists and streams only grow: each run begins with none. */
   private static final List<String> GROWING = List.of("mylist", "mystream");
 
-  @Option(names = "--rounds", description = "Rounds that count.", defaultValue = "7")
+  @Option(names = "--rounds", description = "Number of measured rounds.", defaultValue = "7")
   private int rounds;
 
   @Option(
       names = "--warmup",
-      description = "Rounds before those, for the JVM to compile what is hot; not counted.",
+      description = "Number of unmeasured warm-up rounds, for the JIT compiler.",
       defaultValue = "2")
   private int warmup;
 
   @Option(
       names = "--starts",
       description =
-          "How often all servers are started and warmed up, each time for a share of the rounds:"
-              + " no two starts of a JVM are equally fast.",
+          "How many times all servers are started and warmed up, each time for a share of" + " the rounds, because JVM speed varies from start to start.",
       defaultValue = "1")
   private int starts;
 
@@ -69,47 +68,45 @@ public final class SideBySide implements Callable<Integer> {
       names = "--tests",
       split = ",",
       description =
-          "set, get, incr, mset, lpush, rpop, hset, sadd, zadd, xadd; only by the own generator"
-              + " mset100, mget100 (100 keys each), cache (four GETs to a SET that expires).",
+          "set, get, incr, mset, lpush, rpop, hset, sadd, zadd, xadd; with --load own also" + " mset100, mget100 (100 keys each) and cache (four GETs per SET with an expiry).",
       defaultValue = "set,get")
   private List<String> tests;
 
   @Option(
       names = "--pipelines",
       split = ",",
-      description = "Commands sent before replies are awaited.",
+      description = "Pipeline depth: commands sent before waiting for replies.",
       defaultValue = "1,16,64")
   private List<Integer> pipelines;
 
   @Option(
       names = "--requests",
-      description = "Requests per run at pipeline 1; up to eight times as many with deeper ones.",
+      description = "Requests per run at pipeline 1; up to eight times as many with deeper pipelines.",
       defaultValue = "200000")
   private long requests;
 
-  @Option(names = "--connections", description = "Clients at once.", defaultValue = "50")
+  @Option(names = "--connections", description = "Number of concurrent clients.", defaultValue = "50")
   private int connections;
 
-  @Option(names = "--keys", description = "Different keys, at random.", defaultValue = "100000")
+  @Option(names = "--keys", description = "Number of distinct keys, chosen at random.", defaultValue = "100000")
   private long keys;
 
-  @Option(names = "--value-bytes", description = "Length of a value.", defaultValue = "64")
+  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "64")
   private int valueBytes;
 
-  @Option(names = "--zipf", description = "Some keys much more often than others.")
+  @Option(names = "--zipf", description = "Use a skewed key distribution (hot keys).")
   private boolean zipf;
 
   @Option(
       names = "--durability",
-      description = "What all do for their data: ${COMPLETION-CANDIDATES}.",
+      description = "Persistence setting of all servers: ${COMPLETION-CANDIDATES}.",
       defaultValue = "EVERYSEC")
   private Durability durability;
 
   @Option(
       names = "--replicas",
       description =
-          "Stock replicas attached to each server. Then also the throughput when a run is over"
-              + " only once they have all of it.",
+          "Number of stock replicas attached to each server. Also reports the throughput" + " measured until the replicas have caught up.",
       defaultValue = "0")
   private int replicas;
 
@@ -117,71 +114,70 @@ public final class SideBySide implements Callable<Integer> {
       names = "--load",
       split = ",",
       description =
-          "What drives the servers: own, redis-benchmark (which knows no xadd), or both in turn.",
+          "Load generator: own, redis-benchmark (which does not support xadd), or both in turn.",
       defaultValue = OWN)
   private List<String> loads;
 
-  @Option(names = "--tls", description = "Clients come by TLS. Needs --load redis-benchmark.")
+  @Option(names = "--tls", description = "Connect clients over TLS. Requires --load redis-benchmark.")
   private boolean tls;
 
   @Option(
       names = "--constant-rate",
       description =
-          "Then also latency at this share of the first other server's throughput, counted from"
-              + " the moment each request was due; 0 for none.",
+          "Also measure latency at this fraction of the first other server's throughput," + " from each request's scheduled time; 0 disables it.",
       defaultValue = "0")
   private double constantRate;
 
   @Option(
       names = "--constant-seconds",
-      description = "How long each such run takes.",
+      description = "Duration of each constant-rate run.",
       defaultValue = "10")
   private double constantSeconds;
 
   @Option(
       names = "--memory-keys",
-      description = "Keys for the measurement of memory; 0 for none.",
+      description = "Number of keys for the memory measurement; 0 disables it.",
       defaultValue = "2000000")
   private long memoryKeys;
 
   @Option(
       names = "--minutes",
-      description = "No round begins after so many minutes.",
+      description = "Start no new round after this many minutes.",
       defaultValue = "30")
   private int minutes;
 
-  @Option(names = "--server-cpus", description = "Processors of the servers, as for taskset -c.")
+  @Option(names = "--server-cpus", description = "Cores for the servers, as for taskset -c.")
   private @Nullable String serverCpus;
 
-  @Option(names = "--client-cpus", description = "Processors of the load, as for taskset -c.")
+  @Option(names = "--client-cpus", description = "Cores for the load generator, as for taskset -c.")
   private @Nullable String clientCpus;
 
   @Option(
       names = "--redis-server",
-      description = "The Redis to compare with.",
+      description = "The redis-server to compare with.",
       defaultValue = "redis-server")
   private Path redisServer;
 
   @Option(
       names = "--also",
-      description = "One more server, TITLE=PATH; takes redis-server's directives. Repeatable.")
+      description = "An additional server, TITLE=PATH, that accepts redis-server's directives. Repeatable.")
   private List<String> also = List.of();
 
   @Option(
       names = "--clusters",
-      description = "Each server once more, as the only node of a cluster.")
+      description = "Also run each server as a single-node cluster.")
   private boolean clusters;
 
   @Option(
       names = "--redis-benchmark",
-      description = "For --load redis-benchmark.",
+      description = "The executable for --load redis-benchmark.",
       defaultValue = "redis-benchmark")
   private String redisBenchmark;
 
-  @Option(names = "--out", description = "Writes the tables to this file too.")
+  @Option(names = "--out", description = "Also write the tables to this file.")
   private @Nullable Path out;
 
-  @Option(names = "--chart", description = "Draws the ratios into this SVG file.")
+  @Option(names = "--chart", description = "Draw the ratios in this SVG file.")
   private @Nullable Path chart;
 
   @Spec private CommandSpec spec;
@@ -211,7 +207,7 @@ public final class SideBySide implements Callable<Integer> {
     }
     if (tls && (loads.contains(OWN) || constantRate > 0 || clusters)) {
       throw refused(
-          "--tls needs --load redis-benchmark, and goes without --constant-rate and --clusters");
+          "--tls requires --load redis-benchmark, and cannot be combined with" + " --constant-rate or --clusters");
     }
     List<Contender> servers = tls ? TlsServers.of(servers()) : servers();
     List<Contender> contenders = withResponder(withClusters(servers));
@@ -279,7 +275,7 @@ public final class SideBySide implements Callable<Integer> {
     if (replicas == 0 && !tls) {
       Contender.responder()
           .ifPresentOrElse(
-              all::add, () -> progress.println("no C compiler: without the fixed reply"));
+              all::add, () -> progress.println("no C compiler: skipping the fixed-reply server"));
     }
     return all;
   }
@@ -329,7 +325,7 @@ public final class SideBySide implements Callable<Integer> {
           playRound(round, works, servers, load, report);
         }
         if (round > 0 && !isOver() && System.nanoTime() > deadline) {
-          progress.printf("%d minutes are over%n", minutes);
+          progress.printf("time limit of %d minutes reached%n", minutes);
           rounds = round;
         }
       }
@@ -356,7 +352,7 @@ public final class SideBySide implements Callable<Integer> {
       for (Replica replica : replicas) {
         replica
             .awaitLevel(master, TimeUnit.SECONDS.toNanos(LEVEL_SECONDS_MAX))
-            .orElseThrow(() -> new IOException("a replica does not get level with its master"));
+            .orElseThrow(() -> new IOException("a replica did not catch up with its master"));
       }
     }
     return (System.nanoTime() - start) / 1e9;
@@ -394,7 +390,7 @@ public final class SideBySide implements Callable<Integer> {
               sample.until(
                   seconds, server.facts().cpuMicros() - cpuBefore, work.requests(requests));
           progress.printf(
-              "  until its replicas had all of it: %,.0f req/s, %.2f µs%n",
+              "  until its replicas caught up: %,.0f req/s, %.2f µs%n",
               level.requestsPerSecond(), level.cpuMicrosPerRequest());
           if (round > 0) {
             report.addLevel(load, work, server.contender(), level);
@@ -459,18 +455,17 @@ public final class SideBySide implements Callable<Integer> {
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
     if (taskset.waitFor() != 0) {
-      throw new IOException("cannot pin to the processors " + cpus);
+      throw new IOException("cannot pin to cores " + cpus);
     }
   }
 
   private List<String> heading() {
     List<String> lines = new ArrayList<>();
-    lines.add("## Millrace beside Redis");
+    lines.add("## Millrace compared with Redis");
     lines.add("");
     lines.add(
         String.format(
-            "%d rounds (A B A B …); starts: %d, after each %d warm-up not counted, since the JVM"
-                + " compiles what is hot in its first seconds;",
+            "%d rounds (A B A B …); starts: %d, each followed by unmeasured warm-up rounds" + " for the JIT compiler: %d;",
             roundsDone, starts, warmup));
     lines.add(
         String.format(
@@ -486,12 +481,11 @@ public final class SideBySide implements Callable<Integer> {
         "Figures are medians over rounds; ratios are Millrace / the other within a round, then the"
             + " median.");
     lines.add(
-        "More is better for requests, less for processor time (user and system, all threads) and"
-            + " memory.");
+        "Higher is better for requests, lower for CPU time (user and system, all threads)" + " and memory.");
     lines.add("");
     lines.add(
         String.format(
-            "%s %s, %d processors, Java %s; %s",
+            "%s %s, %d cores, Java %s; %s",
             System.getProperty("os.name"),
             System.getProperty("os.version"),
             processors,

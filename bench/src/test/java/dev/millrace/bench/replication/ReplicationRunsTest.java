@@ -45,14 +45,14 @@ class ReplicationRunsTest {
     Map<String, String> redis = column(table, REDIS);
     assertThat(millrace)
         .containsEntry("full syncs", "1")
-        .containsEntry("partial syncs", "0")
+        .containsEntry("partial resyncs", "0")
         .containsEntry("times the master dropped the replica's link", "0");
     assertThat(number(redis, "full syncs")).isGreaterThan(1);
     assertThat(number(redis, "times the master dropped the replica's link")).isPositive();
     for (Map<String, String> each : List.of(millrace, redis)) {
-      assertThat(number(each, "received by the replica in all, MB")).isGreaterThan(5);
+      assertThat(number(each, "total received by the replica, MB")).isGreaterThan(5);
       assertThat(number(each, "writes done")).isBetween(1.0, 20_020.0);
-      assertThat(number(each, "from then until it is level, s")).isPositive();
+      assertThat(number(each, "time to catch up after that, s")).isPositive();
     }
   }
 
@@ -70,15 +70,15 @@ class ReplicationRunsTest {
     for (String each : List.of(MILLRACE, "Redis, 1gb backlog")) {
       assertThat(column(table, each))
           .containsEntry("full syncs", "0")
-          .containsEntry("partial syncs", "1");
+          .containsEntry("partial resyncs", "1");
     }
     assertThat(column(table, "Redis, default backlog")).containsEntry("full syncs", "1");
     for (Map<String, String> each : table.values()) {
-      assertThat(number(each, "from the return until level, s")).isPositive();
+      assertThat(number(each, "from reconnect until caught up, s")).isPositive();
       // What was written meanwhile, or all keys: several megabytes either way.
       assertThat(number(each, "transferred to the replica, MB")).isGreaterThan(2);
       assertThat(number(each, "master's p99 undisturbed, ms")).isPositive();
-      assertThat(number(each, "master's p99.9 while it returns, ms")).isPositive();
+      assertThat(number(each, "master's p99.9 during the resync, ms")).isPositive();
     }
   }
 
@@ -119,7 +119,7 @@ class ReplicationRunsTest {
         column(run("transfer --gigabytes 0.02 --rounds 2 --millrace aof-segment-size=8mb"), "MB/s");
     assertThat(number(speeds, "bare sendfile")).isPositive();
     assertThat(number(speeds, "PSYNC")).isPositive();
-    assertThat(number(speeds, "PSYNC for the first time, with the segments' checksums"))
+    assertThat(number(speeds, "first PSYNC, which verifies the segment checksums"))
         .isPositive();
   }
 
@@ -133,9 +133,9 @@ class ReplicationRunsTest {
     for (Map<String, String> each :
         List.of(column(both, MILLRACE), column(both, REDIS), column(killed, "Millrace, killed"))) {
       assertThat(each).containsEntry("the dataset, before and after", "equal");
-      assertThat(number(each, "keys written meanwhile, each as confirmed last")).isPositive();
-      assertThat(number(each, "longest meanwhile, ms"))
-          .isGreaterThanOrEqualTo(number(each, "p50 meanwhile, ms"));
+      assertThat(number(each, "keys written meanwhile, each with its last acknowledged value")).isPositive();
+      assertThat(number(each, "longest during the migration, ms"))
+          .isGreaterThanOrEqualTo(number(each, "p50 during the migration, ms"));
     }
   }
 

@@ -69,7 +69,7 @@ public final class Millrace implements AutoCloseable {
             config,
             parts,
             () -> {
-              LOG.error("a thread of the server has ended: close it, and start another");
+              LOG.error("A server thread has terminated: close this server and start a new one");
               end.reached();
             },
             () -> {
@@ -176,7 +176,7 @@ public final class Millrace implements AutoCloseable {
         ServerProcess.delete(directory);
       }
       if (!isSaved) {
-        throw new IllegalStateException("the data could not be saved: the log says why");
+        throw new IllegalStateException("the dataset could not be saved: see the server log");
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

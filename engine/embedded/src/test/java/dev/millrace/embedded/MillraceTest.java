@@ -91,7 +91,7 @@ class MillraceTest {
   @Test
   void shouldNameTheFlagsThatAPlainJvmLacksAndRunWithThem() throws Exception {
     String complaint = run(List.of(), USAGE);
-    assertThat(complaint).contains("Millrace needs these flags of the JVM");
+    assertThat(complaint).contains("Millrace needs these JVM flags");
     List<String> flags =
         List.of(
             complaint

@@ -79,7 +79,7 @@ class PackagesTest {
     Path data = Files.createDirectory(directory.resolve("data"));
     String program = directory.resolve("bin/millrace").toString();
     use(List.of(program, "server", "--port", Integer.toString(port), "--dir", data.toString()));
-    assertThat(run(program, "aof", "verify", data.toString())).contains("Whole");
+    assertThat(run(program, "aof", "verify", data.toString())).contains("Intact");
 
     // Refused if the classes it has kept were not for these files.
     String java = directory.resolve("lib/runtime/bin/java").toString();

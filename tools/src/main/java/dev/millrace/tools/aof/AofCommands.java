@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 /** {@code millrace aof}: the group of commands that look at a log, and mend it. */
 @Command(
     name = "aof",
-    description = "A look into a log on disk, and the mending of a damaged one.",
+    description = "Inspect, verify, dump or truncate an append-only log (AOF).",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND")
 public final class AofCommands {

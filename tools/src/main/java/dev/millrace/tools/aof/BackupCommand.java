@@ -23,11 +23,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "backup",
     description = {
-      "Copies a server's dataset and follows its stream until it is stopped, so that the backup is"
-          + " a second old at any time. Started again, it goes on where it was. Works with Millrace,"
-          + " Redis and Valkey, and keeps no dataset in memory.",
-      "A server starts from the directory as from its own; `millrace restore` and `history` read"
-          + " it, too."
+      "Back up a server continuously: copy its dataset, then follow its replication stream" + " until stopped, so that the backup lags by about one second. A restarted backup" + " resumes where it stopped. Works with Millrace, Redis and Valkey, and keeps no" + " dataset in memory.",
+      "The backup is a data directory: a server can start from it, and `millrace restore`" + " and `history` can read it."
     },
     mixinStandardHelpOptions = true,
     sortOptions = false)
@@ -38,18 +35,18 @@ public final class BackupCommand implements Callable<Integer> {
 
   private final Screen screen;
 
-  @Parameters(index = "0", paramLabel = "HOST:PORT", description = "The server, or a replica.")
+  @Parameters(index = "0", paramLabel = "HOST:PORT", description = "The server to back up: a master or a replica.")
   private String server = "";
 
   @Parameters(
       index = "1",
       paramLabel = "DIR",
-      description = "Where the backup is, or is to be: a data directory of its own.")
+      description = "The backup's own data directory, new or existing.")
   private Path data = Path.of("");
 
   @Option(
       names = "--once",
-      description = "End when all is there that the server had when this was started.")
+      description = "Exit once the backup has caught up with the offset the server had at the start.")
   private boolean once;
 
   @Mixin private final Login login = new Login();
@@ -143,7 +140,7 @@ public final class BackupCommand implements Callable<Integer> {
       screen.say(
           (backup.isConnected() ? "at offset " : "not connected, at offset ")
               + backup.durableOffset()
-              + (backup.trouble().isEmpty() ? "" : "; last trouble: " + backup.trouble()));
+              + (backup.trouble().isEmpty() ? "" : "; last error: " + backup.trouble()));
     }
   }
 
@@ -154,6 +151,6 @@ public final class BackupCommand implements Callable<Integer> {
     LogDirectory log = LogDirectory.find(data.resolve("appendonlydir"));
     Path aside = log.path().resolveSibling(log.path().getFileName() + "-up-to-" + log.end());
     Files.move(log.path(), aside);
-    screen.say("the server does not continue this backup any more: that is kept in " + aside);
+    screen.say("the server refused a partial resync, so a new backup starts; the old one was moved" + " to " + aside);
   }
 }

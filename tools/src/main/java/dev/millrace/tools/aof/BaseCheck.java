@@ -41,10 +41,10 @@ final class BaseCheck {
       }
       if (noted.bytes() != file.size()) {
         return Optional.of(
-            damaged(base, "it has " + file.size() + " bytes, it was " + noted.bytes() + " long"));
+            damaged(base, "size is " + file.size() + " bytes, expected " + noted.bytes()));
       }
       if (crc32c(file) != noted.crc32c()) {
-        return Optional.of(damaged(base, "its bytes are not those written"));
+        return Optional.of(damaged(base, "checksum mismatch"));
       }
       return Optional.empty();
     }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "dump",
-    description = "Prints the commands of the stream, each with its replication offset.",
+    description = "Print the commands in the AOF, each with its replication offset.",
     mixinStandardHelpOptions = true)
 final class DumpCommand implements Callable<Integer> {
   private static final int DAMAGED = 1;
@@ -37,23 +37,22 @@ final class DumpCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "DIR",
       description =
-          "The server's data directory, or the log's own (appendonlydir); or one of its files"
-              + " cut-*.aof, which keep what was given up.")
+          "The server's data directory, its AOF directory (appendonlydir), or one of the" + " cut-*.aof files, which hold discarded writes.")
   private Path directory = Path.of("");
 
   @Option(
       names = "--from",
       paramLabel = "OFFSET",
-      description = "Begin with the first command at or after this offset.")
+      description = "Start at the first command at or after this offset.")
   private long from;
 
   @Option(
       names = "--to",
       paramLabel = "OFFSET",
-      description = "End before the first command at or after this offset.")
+      description = "Stop before the first command at or after this offset.")
   private long to = Long.MAX_VALUE;
 
-  @Option(names = "--full", description = "Print values whole, however long.")
+  @Option(names = "--full", description = "Print values in full, without truncation.")
   private boolean full;
 
   private long lastSegment;
@@ -81,7 +80,7 @@ final class DumpCommand implements Callable<Integer> {
     String name = String.valueOf(directory.getFileName());
     CutName cut =
         CutName.parse(name)
-            .orElseThrow(() -> new IOException(name + " is not named as a part that was given up"));
+            .orElseThrow(() -> new IOException(name + " is not the name of a cut-*.aof file"));
     try (FileChannel file = FileChannel.open(directory, StandardOpenOption.READ);
         Arena arena = Arena.ofShared()) {
       lastSegment = cut.from();
@@ -128,9 +127,9 @@ final class DumpCommand implements Callable<Integer> {
     String place = "# " + (segmentStart + command.end());
     if (segmentStart == lastSegment) {
       // The end of the log: being written just now, or torn by a crash.
-      out.println(place + ": the last command is not whole");
+      out.println(place + ": the last command is incomplete");
     } else {
-      out.println(place + ": no whole command here; see millrace aof verify");
+      out.println(place + ": no complete command here; run millrace aof verify");
       damaged = true;
     }
   }

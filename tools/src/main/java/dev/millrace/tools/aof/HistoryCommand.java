@@ -24,10 +24,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "history",
     description = {
-      "Lists the commands of a log that changed a key: where each begins in the stream, by when it"
-          + " was written, in which database. What a command did is written as in the stream: an"
-          + " expired key by DEL, a script by its commands.",
-      "An offset is what `millrace restore --to` takes: the key as it was before that command."
+      "List the commands in an AOF that changed a key, each with its replication offset, the" + " time by which it was written, and its database. Commands appear as they were" + " replicated: an expiry as DEL, a script as the commands it ran.",
+      "Pass an offset to `millrace restore --to` to get the key as it was before that command."
     },
     mixinStandardHelpOptions = true)
 public final class HistoryCommand implements Callable<Integer> {
@@ -39,13 +37,13 @@ public final class HistoryCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "DIR",
-      description = "The server's data directory, or the log's own (appendonlydir).")
+      description = "The server's data directory or its AOF directory (appendonlydir).")
   private Path directory = Path.of("");
 
-  @Parameters(index = "1", paramLabel = "KEY", description = "The whole name of the key.")
+  @Parameters(index = "1", paramLabel = "KEY", description = "The exact key name.")
   private String key = "";
 
-  @Option(names = "--full", description = "Print values whole, however long.")
+  @Option(names = "--full", description = "Print values in full, without truncation.")
   private boolean full;
 
   private byte[] name = {};
@@ -69,7 +67,7 @@ public final class HistoryCommand implements Callable<Integer> {
     CommandText text = new CommandText(full);
     List<BaseInfo> bases = inspector.bases();
     if (!bases.isEmpty()) {
-      out.println("# the oldest dataset to restore from is that at " + bases.getFirst().offset());
+      out.println("# the oldest base to restore from is at offset " + bases.getFirst().offset());
     }
     Iterator<OffsetTime> times = inspector.times().iterator();
     try (StreamKeys keys = new StreamKeys()) {
@@ -91,7 +89,7 @@ public final class HistoryCommand implements Callable<Integer> {
       });
     }
     if (commands == 0) {
-      out.println("# nothing changed the key since the log begins");
+      out.println("# no command in the AOF changed this key");
     }
     return CommandLine.ExitCode.OK;
   }

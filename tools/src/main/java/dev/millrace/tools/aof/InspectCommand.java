@@ -24,20 +24,20 @@ import picocli.CommandLine.Parameters;
 /** {@code millrace aof inspect}: what a log holds, and what happened to it. Changes nothing. */
 @Command(
     name = "inspect",
-    description = "Shows the files of a log, its history, and how replicas were answered.",
+    description = "Show an AOF's files, its replication history and its resync decisions.",
     mixinStandardHelpOptions = true)
 final class InspectCommand implements Callable<Integer> {
   private final PrintWriter out;
 
   @Parameters(
       paramLabel = "DIR",
-      description = "The server's data directory, or the log's own (appendonlydir).")
+      description = "The server's data directory or its AOF directory (appendonlydir).")
   private Path directory = Path.of("");
 
   @Option(
       names = "--resyncs",
       paramLabel = "COUNT",
-      description = "How many of the last resync decisions to show (default: ${DEFAULT-VALUE}).")
+      description = "Number of recent resync decisions to show (default: ${DEFAULT-VALUE}).")
   private int resyncs = 10;
 
   InspectCommand(PrintWriter out) {
@@ -88,7 +88,7 @@ final class InspectCommand implements Callable<Integer> {
       return name + ": cannot be read (" + e.getMessage() + ")";
     }
     if (manifest == null) {
-      return name + ": is missing";
+      return name + ": missing";
     }
     String base = manifest.base() == null ? "no base" : String.valueOf(manifest.base());
     return name + ": " + base + ", segments listed: " + manifest.segments().size();
@@ -96,7 +96,7 @@ final class InspectCommand implements Callable<Integer> {
 
   private void printNotes(LogDirectory.Notes notes) {
     if (!notes.complaint().isEmpty()) {
-      out.println("Ledger    " + notes.complaint() + ": no times, checksums, history");
+      out.println("Ledger    " + notes.complaint() + ": timestamps, checksums and history are unavailable");
       return;
     }
     ReplicationHistory history = null;
@@ -135,14 +135,14 @@ final class InspectCommand implements Callable<Integer> {
     out.println(
         "Stopped   "
             + (stopped == null
-                ? "no: a server is running, or did not stop in order"
-                : "in order at " + stopped.offset() + ", " + Moment.of(stopped.millis())));
+                ? "no: a server is running, or did not shut down cleanly"
+                : "cleanly at " + stopped.offset() + ", " + Moment.of(stopped.millis())));
   }
 
   private void printBases(List<BaseInfo> bases) {
     out.println();
     if (bases.isEmpty()) {
-      out.println("No base: the dataset is rebuilt from the stream's beginning.");
+      out.println("No base: the dataset is rebuilt from the start of the stream.");
       return;
     }
     Columns table = new Columns("BASE", ">OFFSET", ">BYTES");
@@ -193,7 +193,7 @@ final class InspectCommand implements Callable<Integer> {
     }
     List<ResyncEntry> shown = all.subList(Math.max(0, all.size() - resyncs), all.size());
     out.println();
-    out.println("Replicas that asked (the last " + shown.size() + " of " + all.size() + ")");
+    out.println("Resync requests (the last " + shown.size() + " of " + all.size() + ")");
     for (ResyncEntry resync : shown) {
       ResyncEnd end = resync.end();
       String became =
@@ -201,7 +201,7 @@ final class InspectCommand implements Callable<Integer> {
               ? ""
               : "; %s after %d bytes and %d ms"
                   .formatted(
-                      end.complete() ? "done" : "broken off", end.bytes(), end.micros() / 1000);
+                      end.complete() ? "done" : "aborted", end.bytes(), end.micros() / 1000);
       out.println("  " + Moment.of(resync.millis()) + "  " + resync.decision() + became);
     }
   }

@@ -36,7 +36,7 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
   static LogDirectory find(Path given) throws IOException {
     if (!Files.isDirectory(given)) {
       throw Files.exists(given)
-          ? new NotDirectoryException(given + ": is not a directory")
+          ? new NotDirectoryException(given + ": not a directory")
           : new java.nio.file.NoSuchFileException(given.toString());
     }
     if (holdsLog(given)) {
@@ -53,10 +53,10 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
     found.sort(null);
     if (found.isEmpty()) {
       throw new IOException(
-          given + " holds no log: no " + new SegmentName(0) + " or the like, here or one below");
+          given + " contains no AOF: no segment file such as " + new SegmentName(0) + " in it or in a direct subdirectory");
     }
     if (found.size() > 1) {
-      throw new IOException(given + " holds several logs, name one of them: " + found);
+      throw new IOException(given + " contains several AOFs; specify one of them: " + found);
     }
     return open(found.getFirst());
   }
@@ -87,7 +87,7 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
   private static LogDirectory open(Path directory) throws IOException {
     List<String> manifests = names(directory).stream().filter(LogDirectory::isManifest).toList();
     if (manifests.size() > 1) {
-      throw new IOException(directory + " holds several manifests: " + manifests);
+      throw new IOException(directory + " contains several manifests: " + manifests);
     }
     LogOptions defaults = LogOptions.DEFAULTS;
     String name = defaults.name();
@@ -111,7 +111,7 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
   Notes notes() {
     try {
       List<LedgerRecord> records = LogInspector.ledgerOf(store);
-      String complaint = records.isEmpty() ? "there is no ledger" : "";
+      String complaint = records.isEmpty() ? "the ledger is missing" : "";
       return new Notes(records, complaint);
     } catch (IOException | RuntimeException e) {
       // A ruined ledger must not hide what the segments themselves can tell.
@@ -137,14 +137,14 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
     for (OffsetTime next : inspector(notes).times()) {
       if (next.millis() > millis) {
         if (known < 0) {
-          throw new IOException("the log knows no time before " + Moment.of(next.millis()));
+          throw new IOException("the AOF has no timestamp before " + Moment.of(next.millis()));
         }
         return known;
       }
       known = next.offset();
     }
     if (known < 0) {
-      throw new IOException("the log knows no times: " + notes.complaint());
+      throw new IOException("the AOF has no timestamps: " + notes.complaint());
     }
     // What follows the last time is hardly younger.
     return end();

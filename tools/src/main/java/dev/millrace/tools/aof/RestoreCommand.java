@@ -37,8 +37,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "restore",
     description = {
-      "Brings back what a log had at any moment since its oldest base: all of it as a new data"
-          + " directory, or chosen keys into a running server, where everything else stays as it is."
+      "Point-in-time recovery: restore the dataset as of any moment since the AOF's oldest" + " base. Restores everything into a new data directory, or selected keys into a running" + " server, whose other keys are left unchanged."
     },
     mixinStandardHelpOptions = true,
     sortOptions = false)
@@ -51,36 +50,35 @@ public final class RestoreCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "DIR",
-      description = "The server's data directory, or the log's own (appendonlydir).")
+      description = "The server's data directory or its AOF directory (appendonlydir).")
   private Path directory = Path.of("");
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "NEW",
-      description = "The data directory to be made. Must not exist, or be empty.")
+      description = "The data directory to create. It must be empty or not exist.")
   private @Nullable Path made;
 
   @Option(
       names = "--to",
       paramLabel = "MOMENT",
       description = {
-        "A replication offset, as `millrace history` shows it: what begins there is left out;",
-        "or \"2026-01-31 18:30:00\" by this machine's clock: up to a second before, more if that is"
-            + " long ago. Without it, all there is."
+        "A replication offset, as `millrace history` prints it (the command that starts" + " there is excluded),",
+        "or a local time such as \"2026-01-31 18:30:00\" (the restore ends up to one second" + " earlier, or more for older times). Default: the end of the AOF."
       })
   private @Nullable String moment;
 
   @Option(
       names = "--into",
       paramLabel = "HOST:PORT",
-      description = "A running server that gets the keys, in place of those it has.")
+      description = "Restore the keys into this running server, replacing keys of the same name.")
   private @Nullable String server;
 
   @Option(
       names = "--keys",
       paramLabel = "PATTERN",
-      description = "Which keys, as KEYS has it (default: ${DEFAULT-VALUE}).",
+      description = "Glob pattern of the keys to restore, as for KEYS (default: ${DEFAULT-VALUE}).",
       defaultValue = "*")
   private String pattern = "*";
 
@@ -100,10 +98,10 @@ public final class RestoreCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     if ((made == null) == (server == null)) {
-      throw misunderstood("either NEW or --into is needed");
+      throw misunderstood("specify either NEW or --into");
     }
     if (made != null && !pattern.equals("*")) {
-      throw misunderstood("--keys goes with --into");
+      throw misunderstood("--keys requires --into");
     }
     LogDirectory log = LogDirectory.find(directory);
     long offset = offset(log);
@@ -129,7 +127,7 @@ public final class RestoreCommand implements Callable<Integer> {
     try {
       return log.writtenBy(Moment.lastMillisOf(moment));
     } catch (DateTimeException e) {
-      throw misunderstood("--to is a replication offset or \"2026-01-31 18:30:00\", not " + moment);
+      throw misunderstood("--to must be a replication offset or a time such as \"2026-01-31 18:30:00\", not " + moment);
     }
   }
 
@@ -155,7 +153,7 @@ public final class RestoreCommand implements Callable<Integer> {
         ServerProcess.delete(unfinished);
       }
     }
-    out.println(data + " has the dataset as it was at replication offset " + end + ". Serve it by");
+    out.println(data + " has the dataset as of replication offset " + end + ". To serve it, run:");
     out.println("  ./millrace server --dir " + data + " --appendonly yes" + names(log, name));
   }
 
@@ -205,7 +203,7 @@ public final class RestoreCommand implements Callable<Integer> {
           PastKeys.load(
               linked,
               log.options().name(),
-              read -> screen.progress(read, bytes, "the dataset as it was at " + end))) {
+              read -> screen.progress(read, bytes, "loading the dataset as of offset " + end))) {
         screen.progressDone();
         long[] sent = {0};
         int[] database = {0};
@@ -219,7 +217,7 @@ public final class RestoreCommand implements Callable<Integer> {
               restore(key, target);
               sent[0]++;
             });
-        out.println("keys brought back as they were at replication offset " + end + ": " + sent[0]);
+        out.println("keys restored as of replication offset " + end + ": " + sent[0]);
       }
     } finally {
       ServerProcess.delete(linked);

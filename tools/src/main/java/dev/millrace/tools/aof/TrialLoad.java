@@ -40,7 +40,7 @@ final class TrialLoad implements RdbVisitor, AutoCloseable {
   public void value(RdbEntry entry, int rdbType, ValueSource source) throws IOException {
     StoredType type = types.reading(rdbType);
     if (type == null) {
-      throw new ValueFormatException("a value of a type this server does not know: " + rdbType);
+      throw new ValueFormatException("unknown RDB value type: " + rdbType);
     }
     long hash = keyspace.hash(entry.keyAddress(), entry.keyLength());
     Database database = keyspace.database(0);

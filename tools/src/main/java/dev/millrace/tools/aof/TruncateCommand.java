@@ -27,9 +27,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "truncate",
     description = {
-      "Gives up the stream from OFFSET on, or what was written later than TIME, for good.",
-      "A server can then start from what is before. It must be stopped meanwhile. Copy the"
-          + " directory first if in doubt."
+      "Permanently discard the AOF from OFFSET on, or everything written after TIME.",
+      "A server can then start from what remains. Stop the server first. If in doubt, copy" + " the directory before truncating."
     },
     mixinStandardHelpOptions = true)
 final class TruncateCommand implements Callable<Integer> {
@@ -38,22 +37,22 @@ final class TruncateCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "DIR",
-      description = "The server's data directory, or the log's own (appendonlydir).")
+      description = "The server's data directory or its AOF directory (appendonlydir).")
   private Path directory = Path.of("");
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "OFFSET",
-      description = "Replication offset, as the server or aof verify named it.")
+      description = "Replication offset, as reported by the server or by aof verify.")
   private @Nullable Long offset;
 
   @Option(
       names = "--time",
       paramLabel = "TIME",
       description = {
-        "\"2026-01-31 18:30:00\" by this machine's clock, or Unix time in seconds.",
-        "The log ends up to a second before; more, the longer ago that is."
+        "A local time such as \"2026-01-31 18:30:00\", or Unix time in seconds.",
+        "The AOF then ends up to one second earlier, or more for older times."
       })
   private @Nullable String time;
 
@@ -67,7 +66,7 @@ final class TruncateCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     long until = time == null ? 0 : lastMillis(time);
     if ((offset == null) == (time == null)) {
-      throw misunderstood("either OFFSET or --time is needed");
+      throw misunderstood("specify either OFFSET or --time");
     }
     LogDirectory log = LogDirectory.find(directory);
     OptionalLong user = LogUsers.of(log.path());
@@ -77,7 +76,7 @@ final class TruncateCommand implements Callable<Integer> {
     }
     // Beside the look into /proc, which shows nothing of other users' processes or other
     // containers.
-    String owner = "process " + ProcessHandle.current().pid() + ", which truncates it";
+    String owner = "process " + ProcessHandle.current().pid() + " (millrace aof truncate)";
     try (DirectoryLock _ = DirectoryLock.take(log.path(), owner, Duration.ZERO)) {
       long end = log.end();
       return truncate(log, end, offset == null ? log.writtenBy(until) : offset);
@@ -88,7 +87,7 @@ final class TruncateCommand implements Callable<Integer> {
     try {
       return Moment.lastMillisOf(text);
     } catch (DateTimeException e) {
-      throw misunderstood("--time is \"2026-01-31 18:30:00\" or Unix time in seconds, not " + text);
+      throw misunderstood("--time must be a time such as \"2026-01-31 18:30:00\" or Unix time in seconds," + " not " + text);
     }
   }
 
@@ -98,7 +97,7 @@ final class TruncateCommand implements Callable<Integer> {
 
   private int truncate(LogDirectory log, long before, long offset) throws IOException {
     if (offset > before) {
-      throw new IOException("the log ends at " + before + ", before " + offset);
+      throw new IOException("the AOF ends at offset " + before + ", before " + offset);
     }
     long end =
         LogTruncation.truncate(
@@ -109,13 +108,9 @@ final class TruncateCommand implements Callable<Integer> {
             System::currentTimeMillis,
             offset);
     out.println(
-        "The log ends at replication offset "
-            + end
-            + " now; "
-            + (before - end)
-            + " bytes were given up.");
+        "The AOF now ends at replication offset " + end + "; " + (before - end) + " bytes were discarded.");
     if (end < offset) {
-      out.println("(" + end + " is the end of the last whole command before " + offset + ")");
+      out.println("(" + end + " is the end of the last complete command before " + offset + ")");
     }
     return CommandLine.ExitCode.OK;
   }

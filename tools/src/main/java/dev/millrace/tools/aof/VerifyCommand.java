@@ -23,9 +23,9 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "verify",
-    description = "Reads every byte of a log, and names the first damaged one.",
+    description = "Read every byte of an AOF and report the first corrupt one.",
     mixinStandardHelpOptions = true,
-    footer = {"", "Exit code: 0 when the log is whole, 1 when it is damaged."})
+    footer = {"", "Exit code: 0 if the AOF is intact, 1 if it is corrupt."})
 final class VerifyCommand implements Callable<Integer> {
   private static final int DAMAGED = 1;
 
@@ -33,7 +33,7 @@ final class VerifyCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "DIR",
-      description = "The server's data directory, or the log's own (appendonlydir).")
+      description = "The server's data directory or its AOF directory (appendonlydir).")
   private Path directory = Path.of("");
 
   VerifyCommand(PrintWriter out) {
@@ -49,7 +49,7 @@ final class VerifyCommand implements Callable<Integer> {
     List<BaseInfo> bases = inspector.bases();
     out.println("Log  " + log.path());
     if (!notes.complaint().isEmpty()) {
-      out.println("     " + notes.complaint() + ": only whole commands are checked, no checksums");
+      out.println("     " + notes.complaint() + ": checking only that commands are complete, not checksums");
     }
     List<Finding> findings = new ArrayList<>(inspector.verify());
     for (BaseInfo base : bases) {
@@ -66,14 +66,7 @@ final class VerifyCommand implements Callable<Integer> {
     }
     long bytes = segments.stream().mapToLong(s -> s.segment().range().lengthBytes()).sum();
     out.println(
-        "Whole: "
-            + bases.size()
-            + (bases.size() == 1 ? " base, " : " bases, ")
-            + segments.size()
-            + (segments.size() == 1 ? " segment, " : " segments, ")
-            + bytes
-            + " bytes of stream"
-            + (findings.isEmpty() ? "." : "; the next start cuts the torn tail."));
+        "Intact: " + bases.size() + (bases.size() == 1 ? " base, " : " bases, ") + segments.size() + (segments.size() == 1 ? " segment, " : " segments, ") + bytes + " bytes of stream" + (findings.isEmpty() ? "." : "; the next start truncates the torn tail."));
     return CommandLine.ExitCode.OK;
   }
 
@@ -99,24 +92,19 @@ final class VerifyCommand implements Callable<Integer> {
       }
     }
     if (first != null) {
-      out.println("First damaged byte: replication offset " + first.offset());
+      out.println("First corrupt byte: replication offset " + first.offset());
     }
     if (firstNeeded != null) {
       long end = segments.isEmpty() ? 0 : segments.getLast().segment().range().end();
       out.println(
-          "To give up the stream from there on ("
-              + Math.max(0, end - firstNeeded.offset())
-              + " bytes) with the server stopped:");
+          "To discard the AOF from there on (" + Math.max(0, end - firstNeeded.offset()) + " bytes), stop the server and run:");
       out.println("  millrace aof truncate " + log.path() + " " + firstNeeded.offset());
     } else if (first != null) {
       out.println(
-          "It lies before the base at "
-              + base
-              + ": the server starts without it and never serves it; a replica that needs it gets a"
-              + " full sync.");
+          "The corruption is before the base at " + base + ": the server starts without that part and never serves it; a replica that needs" + " it gets a full sync.");
     }
     if (damage.stream().anyMatch(f -> SegmentName.parse(f.file()).isEmpty())) {
-      out.println("A base or a manifest can only be restored from a copy.");
+      out.println("A corrupt base or manifest can only be restored from a backup.");
     }
   }
 }

@@ -25,9 +25,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "compare",
     description = {
-      "Shows two Millraces, a master and its replica, equal at one replication offset, or names a"
-          + " key that differs. Both go on serving. A stock server is asked for DEBUG DIGEST while"
-          + " nobody writes."
+      "Check that a master and its replica hold the same data at one replication offset, or" + " name a key that differs. Two Millrace servers keep serving meanwhile. A stock server" + " is compared by DEBUG DIGEST, which requires that writes are paused."
     },
     mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
@@ -40,10 +38,10 @@ public final class CompareCommand implements Callable<Integer> {
 
   private final PrintWriter out;
 
-  @Parameters(index = "0", paramLabel = "HOST:PORT", description = "One server.")
+  @Parameters(index = "0", paramLabel = "HOST:PORT", description = "The first server.")
   private String one = "";
 
-  @Parameters(index = "1", paramLabel = "HOST:PORT", description = "The other one.")
+  @Parameters(index = "1", paramLabel = "HOST:PORT", description = "The second server.")
   private String other = "";
 
   @Mixin private final Login login = new Login();
@@ -51,7 +49,7 @@ public final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--timeout",
       paramLabel = "SECONDS",
-      description = "How long an answer may take (default: ${DEFAULT-VALUE}).")
+      description = "Timeout for each reply (default: ${DEFAULT-VALUE}).")
   private int timeoutSeconds = 300;
 
   /** Prints what it finds to {@code out}. */
@@ -76,17 +74,16 @@ public final class CompareCommand implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
       }
       out.printf(
-          "different at offset %d: %d keys here, %d there%n",
+          "different at offset %d: %d keys on the first server, %d on the second%n",
           all.one.offset(), all.one.keyCount(), all.other.keyCount());
       Long part = firstDifference(all.one.parts(), all.other.parts());
       Pair some = ask(first, second, "KEYS", String.valueOf(part));
       DatasetDigest.Key key = firstDifference(some.one.keys(), some.other.keys());
       if (key == null) {
-        out.printf("the keys of part %d have become equal by offset %d%n", part, some.one.offset());
+        out.printf("the keys of part %d became equal by offset %d%n", part, some.one.offset());
       } else {
         out.printf(
-            "at offset %d the first key that differs, of those in part %d, is %s: %s here, %s"
-                + " there%n",
+            "at offset %d the first differing key in part %d is %s: %s on the first server," + " %s on the second%n",
             some.one.offset(), part, key, told(some.one, key), told(some.other, key));
       }
       return DIFFERENT;
@@ -99,8 +96,7 @@ public final class CompareCommand implements Callable<Integer> {
       out.printf("equal at offset %d: DEBUG DIGEST %s%n", found.offset(), found.one());
     } else {
       out.printf(
-          "different at offset %d: DEBUG DIGEST %s here, %s there. Which keys differ can be told of"
-              + " two Millraces only%n",
+          "different at offset %d: DEBUG DIGEST %s on the first server, %s on the second." + " Finding the keys that differ requires two Millrace servers%n",
           found.offset(), found.one(), found.other());
     }
     return equal ? CommandLine.ExitCode.OK : DIFFERENT;
@@ -130,7 +126,7 @@ public final class CompareCommand implements Callable<Integer> {
   private static Pair ask(RespConnection one, RespConnection other, String... detail)
       throws IOException, InterruptedException {
     long lead = 0;
-    IOException last = new IOException("the servers could not be asked for one offset");
+    IOException last = new IOException("could not get a digest from both servers at the same offset");
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
       long offset = Math.max(offset(one), offset(other)) + lead;
       send(one, offset, detail);
@@ -160,7 +156,7 @@ public final class CompareCommand implements Callable<Integer> {
   private static IOException requirePassing(IOException failure, long offset) throws IOException {
     if (failure instanceof SocketTimeoutException) {
       throw new IOException(
-          "no answer: the servers have not come to offset " + offset + ", or are very busy",
+          "timed out: the servers have not reached offset " + offset + ", or are overloaded",
           failure);
     }
     String message = String.valueOf(failure.getMessage());

@@ -32,7 +32,7 @@ record DatasetDigest(
   /** Reads the reply, a flat list of names and values. */
   static DatasetDigest of(Object reply) throws IOException {
     if (!(reply instanceof List<?> fields)) {
-      throw new IOException("no digest but " + reply);
+      throw new IOException("expected a digest, got " + reply);
     }
     long offset = -1;
     long keyCount = -1;

@@ -51,9 +51,9 @@ final class StockComparison {
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
     }
     throw new IOException(
-        "the servers are at offsets %d and %d. One that is no Millrace can be compared only while"
-                .formatted(offset(one), offset(other))
-            + " it stands where the other does: stop writing for a moment");
+        "the servers are at offsets %d and %d.".formatted(offset(one), offset(other))
+            + " A server other than Millrace can be compared only while both are at the same"
+            + " offset: pause writes and try again");
   }
 
   private @Nullable Result attempt() throws IOException {
@@ -76,8 +76,7 @@ final class StockComparison {
       server.value();
     } catch (IOException e) {
       throw new IOException(
-          "a server that is no Millrace can be compared by DEBUG DIGEST only, and "
-              + e.getMessage(),
+          "a server other than Millrace can be compared only by DEBUG DIGEST, and " + e.getMessage(),
           e);
     }
   }

@@ -60,9 +60,9 @@ final class ClusterDemo {
 
   /** Shows everything; true when nothing confirmed was lost. */
   boolean run() throws IOException, InterruptedException {
-    screen.say("Millrace cluster demo: slots move and a master dies, while clients write.");
+    screen.say("Millrace cluster demo: slot migration and failover while clients write.");
     screen.say("");
-    screen.say("1. Start six nodes: three masters that share the keys, and a replica of each.");
+    screen.say("1. Start six nodes: three masters that share the keys, each with one replica.");
     DemoCluster cluster = new DemoCluster(directory);
     try {
       cluster.join();
@@ -102,7 +102,7 @@ final class ClusterDemo {
 
   private void load(Accounts client) throws InterruptedException {
     screen.say(
-        format(ROOT, "2. Load %d accounts, %d MB in all.", ACCOUNTS, datasetBytes / 1_000_000));
+        format(ROOT, "2. Load %d accounts, %d MB in total.", ACCOUNTS, datasetBytes / 1_000_000));
     int length = (int) Math.max(1, datasetBytes / ACCOUNTS);
     for (int account = 0; account < ACCOUNTS; account++) {
       client.history(account, text(length));
@@ -128,7 +128,7 @@ final class ClusterDemo {
     screen.say(
         format(
             ROOT,
-            "3. %d clients deposit into random accounts, and ask whether a replica has it (%d s).",
+            "3. %d clients deposit into random accounts and wait for a replica's" + " acknowledgement (%d s).",
             CLIENTS,
             calmSeconds));
     // What only the first writes pay for is not what is measured.
@@ -143,9 +143,9 @@ final class ClusterDemo {
     String last = Integer.toString(slots - 1);
     screen.say(
         format(
-            ROOT, "4. Move %d slots to another master: on that one, as redis-cli would,", slots));
+            ROOT, "4. Migrate %d slots to another master, by sending it this command:", slots));
     screen.say("   CLUSTER MIGRATION IMPORT 0 " + last);
-    begin("while slots moved");
+    begin("during slot migration");
     long began = System.nanoTime();
     try (RespConnection node = target.connect()) {
       String id = node.ask("CLUSTER", "MIGRATION", "IMPORT", "0", last);
@@ -156,13 +156,13 @@ final class ClusterDemo {
         List<?> fields = (List<?>) ((List<?>) node.value()).getFirst();
         state = field(fields, "state");
         if (state.equals("failed") || state.equals("canceled")) {
-          throw new IOException("the slots did not move: " + field(fields, "last_error"));
+          throw new IOException("slot migration failed: " + field(fields, "last_error"));
         }
         if (state.equals("completed")) {
           screen.say(
               format(
                   ROOT,
-                  "   Moved in %.1f s. Writes to these slots waited for %s ms, others for none.",
+                  "   Migrated in %.1f s. Writes to these slots paused for %s ms; other" + " writes did not pause.",
                   secondsSince(began),
                   field(fields, "write_pause_ms")));
         }
@@ -179,24 +179,24 @@ final class ClusterDemo {
   private void replaceMaster(DemoCluster cluster) throws IOException, InterruptedException {
     DemoCluster.Node master = cluster.master(1);
     DemoCluster.Node replica = cluster.replica(1);
-    screen.say("5. Kill the master that has just got them (SIGKILL).");
-    begin("while a master was replaced");
+    screen.say("5. Kill the master that received the slots (SIGKILL).");
+    begin("during failover");
     long killed = System.nanoTime();
     master.kill();
     DemoCluster.await(
-        "no replica took the master's place",
+        "no replica was promoted to master",
         () -> replica.replication().text("role").equals("master"));
     screen.say(
         format(
             ROOT,
-            "   The others agreed that it is gone, and voted for its replica: %.1f s.",
+            "   The other nodes marked it as failed and elected its replica in %.1f s.",
             secondsSince(killed)));
     TimeUnit.SECONDS.sleep(1);
-    screen.say("6. Start the killed one again: it follows its successor.");
-    begin("after that");
+    screen.say("6. Restart the killed node: it rejoins as a replica of the new master.");
+    begin("after failover");
     cluster.restart(master);
     DemoCluster.await(
-        "the killed node does not follow its successor",
+        "the restarted node does not replicate from the new master",
         () -> {
           InfoText replication = master.replication();
           return replication.text("role").equals("slave")
@@ -207,7 +207,7 @@ final class ClusterDemo {
   }
 
   private boolean result() throws InterruptedException {
-    screen.say("7. The clients stop, and every account is read.");
+    screen.say("7. Stop the clients and read every account.");
     screen.say("");
     screen.say("Result");
     screen.say(format(ROOT, "   %-29s %10s %12s %12s", "deposits", "number", "p99", "longest"));
@@ -228,14 +228,14 @@ final class ClusterDemo {
       confirmed += depositor.deposits();
       lost += depositor.lost();
     }
-    screen.say(format(ROOT, "   %-29s %10d", "confirmed by a replica", confirmed));
-    screen.say(format(ROOT, "   %-29s %10d", "of these lost", lost));
+    screen.say(format(ROOT, "   %-29s %10d", "acknowledged by a replica", confirmed));
+    screen.say(format(ROOT, "   %-29s %10d", "of which lost", lost));
     screen.say("");
     boolean kept = lost == 0 && confirmed > 0;
     screen.say(
         kept
-            ? "Kept: slots moved and a master died, and every confirmed deposit is there."
-            : "NOT KEPT: deposits that a replica had confirmed are gone.");
+            ? "PASSED: every acknowledged deposit survived the slot migration and the failover."
+            : "FAILED: deposits that a replica had acknowledged were lost.");
     return kept;
   }
 

@@ -18,9 +18,8 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "cluster-demo",
     description = {
-      "Shows a cluster of six nodes go on while slots move and a master dies.",
-      "Clients write all the time, and count what was confirmed; in the end all of it must be"
-          + " there. Everything runs in a temporary directory."
+      "Show a six-node cluster serving clients through a slot migration and a failover.",
+      "Clients write continuously and count the acknowledged writes; at the end none may be" + " missing. Everything runs in a temporary directory."
     },
     mixinStandardHelpOptions = true)
 public final class ClusterDemoCommand implements Callable<Integer> {
@@ -37,13 +36,13 @@ public final class ClusterDemoCommand implements Callable<Integer> {
   @Option(
       names = "--slots",
       paramLabel = "N",
-      description = "How many of the 16384 slots move (default: ${DEFAULT-VALUE}).")
+      description = "Number of slots to migrate, out of 16384 (default: ${DEFAULT-VALUE}).")
   private int slots = 2000;
 
   @Option(
       names = "--calm-seconds",
       paramLabel = "N",
-      description = "How long the clients are measured before (default: ${DEFAULT-VALUE}).")
+      description = "How long to measure the clients before the migration (default: ${DEFAULT-VALUE}).")
   private int calmSeconds = 4;
 
   @Mixin private DemoPlace place = new DemoPlace();

@@ -93,8 +93,8 @@ final class Demo {
 
   /** Shows everything; true when all that was claimed came true. */
   boolean run() throws IOException, InterruptedException {
-    screen.say("Millrace demo: a replica that was away catches up from the log on disk,");
-    screen.say("instead of being copied whole again.");
+    screen.say("Millrace demo: after an outage, a replica catches up from the AOF on disk");
+    screen.say("by a partial resync instead of a full sync.");
     screen.say("");
     screen.say(
         format(ROOT, "   files    %s%s", directory.path(), kept ? "" : " (removed at the end)"));
@@ -103,9 +103,9 @@ final class Demo {
         processors.areDealtOut()
             ? format(
                 ROOT,
-                "   machine  %d processors, one of them the replica's, as if it were elsewhere",
+                "   machine  %d cores, one reserved for the replica to simulate a separate host",
                 processors.all().size())
-            : "   machine  its processors are shared by master, client and replica");
+            : "   machine  master, client and replica share all cores");
     screen.say("");
     try {
       processors.confineThisProcess();
@@ -113,7 +113,7 @@ final class Demo {
     } catch (IOException e) {
       for (ServerProcess server : servers) {
         screen.say("");
-        screen.say(format(ROOT, "The last words of %s:", server.name()));
+        screen.say(format(ROOT, "Last output of %s:", server.name()));
         screen.say(server.lastLines());
       }
       throw e;
@@ -137,7 +137,7 @@ final class Demo {
         if (kept) {
           screen.say("");
           screen.say(
-              format(ROOT, "Look at its log:  ./millrace aof inspect %s/master", directory.path()));
+              format(ROOT, "Inspect the AOF:  ./millrace aof inspect %s/master", directory.path()));
         }
         return held;
       }
@@ -258,7 +258,7 @@ final class Demo {
     awaitLevel(toMaster, toReplica, began + PATIENCE_NANOS);
     screen.say(
         format(
-            ROOT, "   It had nothing, so it was copied whole once: %.1f s.", secondsSince(began)));
+            ROOT, "   The replica was empty, so it needed one initial full sync: %.1f s.", secondsSince(began)));
   }
 
   private static void awaitLevel(RespConnection toMaster, RespConnection toReplica, long deadline)
@@ -271,7 +271,7 @@ final class Demo {
         return;
       }
       if (System.nanoTime() > deadline) {
-        throw new IOException("the replica did not become level in time");
+        throw new IOException("the replica did not catch up in time");
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
@@ -283,7 +283,7 @@ final class Demo {
     long offset = toReplica.info("replication").number("slave_repl_offset");
     replica.pause();
     toMaster.ask("CLIENT", "KILL", "TYPE", "replica");
-    screen.say(format(ROOT, "4. The replica goes away, at replication offset %d.", offset));
+    screen.say(format(ROOT, "4. The replica disconnects at replication offset %d.", offset));
     return offset;
   }
 
@@ -291,7 +291,7 @@ final class Demo {
     screen.say(
         format(
             ROOT,
-            "   Meanwhile %s is written: %d times what the master keeps in memory.",
+            "   Meanwhile %s is written: %d times the master's in-memory backlog.",
             megabytes(sizes.missedBytes()),
             sizes.missedBytes() / BACKLOG_BYTES));
     long began = System.nanoTime();
@@ -322,7 +322,7 @@ final class Demo {
     screen.say(
         format(
             ROOT,
-            "5. A client goes on with %d writes/s (measured for %d s); then the replica comes back.",
+            "5. A client sends %d writes/s (baseline measured for %d s); then the replica" + " reconnects.",
             sizes.writesPerSecond(),
             sizes.calmSeconds()));
     try (WriteLoad load =
@@ -347,7 +347,7 @@ final class Demo {
       load.recordInto(betweenTimes);
       timing = new Timing(returned, linked, System.nanoTime(), levelOffset - leftAt);
     }
-    screen.say("6. The client stops; both sides are compared.");
+    screen.say("6. Stop the client and compare master and replica.");
     awaitLevel(toMaster, toReplica, System.nanoTime() + PATIENCE_NANOS);
     Counters after = Counters.of(toMaster);
     String masterDigest = toMaster.ask("DEBUG", "DIGEST");
@@ -359,7 +359,7 @@ final class Demo {
     long deadline = System.nanoTime() + PATIENCE_NANOS;
     while (toMaster.info("replication").number("connected_slaves") == 0) {
       if (System.nanoTime() > deadline) {
-        throw new IOException("the replica did not come back");
+        throw new IOException("the replica did not reconnect");
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
@@ -392,7 +392,7 @@ final class Demo {
         seen = at;
         deadline = System.nanoTime() + PATIENCE_NANOS;
       } else if (System.nanoTime() > deadline) {
-        throw new IOException("the replica stays at offset " + at + ", the master is at " + end);
+        throw new IOException("the replica is stuck at offset " + at + ", the master is at " + end);
       }
       TimeUnit.MILLISECONDS.sleep(WATCH_MILLIS);
     }

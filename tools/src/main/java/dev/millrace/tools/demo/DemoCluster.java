@@ -145,7 +145,7 @@ final class DemoCluster {
       inviting.ask("CLUSTER", "MEET", "127.0.0.1", port, Integer.toString(node.busPort));
     }
     await(
-        "the nodes did not find each other",
+        "the nodes did not discover each other",
         () -> {
           for (Node node : nodes) {
             if (node.cluster().number("cluster_known_nodes") < nodes.size()) {
@@ -158,7 +158,7 @@ final class DemoCluster {
       Node replica = replica(i);
       String master = master(i).ask("CLUSTER", "MYID");
       await(
-          replica.name + " does not follow its master",
+          replica.name + " does not replicate from its master",
           () -> replica.ask("CLUSTER", "REPLICATE", master).equals("OK"));
     }
     await("the cluster did not become ready", this::isReady);
@@ -182,7 +182,7 @@ final class DemoCluster {
   static void awaitLevel(Node master, Node replica) throws IOException, InterruptedException {
     long end = master.replication().number("master_repl_offset");
     await(
-        "a replica did not become level",
+        "a replica did not catch up",
         () -> {
           InfoText there = replica.replication();
           return there.text("master_link_status").equals("up")
@@ -225,7 +225,7 @@ final class DemoCluster {
   void lastWords(Screen screen) {
     for (Node node : nodes) {
       screen.say("");
-      screen.say("The last words of " + node.name + ":");
+      screen.say("Last output of " + node.name + ":");
       screen.say(node.process.lastLines());
     }
   }

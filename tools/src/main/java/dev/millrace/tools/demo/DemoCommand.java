@@ -20,10 +20,8 @@ import picocli.CommandLine.ParameterException;
 @Command(
     name = "demo",
     description = {
-      "Shows a replica catch up from the log on disk.",
-      "The replica, a stock redis-server, is away while far more is written than the backlog in"
-          + " memory holds; it comes back, and is not copied whole again. Everything runs in a"
-          + " temporary directory."
+      "Show a replica catching up from the AOF on disk.",
+      "The replica, a stock redis-server, is disconnected while far more is written than the" + " in-memory backlog holds. It reconnects and needs no full sync. Everything runs in a" + " temporary directory."
     },
     mixinStandardHelpOptions = true)
 public final class DemoCommand implements Callable<Integer> {
@@ -41,7 +39,7 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--missed-mb",
       paramLabel = "MB",
-      description = "What is written while the replica is away (default: ${DEFAULT-VALUE}).")
+      description = "Amount written while the replica is disconnected (default: ${DEFAULT-VALUE}).")
   private int missedMegabytes = 300;
 
   @Option(
@@ -59,15 +57,14 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--calm-seconds",
       paramLabel = "N",
-      description = "How long the writer is measured before (default: ${DEFAULT-VALUE}).")
+      description = "How long to measure the writer before the replica reconnects (default:" + " ${DEFAULT-VALUE}).")
   private int calmSeconds = 4;
 
   @Option(
       names = "--transfer-rate-mb",
       paramLabel = "MB",
       description =
-          "repl-transfer-max-rate of the master, in 2^20 bytes per second, 0 for none (default:"
-              + " ${DEFAULT-VALUE}).")
+          "repl-transfer-max-rate of the master, in 2^20 bytes per second; 0 means unlimited" + " (default: ${DEFAULT-VALUE}).")
   private int transferMegabytes = 32;
 
   @Mixin private DemoPlace place = new DemoPlace();
@@ -75,7 +72,7 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--redis-server",
       paramLabel = "PATH",
-      description = "The replica's program (default: redis-server on the PATH).")
+      description = "Executable to run as the replica (default: redis-server on the PATH).")
   private @Nullable Path redisServer;
 
   @CommandLine.Spec private CommandLine.Model.@Nullable CommandSpec spec;

@@ -9,10 +9,10 @@ final class DemoPlace {
   @Option(
       names = "--dir",
       paramLabel = "DIR",
-      description = "Where the temporary directory is made (default: the system's).")
+      description = "Where to create the temporary directory (default: the system's temporary directory).")
   private Path parent = Path.of(System.getProperty("java.io.tmpdir", "/tmp"));
 
-  @Option(names = "--keep", description = "Leave the files, to look at them with `aof inspect`.")
+  @Option(names = "--keep", description = "Keep the files, for use with `aof inspect`.")
   private boolean keep;
 
   /** Whether the files stay. */
@@ -29,12 +29,7 @@ final class DemoPlace {
     long room = parent.toFile().getUsableSpace();
     if (room < neededBytes) {
       throw new IOException(
-          parent
-              + " has room for "
-              + room / 1_000_000
-              + " MB, the demo needs "
-              + neededBytes / 1_000_000
-              + " MB: choose another place with --dir, or smaller sizes");
+          parent + " has " + room / 1_000_000 + " MB free, but the demo needs " + neededBytes / 1_000_000 + " MB: choose another directory with --dir, or smaller sizes");
     }
     return new DemoDirectory(parent, keep);
   }

@@ -33,13 +33,13 @@ record Outcome(
     boolean equal = masterDigest.equals(replicaDigest);
     screen.say("");
     screen.say("Result");
-    screen.say(format(ROOT, "   bytes from the log      %,15d   (repl_bytes_from_log)", logBytes));
+    screen.say(format(ROOT, "   bytes from the AOF      %,15d   (repl_bytes_from_log)", logBytes));
     screen.say(
         format(ROOT, "   bytes from the backlog  %,15d   (repl_bytes_from_backlog)", backlogBytes));
     screen.say(
         format(
             ROOT,
-            "   time to be level        %13.2f s   after %.2f s to reconnect; %.0f MB/s",
+            "   time to catch up        %13.2f s   after %.2f s to reconnect; %.0f MB/s",
             timing.secondsToCatchUp(),
             timing.secondsToLink(),
             timing.megabytesPerSecond()));
@@ -53,7 +53,7 @@ record Outcome(
     screen.say(
         format(
             ROOT,
-            "   partial syncs           %15d   more (sync_partial_ok %d -> %d)",
+            "   partial resyncs         %15d   more (sync_partial_ok %d -> %d)",
             partialSyncs,
             before.partialSyncs(),
             after.partialSyncs()));
@@ -67,20 +67,20 @@ record Outcome(
             replicaDigest,
             equal ? "equal" : "DIFFERENT"));
     screen.say("");
-    screen.say("The master's own account (INFO replication, last_resync):");
+    screen.say("The master's resync decision (INFO replication, last_resync):");
     screen.say(format(ROOT, "   %s", after.lastResync()));
     screen.say("");
     boolean kept = fullSyncs == 0 && partialSyncs == 1 && logBytes > 0 && equal;
     screen.say(
         kept
-            ? "Kept: the replica continued where it stood, from the log, without a full copy."
-            : "NOT KEPT: the replica did not catch up from the log as it should have.");
+            ? "PASSED: the replica resumed at its offset, from the AOF, without a full sync."
+            : "FAILED: the replica did not catch up from the AOF as expected.");
     return kept;
   }
 
   private static String latency(Histogram nanos) {
     if (nanos.getTotalCount() == 0) {
-      return format(ROOT, "%15s   (no write fell into that time)", "-");
+      return format(ROOT, "%15s   (no writes in that interval)", "-");
     }
     return format(
         ROOT,

@@ -13,7 +13,7 @@ record ReplicaProgram(@Nullable StockRedis redis) {
   /** What it is, for a person. */
   String title() {
     return redis == null
-        ? "Millrace itself, for there is no redis-server on this machine"
+        ? "Millrace, because redis-server was not found on this machine"
         : "redis-server " + redis.version() + ", " + redis.path() + ", unpatched";
   }
 

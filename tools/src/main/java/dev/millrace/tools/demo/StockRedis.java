@@ -48,7 +48,7 @@ record StockRedis(Path path, String version) {
     process.waitFor();
     Matcher version = VERSION.matcher(said);
     if (!version.find()) {
-      throw new IOException(program + " is no redis-server; it says: " + said.strip());
+      throw new IOException(program + " is not a redis-server; it printed: " + said.strip());
     }
     return new StockRedis(program, version.group(1));
   }

@@ -87,7 +87,7 @@ final class WriteLoad implements AutoCloseable {
       thread.join();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the last write ended");
+      throw new InterruptedIOException("interrupted while waiting for the last write");
     } finally {
       server.close();
     }

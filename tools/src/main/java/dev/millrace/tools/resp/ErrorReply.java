@@ -9,7 +9,7 @@ public final class ErrorReply extends IOException {
   private final String text;
 
   ErrorReply(String text) {
-    super("the server answered: " + text);
+    super("the server replied: " + text);
     this.text = text;
   }
 

@@ -28,7 +28,7 @@ public final class InfoText {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw new IOException("INFO has no number " + field + " but '" + text + "'", e);
+      throw new IOException("INFO field " + field + " is not a number: '" + text + "'", e);
     }
   }
 }

@@ -10,10 +10,10 @@ import picocli.CommandLine.Option;
 
 /** Who asks servers, as a command line says. */
 public final class Login {
-  @Option(names = "--user", paramLabel = "NAME", description = "Who asks the server.")
+  @Option(names = "--user", paramLabel = "NAME", description = "ACL user name.")
   private @Nullable String user;
 
-  @Option(names = "--password", paramLabel = "WORD", description = "That user's password.")
+  @Option(names = "--password", paramLabel = "WORD", description = "Password of the ACL user.")
   private @Nullable String password;
 
   /**
@@ -31,7 +31,7 @@ public final class Login {
         new InetSocketAddress(
             address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
     if (resolved.isUnresolved()) {
-      throw new IOException("there is no host '" + resolved.getHostString() + "'");
+      throw new IOException("unknown host '" + resolved.getHostString() + "'");
     }
     int millis = Math.toIntExact(TimeUnit.SECONDS.toMillis(replySecondsMax));
     RespConnection opened = new RespConnection(resolved, millis);

@@ -119,7 +119,7 @@ class AofCommandsTest {
     assertThat(run.out())
         .contains("[0, " + end + "): " + end + " bytes, segments: " + segments().size())
         .contains("appendonly.aof.manifest: " + base())
-        .contains("in order at " + end)
+        .contains("cleanly at " + end)
         .containsPattern("History   [0-9a-f]{40}");
     for (String segment : segments()) {
       assertThat(run.lines()).anyMatch(line -> line.contains(segment));
@@ -131,7 +131,7 @@ class AofCommandsTest {
   @Test
   void verifyShouldFindAWholeLogWhole() throws IOException {
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
-    assertThat(run.out()).contains("Whole: 1 base, " + segments().size() + " segments, ");
+    assertThat(run.out()).contains("Intact: 1 base, " + segments().size() + " segments, ");
     assertThat(run.status()).isZero();
   }
 
@@ -151,7 +151,7 @@ class AofCommandsTest {
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
     assertThat(run.status()).isEqualTo(1);
     Matcher first =
-        Pattern.compile("First damaged byte: replication offset (\\d+)").matcher(run.out());
+        Pattern.compile("First corrupt byte: replication offset (\\d+)").matcher(run.out());
     assertThat(first.find()).as(run.out()).isTrue();
     long named = Long.parseLong(first.group(1));
     assertThat(named).isBetween(startOf(damaged), startOf(damaged) + position);
@@ -192,8 +192,8 @@ class AofCommandsTest {
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.out())
-        .contains("First damaged byte: replication offset 0")
-        .contains("It lies before the base at " + baseOffset())
+        .contains("First corrupt byte: replication offset 0")
+        .contains("The corruption is before the base at " + baseOffset())
         .doesNotContain("truncate");
   }
 
@@ -202,7 +202,7 @@ class AofCommandsTest {
     flip(base(), 1000);
     CommandLineRun withLedger = CommandLineRun.of("aof", "verify", data);
     assertThat(withLedger.status()).isEqualTo(1);
-    assertThat(withLedger.out()).contains("DAMAGED  " + base()).contains("restored from a copy");
+    assertThat(withLedger.out()).contains("DAMAGED  " + base()).contains("restored from a backup");
 
     try (Stream<Path> ledger = Files.walk(log.resolve("ledger"))) {
       for (Path file : ledger.toList().reversed()) {
@@ -211,7 +211,7 @@ class AofCommandsTest {
     }
     CommandLineRun without = CommandLineRun.of("aof", "verify", data);
     assertThat(without.status()).isEqualTo(1);
-    assertThat(without.out()).contains("there is no ledger").contains("DAMAGED  " + base());
+    assertThat(without.out()).contains("the ledger is missing").contains("DAMAGED  " + base());
     flip(base(), 1000);
     assertThat(CommandLineRun.of("aof", "verify", data).status()).isZero();
   }
@@ -223,7 +223,7 @@ class AofCommandsTest {
     CommandLineRun run = CommandLineRun.of("aof", "verify", data);
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.lines())
-        .contains("First damaged byte: replication offset " + startOf(missing))
+        .contains("First corrupt byte: replication offset " + startOf(missing))
         .anyMatch(line -> line.contains(missing) && line.endsWith("is missing"));
   }
 
@@ -237,7 +237,7 @@ class AofCommandsTest {
     assertThat(verified.out()).contains("NOTE").contains("at replication offset " + end);
     CommandLineRun dumped = CommandLineRun.of("aof", "dump", data, "--from", startOf(last));
     assertThat(dumped.status()).isZero();
-    assertThat(dumped.lines().getLast()).isEqualTo("# " + end + ": the last command is not whole");
+    assertThat(dumped.lines().getLast()).isEqualTo("# " + end + ": the last command is incomplete");
   }
 
   @Test
@@ -293,7 +293,7 @@ class AofCommandsTest {
     flip(segments().getFirst(), 0);
     CommandLineRun run = CommandLineRun.of("aof", "dump", data);
     assertThat(run.status()).isEqualTo(1);
-    assertThat(run.lines().getLast()).startsWith("# 0: no whole command here");
+    assertThat(run.lines().getLast()).startsWith("# 0: no complete command here");
   }
 
   @Test
@@ -327,7 +327,7 @@ class AofCommandsTest {
     String before = Moment.of((mistakeSecond - 1) * 1000);
 
     assertThat(CommandLineRun.of("aof", "truncate", data, "--time", mistakeSecond + 60).out())
-        .contains(" 0 bytes were given up");
+        .contains(" 0 bytes were discarded");
     CommandLineRun run = CommandLineRun.of("aof", "truncate", data, "--time", before);
 
     assertThat(run.err()).isEmpty();
@@ -351,7 +351,7 @@ class AofCommandsTest {
   void truncateShouldSayWhichTimesItCannotGoBackTo() {
     CommandLineRun early = CommandLineRun.of("aof", "truncate", data, "--time", "1000000000");
     assertThat(early.status()).isEqualTo(1);
-    assertThat(early.err()).contains("the log knows no time before 20");
+    assertThat(early.err()).contains("the AOF has no timestamp before 20");
     assertThat(CommandLineRun.of("aof", "truncate", data, "--time", "yesterday").status())
         .isEqualTo(2);
     assertThat(CommandLineRun.of("aof", "truncate", data).status()).isEqualTo(2);
@@ -393,10 +393,10 @@ class AofCommandsTest {
     List<String> before = segments();
     CommandLineRun early = CommandLineRun.of("aof", "truncate", data, baseOffset() - 1);
     assertThat(early.status()).isEqualTo(1);
-    assertThat(early.err()).contains("the base stands after");
+    assertThat(early.err()).contains("the base is after");
     CommandLineRun late = CommandLineRun.of("aof", "truncate", data, Long.MAX_VALUE);
     assertThat(late.status()).isEqualTo(1);
-    assertThat(late.err()).contains("the log ends at");
+    assertThat(late.err()).contains("the AOF ends at");
     assertThat(segments()).isEqualTo(before);
     assertThat(CommandLineRun.of("aof", "verify", data).status()).isZero();
   }
@@ -405,7 +405,7 @@ class AofCommandsTest {
   void shouldComplainInOneLineOfWhatIsNoLog(@TempDir Path empty) {
     CommandLineRun none = CommandLineRun.of("aof", "verify", empty);
     assertThat(none.status()).isEqualTo(1);
-    assertThat(none.err().lines()).singleElement().asString().contains(empty + " holds no log");
+    assertThat(none.err().lines()).singleElement().asString().contains(empty + " contains no AOF");
     CommandLineRun missing = CommandLineRun.of("aof", "dump", empty.resolve("nowhere"));
     assertThat(missing.status()).isEqualTo(1);
     assertThat(missing.err()).contains("nowhere: No such file or directory");

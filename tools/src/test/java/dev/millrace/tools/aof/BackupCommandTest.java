@@ -66,7 +66,7 @@ class BackupCommandTest {
     }
     try (LiveServer server = new LiveServer(other)) {
       server.client().set("other", "1");
-      assertThat(backUp(server).out()).contains("does not continue this backup");
+      assertThat(backUp(server).out()).contains("refused a partial resync, so a new backup starts");
     }
     assertThat(backup.toFile().list())
         .anyMatch(name -> name.matches("appendonlydir-up-to-\\d+"))

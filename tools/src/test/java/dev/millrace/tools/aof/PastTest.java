@@ -138,10 +138,10 @@ class PastTest {
     Path full = Files.createFile(other.resolve("file"));
     assertComplaint("is not empty", "restore", data, other);
     assertComplaint("either NEW or --into", "restore", data);
-    assertComplaint("--keys goes with --into", "restore", data, other, "--keys", "a*");
+    assertComplaint("--keys requires --into", "restore", data, other, "--keys", "a*");
     assertComplaint("not yesterday", "restore", data, full, "--to", "yesterday");
     Files.delete(full);
-    assertComplaint("the log ends at", "restore", data, other, "--to", "999999");
+    assertComplaint("the AOF ends at", "restore", data, other, "--to", "999999");
     assertThat(other.toFile().list()).doesNotContain("appendonlydir");
   }
 

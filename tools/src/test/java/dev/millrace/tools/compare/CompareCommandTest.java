@@ -81,7 +81,7 @@ class CompareCommandTest {
       ours.client().set("key", "value");
       ours.client().set("key", "value");
       CommandLineRun refused = compare(ours, one);
-      assertThat(refused.err()).contains("by DEBUG DIGEST only").contains("not allowed");
+      assertThat(refused.err()).contains("only by DEBUG DIGEST").contains("not allowed");
       assertThat(refused.status()).isEqualTo(1);
     }
   }

@@ -36,9 +36,9 @@ class ClusterDemoCommandTest {
     assertThat(run.err()).isEmpty();
     assertThat(run.status()).as(run.out()).isZero();
     assertThat(run.out())
-        .containsPattern("confirmed by a replica +[1-9][0-9]+\n")
-        .containsPattern("of these lost +0\n")
-        .contains("Kept:")
+        .containsPattern("acknowledged by a replica +[1-9][0-9]+\n")
+        .containsPattern("of which lost +0\n")
+        .contains("PASSED:")
         .doesNotContain("\r");
     assertThat(parent).isEmptyDirectory();
   }

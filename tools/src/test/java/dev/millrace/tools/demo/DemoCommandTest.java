@@ -44,13 +44,13 @@ class DemoCommandTest {
             parent);
     assertThat(run.err()).isEmpty();
     assertThat(run.status()).as(run.out()).isZero();
-    assertThat(number(run, "bytes from the log")).isGreaterThan(5_000_000);
+    assertThat(number(run, "bytes from the AOF")).isGreaterThan(5_000_000);
     assertThat(number(run, "full syncs")).isZero();
-    assertThat(number(run, "partial syncs")).isEqualTo(1);
+    assertThat(number(run, "partial resyncs")).isEqualTo(1);
     assertThat(run.out())
         .containsPattern("DEBUG DIGEST, master    ([0-9a-f]{40})\n.*replica   \\1   equal")
         .contains("continued from the log")
-        .contains("Kept:")
+        .contains("PASSED:")
         .doesNotContain("\r");
     assertThat(parent).isEmptyDirectory();
   }
@@ -77,10 +77,10 @@ class DemoCommandTest {
                 "--dir", parent.toString());
     assertThat(status).as(said.toString()).isZero();
     assertThat(said.toString())
-        .contains("replica  Millrace itself")
+        .contains("replica  Millrace, because redis-server was not found")
         .contains("repl-transfer-max-rate 0 (none)")
         .containsPattern("DEBUG DIGEST, master    ([0-9a-f]{40})\n.*replica   \\1   equal")
-        .contains("Kept:");
+        .contains("PASSED:");
     assertThat(parent).isEmptyDirectory();
   }
 
@@ -101,7 +101,7 @@ class DemoCommandTest {
         CommandLineRun.of("demo", "--dataset-mb", 1, "--redis-server", broken, "--dir", parent);
     assertThat(run.status()).isEqualTo(1);
     assertThat(run.err()).contains("the replica did not start").contains("no replica today");
-    assertThat(run.out()).contains("redis-server 7.0.99").contains("The last words of the master");
+    assertThat(run.out()).contains("redis-server 7.0.99").contains("Last output of the master");
     assertThat(parent).isEmptyDirectory();
   }
 
@@ -109,11 +109,11 @@ class DemoCommandTest {
   void shouldRefuseWhatItCannotRun(@TempDir Path parent) {
     CommandLineRun run = CommandLineRun.of("demo", "--redis-server", "/bin/true", "--dir", parent);
     assertThat(run.status()).isEqualTo(1);
-    assertThat(run.err()).contains("/bin/true is no redis-server");
+    assertThat(run.err()).contains("/bin/true is not a redis-server");
     assertThat(CommandLineRun.of("demo", "--missed-mb", 0).status()).isEqualTo(2);
     CommandLineRun tooBig =
         CommandLineRun.of("demo", "--dataset-mb", 2_000_000_000, "--dir", parent);
     assertThat(tooBig.status()).isEqualTo(1);
-    assertThat(tooBig.err()).contains("has room for");
+    assertThat(tooBig.err()).contains("MB free, but the demo needs");
   }
 }

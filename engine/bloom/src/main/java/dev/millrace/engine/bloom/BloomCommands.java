@@ -95,15 +95,15 @@ public final class BloomCommands implements CommandGroup {
             .arguments(Argument.key("key"), item)
             .handledBy(call -> add(call, 2, false)));
     table.add(
-        write("bf.madd", -3, "Adds items to a Bloom filter.", "O(K*N) in hashes and items.")
+        write("bf.madd", -3, "Adds items to a Bloom filter.", "O(K*N) for K hashes and N items.")
             .arguments(Argument.key("key"), item.multiple())
             .handledBy(call -> add(call, 2, true)));
     table.add(
         write(
                 "bf.insert",
                 -4,
-                "Adds items to a Bloom filter, creating it as told.",
-                "O(K*N) in hashes and items.")
+                "Adds items to a Bloom filter, creating it with the given options.",
+                "O(K*N) for K hashes and N items.")
             .arguments(
                 Argument.key("key"),
                 size.after("CAPACITY").optional(),
@@ -114,15 +114,15 @@ public final class BloomCommands implements CommandGroup {
                 item.after("ITEMS").multiple())
             .handledBy(this::insert));
     table.add(
-        read("bf.exists", 3, "Tells whether an item was probably added.", "O(K) in the hashes.")
+        read("bf.exists", 3, "Checks whether an item may exist in a Bloom filter.", "O(K) in the number of hashes.")
             .arguments(Argument.key("key"), item)
             .handledBy(call -> exists(call, false)));
     table.add(
-        read("bf.mexists", -3, "Tells of items whether they were probably added.", "O(K*N)")
+        read("bf.mexists", -3, "Checks whether each of several items may exist in a Bloom filter.", "O(K*N)")
             .arguments(Argument.key("key"), item.multiple())
             .handledBy(call -> exists(call, true)));
     table.add(
-        read("bf.card", 2, "Counts the items that were added.", "O(1)")
+        read("bf.card", 2, "Returns the number of items added to a Bloom filter.", "O(1)")
             .arguments(Argument.key("key"))
             .handledBy(this::card));
     new BloomInspection(blooms, scratch).declare(table);

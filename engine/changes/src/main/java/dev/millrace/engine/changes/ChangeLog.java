@@ -134,7 +134,7 @@ final class ChangeLog implements AutoCloseable {
   boolean read(long end, Target target) throws IOException {
     SegmentSource open = source == null ? log.openTransfer(fed) : source;
     if (open == null) {
-      throw new IOException("the log does not hold offset " + fed + " any more");
+      throw new IOException("the AOF no longer contains offset " + fed);
     }
     source = open;
     if (end <= fed) {
@@ -148,7 +148,7 @@ final class ChangeLog implements AutoCloseable {
     int length = (int) piece.bytes();
     chunk.clear().limit(length);
     if (!piece.file().readFully(chunk, piece.filePosition())) {
-      throw new IOException("a segment ends before it should");
+      throw new IOException("unexpected end of an AOF segment");
     }
     open.advance(length);
     fed += length;

@@ -191,12 +191,7 @@ final class ChangeStream implements AutoCloseable {
     long held = log.held().start();
     if (first > 1 && first < held) {
       throw new RefusedException(
-          "the log begins at "
-              + held
-              + ", and "
-              + who
-              + " is before that: what was between them is lost to this reader, who may go on from"
-              + " 0, the oldest change there is");
+          "the AOF starts at offset " + held + ", and " + who + " is before that: the changes in between are lost to this reader. Read from 0 to" + " continue at the oldest retained change");
     }
     boolean _ = layout.layFrom(first, Long.MAX_VALUE, count);
   }
@@ -208,11 +203,9 @@ final class ChangeStream implements AutoCloseable {
     if (Words.text(id).equals(">")) {
       if (groups.pending(group) >= PENDING_MAX) {
         throw new RefusedException(
-            "the group has "
-                + PENDING_MAX
-                + " changes that nobody has acknowledged: XACK them, or read with NOACK");
+            "the group has " + PENDING_MAX + " unacknowledged changes: XACK them, or read with NOACK");
       }
-      layFrom(groups.last(group) + 1, about.count(), "what the group read last");
+      layFrom(groups.last(group) + 1, about.count(), "the group's last delivered ID");
       return words;
     }
     long most = about.count() == 0 ? Layout.ENTRIES_MAX : about.count();
@@ -230,17 +223,14 @@ final class ChangeStream implements AutoCloseable {
 
   private void layAll(List<Long> offsets) throws IOException, RefusedException {
     if (layout.layOnly(offsets) < offsets.size()) {
-      throw new RefusedException("these are too many changes at a time: ask for fewer");
+      throw new RefusedException("too many changes in one request: request fewer");
     }
   }
 
   private static void requireAll(Words about, boolean all) throws RefusedException {
     if (!all) {
       throw new RefusedException(
-          "there are more changes in this range than can be told at a time, which is "
-              + Layout.ENTRIES_MAX
-              + ", or 16 MB of them: "
-              + (about.count() == 0 ? "say COUNT" : "say a lower COUNT"));
+          "this range exceeds the limit of " + Layout.ENTRIES_MAX + " changes or 16 MB per reply: " + (about.count() == 0 ? "use COUNT" : "use a lower COUNT"));
     }
   }
 

@@ -36,7 +36,7 @@ public final class ChangesPart implements ServerPart {
     }
     if (!config.persistence.appendonly.value()) {
       throw new IOException(
-          "change-stream-key shows what is in the log, and there is none: set appendonly yes");
+          "change-stream-key requires the AOF: set appendonly yes");
     }
     interceptor = new Interceptor(key.bytes());
   }

@@ -96,7 +96,7 @@ final class Interceptor {
     for (int i = first; i < first + streams; i++) {
       if (isName(call, i)) {
         if (streams > 1) {
-          throw new CommandError("ERR " + shown() + " is read by itself, without other streams");
+          throw new CommandError("ERR " + shown() + " cannot be read together with other streams");
         }
         return true;
       }
@@ -109,23 +109,19 @@ final class Interceptor {
   }
 
   private void refuseToWrite(Call call) {
-    throw new CommandError("ERR " + shown() + " shows the log, and is read-only");
+    throw new CommandError("ERR " + shown() + " is a view of the AOF and is read-only");
   }
 
   private void refuseToCount(Call call) {
     throw new CommandError(
-        "ERR "
-            + shown()
-            + " is made of the log as it is read, so nobody has counted it; see INFO changes");
+        "ERR " + shown() + " is generated from the AOF on demand, so its length is unknown; see INFO changes");
   }
 
   private void ask(Call call) {
     Client client = call.client();
     if (client.mayNotBlock()) {
       throw new CommandError(
-          "ERR "
-              + shown()
-              + " is read from files, which a transaction or a script cannot wait for");
+          "ERR " + shown() + " is read from disk and cannot be used in a transaction or a script");
     }
     List<byte[]> words = new ArrayList<>(call.argc());
     // It may have been renamed.

@@ -130,9 +130,9 @@ final class Reader implements AutoCloseable {
       try {
         round();
       } catch (IOException | RuntimeException e) {
-        LOG.error("the changes cannot be shown", e);
+        LOG.error("Cannot serve the change stream", e);
         for (Question next = asked.poll(); next != null; next = asked.poll()) {
-          refuse(next, "ERR the changes cannot be shown: " + FileTrouble.of(e));
+          refuse(next, "ERR cannot serve the change stream: " + FileTrouble.of(e));
         }
         LockSupport.parkNanos(IDLE_NANOS);
       }
@@ -141,7 +141,7 @@ final class Reader implements AutoCloseable {
     try {
       end();
     } catch (IOException | RuntimeException e) {
-      LOG.error("the groups of {} cannot be saved", Words.text(name), e);
+      LOG.error("Cannot save the consumer groups of {}", Words.text(name), e);
     }
   }
 
@@ -206,10 +206,10 @@ final class Reader implements AutoCloseable {
     }
     if (id != null && !isKnown(log.history(), id)) {
       // What they have read is no place in this stream: twice is better than not at all.
-      LOG.info("the groups of {} begin anew, for the stream has another history", id);
+      LOG.info("The replication history has changed: the change stream's consumer groups of" + " history {} restart from the beginning", id);
       boolean _ = stream.groups().setBackTo(0);
     } else if (stream.groups().setBackTo(log.writtenOffset())) {
-      LOG.warn("groups had read what the log has lost since: they go on where it ends");
+      LOG.warn("Consumer groups had read changes that the AOF has since lost; they continue from" + " the end of the AOF");
     }
     session = opened;
     if (!stream.groups().all().isEmpty()) {
@@ -255,11 +255,11 @@ final class Reader implements AutoCloseable {
       refuse(question, "ERR " + e.getMessage());
       return true;
     } catch (IOException e) {
-      LOG.error("the log cannot be read: {}", FileTrouble.of(e));
-      refuse(question, "ERR the log cannot be read: " + FileTrouble.of(e));
+      LOG.error("Cannot read the AOF for the change stream: {}", FileTrouble.of(e));
+      refuse(question, "ERR cannot read the AOF: " + FileTrouble.of(e));
       return true;
     } catch (RuntimeException e) {
-      refuse(question, "ERR the changes cannot be shown: see the server's log");
+      refuse(question, "ERR cannot serve the change stream: see the server log");
       throw e;
     }
     if (waits && isNothing(reply)) {
@@ -279,7 +279,7 @@ final class Reader implements AutoCloseable {
           save(now);
         } catch (IOException e) {
           reply.discardChain();
-          refuse(question, "ERR the groups cannot be saved: " + FileTrouble.of(e));
+          refuse(question, "ERR cannot save the consumer groups: " + FileTrouble.of(e));
           return true;
         }
       }

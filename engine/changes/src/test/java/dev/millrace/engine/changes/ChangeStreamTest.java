@@ -120,7 +120,7 @@ class ChangeStreamTest {
     assertThat(client.wire("XLEN", KEY)).startsWith("-ERR 'changes'");
     assertThat(client.wire("XREAD", "STREAMS", KEY, "other", 0, 0)).startsWith("-ERR 'changes'");
     assertThat(client.wire("EVAL", "return redis.call('xread', 'streams', KEYS[1], 0)", 1, KEY))
-        .contains("cannot wait");
+        .contains("cannot be used in a transaction or a script");
     client.text("XADD", "other", "1-0", "a", "b");
     assertThat(client.text("XREAD", "STREAMS", "other", 0)).contains("[1-0, [a, b]]");
   }
@@ -159,7 +159,7 @@ class ChangeStreamTest {
     client.text("CONFIG", "SET", "aof-retention-size", 0);
     client.text("BGREWRITEAOF");
     await()
-        .until(() -> client.wire("XREAD", "STREAMS", KEY, id).startsWith("-ERR the log begins at"));
+        .until(() -> client.wire("XREAD", "STREAMS", KEY, id).startsWith("-ERR the AOF starts at"));
     client.text("SET", "a", 3);
     awaitShown();
     assertThat(client.text("XREAD", "STREAMS", KEY, 0)).contains("arg1, a, arg2, 3");

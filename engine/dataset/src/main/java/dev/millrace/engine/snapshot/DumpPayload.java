@@ -57,7 +57,7 @@ public final class DumpPayload implements AutoCloseable {
       strings.put(address, bytes);
       footer();
     } catch (IOException e) {
-      throw new IllegalArgumentException("a value of " + bytes + " bytes cannot be dumped", e);
+      throw new IllegalArgumentException("a value of " + bytes + " bytes is too large for DUMP", e);
     }
   }
 

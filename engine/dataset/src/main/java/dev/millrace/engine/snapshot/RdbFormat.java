@@ -127,7 +127,7 @@ public final class RdbFormat {
       case 3 -> "sorted set with text scores";
       case 4 -> "hash";
       case 5 -> "sorted set";
-      case 6 -> "module value of a pre-release format";
+      case 6 -> "module value, pre-release format";
       case 7 -> "module value";
       case 9 -> "hash as zipmap";
       case 10 -> "list as ziplist";
@@ -142,15 +142,15 @@ public final class RdbFormat {
       case 19 -> "stream, second format";
       case 20 -> "set as listpack";
       case 21 -> "stream, third format";
-      case 22, 23 -> "hash with field expiry of a pre-release format";
+      case 22, 23 -> "hash with field expiry, pre-release format";
       case 24 -> "hash with field expiry";
       case 25 -> "hash with field expiry as listpack";
       case 26 -> "stream, fourth format";
       case 27 -> "stream, fifth format";
       case 28 -> "sparse array";
-      case 29, 30 -> "hash by a template as listpack";
-      case 31, 32 -> "hash by a template";
-      case TYPE_OF_VALKEY + 22 -> "hash with field expiry of Valkey";
+      case 29, 30 -> "templated hash as listpack";
+      case 31, 32 -> "templated hash";
+      case TYPE_OF_VALKEY + 22 -> "hash with field expiry, Valkey format";
       default -> "unknown";
     };
   }

@@ -173,11 +173,11 @@ final class RdbInput implements AutoCloseable {
     if (first == RdbFormat.LENGTH_64_BITS) {
       long length = Long.reverseBytes(readLong(what));
       if (length < 0) {
-        throw new RdbFormatException("a length beyond 63 bits in " + what, at);
+        throw new RdbFormatException("length exceeds 63 bits in " + what, at);
       }
       return length;
     }
-    throw new RdbFormatException("byte 0x%02x is not a length, in %s".formatted(first, what), at);
+    throw new RdbFormatException("invalid length byte 0x%02x in %s".formatted(first, what), at);
   }
 
   /**
@@ -281,13 +281,13 @@ final class RdbInput implements AutoCloseable {
     long plain = checkedLength(readLength(what), at, what);
     if (plain == 0 || plain > bytes * LzfDecoder.EXPANSION_MAX) {
       throw new RdbFormatException(
-          "%d compressed bytes cannot stand for %d, in %s".formatted(bytes, plain, what), at);
+          "%d compressed bytes cannot expand to %d, in %s".formatted(bytes, plain, what), at);
     }
     readPlain(packed, bytes, what);
     holder.clear();
     long target = holder.extend(plain);
     if (!LzfDecoder.expand(stringAddress, bytes, target, plain)) {
-      throw new RdbFormatException("damaged compression in " + what, at);
+      throw new RdbFormatException("corrupt compressed data in " + what, at);
     }
     if (stringAddress == packed.address()) {
       packed.clear();
@@ -323,7 +323,7 @@ final class RdbInput implements AutoCloseable {
         continue;
       }
       if (source == null || view == null) {
-        throw new RdbFormatException("the bytes end inside " + what, baseOffset + limit);
+        throw new RdbFormatException("unexpected end of data in " + what, baseOffset + limit);
       }
       if (position > 0) {
         crc();
@@ -336,7 +336,7 @@ final class RdbInput implements AutoCloseable {
       view.clear().position((int) limit);
       int read = source.read(view);
       if (read < 0) {
-        throw new RdbFormatException("the bytes end inside " + what, baseOffset + limit);
+        throw new RdbFormatException("unexpected end of data in " + what, baseOffset + limit);
       }
       if (read == 0) {
         throw new IOException("the source of an RDB stream must be a blocking one");
@@ -349,7 +349,7 @@ final class RdbInput implements AutoCloseable {
   private void nextChunk(RdbReadAhead from, String what) throws IOException {
     RdbChunk next = from.next();
     if (next == null) {
-      throw new RdbFormatException("the bytes end inside " + what, baseOffset + limit);
+      throw new RdbFormatException("unexpected end of data in " + what, baseOffset + limit);
     }
     long left = limit - position;
     if (chunk != null) {

@@ -160,7 +160,7 @@ public final class RdbReader implements AutoCloseable {
         first == RdbFormat.MAGIC_OF_VALKEY.charAt(0) ? RdbFormat.MAGIC_OF_VALKEY : RdbFormat.MAGIC;
     for (int i = 0; i < magic.length(); i++) {
       if ((i == 0 ? first : in.readByte("the header")) != magic.charAt(i)) {
-        throw new RdbFormatException("not an RDB: it does not begin with REDIS or VALKEY", i);
+        throw new RdbFormatException("not an RDB file: it does not start with REDIS or VALKEY", i);
       }
     }
     int number = 0;
@@ -173,7 +173,7 @@ public final class RdbReader implements AutoCloseable {
     }
     if (number < 1 || RdbFormat.isOfValkey(number) != magic.equals(RdbFormat.MAGIC_OF_VALKEY)) {
       throw new RdbFormatException(
-          "there is no RDB version %d that begins with %s".formatted(number, magic),
+          "unsupported RDB version %d with signature %s".formatted(number, magic),
           magic.length());
     }
     version = number;
@@ -219,7 +219,7 @@ public final class RdbReader implements AutoCloseable {
     long index = in.readLength("a database number");
     if (index >= databases) {
       throw new RdbFormatException(
-          "database %d is beyond the %d there are".formatted(index, databases), at);
+          "database %d is out of range: %d databases are configured".formatted(index, databases), at);
     }
     entry.database((int) index);
   }
@@ -270,7 +270,7 @@ public final class RdbReader implements AutoCloseable {
     long stored = in.readLong("the checksum");
     if (checksum && stored != 0 && stored != computed) {
       throw new RdbFormatException(
-          "RDB CRC error: the checksum is %016x, the bytes have %016x".formatted(stored, computed),
+          "RDB CRC error: expected checksum %016x, got %016x".formatted(stored, computed),
           at);
     }
   }

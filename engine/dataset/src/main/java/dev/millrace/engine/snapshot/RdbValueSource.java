@@ -110,7 +110,7 @@ final class RdbValueSource implements ValueSource {
   public byte[][] template(long id) throws ValueFormatException {
     byte[][] fields = templates.get(id);
     if (fields == null) {
-      throw new ValueFormatException("there is no hash template " + id);
+      throw new ValueFormatException("unknown hash template " + id);
     }
     return fields;
   }

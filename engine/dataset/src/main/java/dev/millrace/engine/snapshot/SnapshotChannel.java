@@ -368,7 +368,7 @@ public final class SnapshotChannel {
     while (true) {
       if (overflowed) {
         throw new IOException(
-            "the disk does not keep up: %d bytes wait to be written, and no more may"
+            "the disk is too slow: the limit of %d bytes waiting to be written was reached"
                 .formatted(hardBytes));
       }
       if (ending == Ending.ABORTED) {

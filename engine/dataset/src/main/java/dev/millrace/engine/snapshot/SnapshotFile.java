@@ -149,7 +149,7 @@ public final class SnapshotFile {
           new SnapshotOutcome(
               result, path, progress.bytes, progress.keys, duration, aborted ? null : failure));
     } catch (RuntimeException e) {
-      LOG.error("The outcome of snapshot {} could not be reported", path, e);
+      LOG.error("Cannot report the result of snapshot {}", path, e);
     } finally {
       channel.drain();
     }
@@ -208,7 +208,7 @@ public final class SnapshotFile {
     try {
       store.delete(path);
     } catch (IOException e) {
-      LOG.warn("The incomplete snapshot {} could not be deleted", path, e);
+      LOG.warn("Cannot delete the incomplete snapshot {}", path, e);
     }
   }
 

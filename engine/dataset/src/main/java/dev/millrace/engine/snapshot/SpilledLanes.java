@@ -81,7 +81,7 @@ final class SpilledLanes implements AutoCloseable {
   private static void readAll(FileChannel file, ByteBuffer into) throws IOException {
     while (into.hasRemaining()) {
       if (file.read(into) < 0) {
-        throw new EOFException("a large value's file is shorter than what was written to it");
+        throw new EOFException("the temporary file of a large value is truncated");
       }
     }
   }

@@ -91,7 +91,7 @@ public final class WorkAhead<T> implements AutoCloseable {
       return ready.poll(IDLE_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while the dataset was loaded", e);
+      throw new IOException("interrupted while loading the dataset", e);
     }
   }
 

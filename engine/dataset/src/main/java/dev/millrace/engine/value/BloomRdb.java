@@ -78,7 +78,7 @@ final class BloomRdb {
   /** A new chain. */
   long load(ValueSource from) throws IOException {
     if (from.number() != moduleId()) {
-      throw new ValueFormatException("a module's value that is not a Bloom filter of version 4");
+      throw new ValueFormatException("unsupported module value: not a version 4 Bloom filter");
     }
     long items = unsigned(from);
     long filters = unsigned(from);
@@ -88,7 +88,7 @@ final class BloomRdb {
         || filters > BloomChain.FILTERS_MAX
         || items < 0
         || !BloomDump.isSupported(options, growth)) {
-      throw new ValueFormatException("a Bloom filter of another kind");
+      throw new ValueFormatException("unsupported kind of Bloom filter");
     }
     loading = BloomChain.create(memory, (int) options, (int) growth);
     try {
@@ -98,7 +98,7 @@ final class BloomRdb {
         sum += BloomChain.items(loading, i);
       }
       if (sum != items) {
-        throw new ValueFormatException("a Bloom filter whose items do not add up");
+        throw new ValueFormatException("a Bloom filter with inconsistent item counts");
       }
       expect(from, END);
     } catch (IOException | RuntimeException e) {
@@ -120,13 +120,13 @@ final class BloomRdb {
     from.string();
     long bytes = from.bytes();
     if (powerOfTwo != 0 || !BloomChain.isSound(capacity, error, bitsPerItem, hashes, bits, bytes)) {
-      throw new ValueFormatException("a Bloom filter of another shape");
+      throw new ValueFormatException("a Bloom filter with unsupported dimensions");
     }
     loading = BloomChain.extend(memory, loading, capacity, error, bitsPerItem, (int) hashes, bits);
     Memory.copy(from.address(), BloomChain.array(loading, index), bytes);
     long items = unsigned(from);
     if (items < 0) {
-      throw new ValueFormatException("a Bloom filter of fewer than no items");
+      throw new ValueFormatException("a Bloom filter with a negative item count");
     }
     BloomChain.putItems(loading, index, items);
   }
@@ -143,7 +143,7 @@ final class BloomRdb {
 
   private static void expect(ValueSource from, int code) throws IOException {
     if (from.number() != code) {
-      throw new ValueFormatException("a module's field of another kind");
+      throw new ValueFormatException("unexpected field type in a module value");
     }
   }
 }

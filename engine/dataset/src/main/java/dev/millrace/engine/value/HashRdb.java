@@ -248,6 +248,6 @@ final class HashRdb {
   }
 
   static ValueFormatException damaged() {
-    return new ValueFormatException("a damaged hash");
+    return new ValueFormatException("a corrupt hash");
   }
 }

@@ -71,7 +71,7 @@ final class ListLoader {
         }
         case TYPE_QUICKLIST -> ziplists(from);
         case TYPE_QUICKLIST_2 -> nodes(from);
-        default -> throw new ValueFormatException("not a form of lists: " + rdbType);
+        default -> throw new ValueFormatException("not a list encoding: " + rdbType);
       }
       done = true;
       return list;
@@ -93,7 +93,7 @@ final class ListLoader {
 
   private static int length(ValueSource from) throws ValueFormatException {
     if (from.bytes() > Integer.MAX_VALUE) {
-      throw new ValueFormatException("an element of a list is too long");
+      throw new ValueFormatException("a list element is too long");
     }
     return (int) from.bytes();
   }
@@ -121,14 +121,14 @@ final class ListLoader {
       long container = from.length();
       from.string();
       if (from.bytes() == 0) {
-        throw new ValueFormatException("a node of a list is empty");
+        throw new ValueFormatException("a list node is empty");
       }
       if (container == PLAIN) {
         list.push(false, from.address(), length(from));
       } else if (container == PACKED) {
         listpack(from.address(), from.bytes());
       } else {
-        throw new ValueFormatException("no such kind of a list's node: " + container);
+        throw new ValueFormatException("unknown list node container: " + container);
       }
     }
   }
@@ -136,7 +136,7 @@ final class ListLoader {
   /** A listpack within the limits becomes a node as it is; of another the elements are added. */
   private void listpack(long listpack, long bytes) throws ValueFormatException {
     if (!ListpackValidation.isSound(listpack, bytes)) {
-      throw new ValueFormatException("a list's listpack is not sound");
+      throw new ValueFormatException("a list's listpack is corrupt");
     }
     int count = Listpack.count(listpack);
     if (count == 0) {

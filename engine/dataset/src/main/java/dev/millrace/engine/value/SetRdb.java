@@ -116,7 +116,7 @@ final class SetRdb {
   }
 
   private static ValueFormatException damaged() {
-    return new ValueFormatException("a damaged set");
+    return new ValueFormatException("a corrupt set");
   }
 
   /** A set that is being put together. */

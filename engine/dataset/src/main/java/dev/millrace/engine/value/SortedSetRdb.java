@@ -200,7 +200,7 @@ final class SortedSetRdb {
     from.string();
     long lp = from.address();
     if (!ListpackValidation.isSound(lp, from.bytes())) {
-      throw new ValueFormatException("the listpack is damaged");
+      throw new ValueFormatException("the listpack is corrupt");
     }
     int members = ScoredPack.size(lp);
     if ((Listpack.count(lp) & 1) != 0) {
@@ -235,6 +235,6 @@ final class SortedSetRdb {
   }
 
   private static ValueFormatException repeated() {
-    return new ValueFormatException("a member is there twice");
+    return new ValueFormatException("duplicate member");
   }
 }

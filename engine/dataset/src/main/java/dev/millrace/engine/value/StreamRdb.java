@@ -103,13 +103,13 @@ final class StreamRdb {
     long live = loadNodes(from, stream);
     long length = from.length();
     if (from.isUntrusted() ? length != live : length > 0 && StreamHead.nodes(stream) == 0) {
-      throw new ValueFormatException("a stream of " + length + " entries has " + live);
+      throw new ValueFormatException("a stream declares " + length + " entries but has " + live);
     }
     StreamHead.length(stream, length);
     long lastMillis = from.number();
     long lastSequence = from.number();
     if (from.isUntrusted() && !check.isLast(lastMillis, lastSequence)) {
-      throw new ValueFormatException("a stream has entries beyond its last");
+      throw new ValueFormatException("a stream has entries beyond its last ID");
     }
     StreamHead.last(stream, lastMillis, lastSequence);
     if (rdbType == FIRST_FORM) {
@@ -153,7 +153,7 @@ final class StreamRdb {
     for (long left = from.length(); left > 0; left--) {
       from.string();
       if (from.bytes() != StreamNodes.ID_BYTES) {
-        throw new ValueFormatException("a stream's node has no ID");
+        throw new ValueFormatException("a stream node has no ID");
       }
       long millis = Long.reverseBytes(Memory.getLong(from.address()));
       long sequence = Long.reverseBytes(Memory.getLong(from.address() + 8));
@@ -165,7 +165,7 @@ final class StreamRdb {
               && Memory.getInt(from.address()) == bytes
               && (!from.isUntrusted() || ListpackValidation.isSound(from.address(), bytes));
       if (!sound || (from.isUntrusted() && !check.isNode(from.address(), millis, sequence))) {
-        throw new ValueFormatException("a stream's node is damaged");
+        throw new ValueFormatException("a stream node is corrupt");
       }
       long node = memory.allocate(StreamNodes.ID_BYTES + bytes);
       Memory.putLong(node, millis);
@@ -174,7 +174,7 @@ final class StreamRdb {
       nodes.of(stream);
       if (!nodes.link(stream, node)) {
         memory.free(node);
-        throw new ValueFormatException("a stream has a node twice");
+        throw new ValueFormatException("a stream has a duplicate node");
       }
       live += nodes.entries(node);
     }
@@ -185,7 +185,7 @@ final class StreamRdb {
     from.string();
     if (from.bytes() > Integer.MAX_VALUE
         || groups.find(stream, from.address(), (int) from.bytes()) != 0) {
-      throw new ValueFormatException("a stream has a consumer group twice");
+      throw new ValueFormatException("a stream has a duplicate consumer group");
     }
     long group =
         groups.create(stream, from.address(), (int) from.bytes(), 0, 0, StreamGroup.UNKNOWN);
@@ -202,7 +202,7 @@ final class StreamRdb {
       long delivered = from.eightBytes();
       long deliveries = from.number();
       if (groups.findPending(stream, group, millis, sequence) != 0) {
-        throw new ValueFormatException("a consumer group has an entry pending twice");
+        throw new ValueFormatException("a consumer group has a duplicate pending entry");
       }
       long pending = groups.createPending(stream, group, millis, sequence);
       StreamPending.delivered(pending, delivered, deliveries);
@@ -215,7 +215,7 @@ final class StreamRdb {
       assigned += loadReleased(from, stream, group);
     }
     if (assigned != StreamGroup.pending(group)) {
-      throw new ValueFormatException("an entry is pending without a consumer");
+      throw new ValueFormatException("a pending entry has no consumer");
     }
   }
 
@@ -252,7 +252,7 @@ final class StreamRdb {
     from.string();
     if (from.bytes() > Integer.MAX_VALUE
         || groups.findConsumer(stream, group, from.address(), (int) from.bytes()) != 0) {
-      throw new ValueFormatException("a consumer group has a consumer twice");
+      throw new ValueFormatException("a consumer group has a duplicate consumer");
     }
     long consumer = groups.createConsumer(stream, group, from.address(), (int) from.bytes(), 0);
     StreamConsumer.seen(consumer, from.eightBytes());

@@ -172,6 +172,6 @@ public final class ZiplistReader {
   }
 
   private static ValueFormatException damaged() {
-    return new ValueFormatException("a damaged ziplist");
+    return new ValueFormatException("a corrupt ziplist");
   }
 }

@@ -99,6 +99,6 @@ public final class ZipmapReader {
   }
 
   private static ValueFormatException damaged() {
-    return new ValueFormatException("a damaged zipmap");
+    return new ValueFormatException("a corrupt zipmap");
   }
 }

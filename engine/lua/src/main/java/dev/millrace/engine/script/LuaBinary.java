@@ -110,14 +110,14 @@ final class LuaBinary {
         all.add("from " + folder + ": " + (why == null ? e : why));
       }
     }
-    throw new IOException("Lua's library cannot be loaded " + String.join("; nor ", all));
+    throw new IOException("cannot load the Lua library " + String.join("; or ", all));
   }
 
   private static SymbolLookup open(String file) throws IOException {
     try {
       return SymbolLookup.libraryLookup(file, Arena.global());
     } catch (IllegalArgumentException e) {
-      throw new IOException("the system loads no code from there, as where noexec is set", e);
+      throw new IOException("the system does not allow loading code from there (mounted noexec?)", e);
     }
   }
 }

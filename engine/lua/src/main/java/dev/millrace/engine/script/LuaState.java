@@ -100,7 +100,7 @@ public final class LuaState implements AutoCloseable {
     hook = LuaLibrary.upcall(onEvent, HOOK, arena);
     main = LuaApi.newState(memory.address(arena), 0);
     if (main == 0) {
-      throw new OutOfMemoryError("no memory for a Lua state");
+      throw new OutOfMemoryError("not enough memory for a Lua state");
     }
     LuaApi.openLibraries(main);
     push(main, this::describeError);
@@ -260,7 +260,7 @@ public final class LuaState implements AutoCloseable {
       return raise(lua, LuaError.plain("not enough memory"));
     } catch (RuntimeException | Error unexpected) {
       // Nothing may leave an upcall, or the process ends.
-      LOG.error("a function that Lua called failed", unexpected);
+      LOG.error("Unexpected error in a function called from Lua", unexpected);
       return raise(lua, LuaError.table("ERR internal error: " + unexpected));
     } finally {
       memory.unbounded(before);
@@ -305,7 +305,7 @@ public final class LuaState implements AutoCloseable {
         stopping = true;
       }
     } catch (RuntimeException | Error unexpected) {
-      LOG.error("a script is stopped, for looking around failed", unexpected);
+      LOG.error("Script aborted: unexpected error in the Lua hook", unexpected);
       stopping = true;
     }
     if (stopping) {

@@ -38,11 +38,11 @@ class LuaBinaryTest {
     assertThatThrownBy(() ->
             LuaBinary.loadFromFolder(foreign, List.of(file, folder), List.of("from memory: no")))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("cannot be loaded from memory: no; nor from " + file + ": ")
+        .hasMessageContaining("cannot load the Lua library from memory: no; or from " + file + ": ")
         .hasMessageEndingWith(
-            "; nor from "
+            "; or from "
                 + folder
-                + ": the system loads no code from there, as where noexec is set");
+                + ": the system does not allow loading code from there (mounted noexec?)");
     assertThat(folder).isDirectoryNotContaining("glob:**lua*");
   }
 }

@@ -20,7 +20,7 @@ public final class HeapShare {
    * @throws MemoryRefusedError when they are
    */
   public static void requireToRemember(long things) {
-    require(things * REMEMBERED_BYTES, "what one command has the server remember,");
+    require(things * REMEMBERED_BYTES, "per-command server state");
   }
 
   /** Whether so much may be there at once. */
@@ -36,7 +36,7 @@ public final class HeapShare {
    */
   public static void require(long bytes, String what) {
     if (!holds(bytes)) {
-      throw new MemoryRefusedError(what + " of " + bytes + " bytes is too long for the heap");
+      throw new MemoryRefusedError(what + " of " + bytes + " bytes is too large for the Java heap");
     }
   }
 }

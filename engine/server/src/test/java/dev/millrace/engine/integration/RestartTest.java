@@ -198,7 +198,7 @@ class RestartTest {
 
       assertThat(server.digest()).isEqualTo(digest);
       assertThat(server.log())
-          .contains("cut a torn tail of " + torn.length() + " bytes off " + last.getFileName());
+          .contains("truncated a torn tail of " + torn.length() + " bytes from " + last.getFileName());
       server.client().text("SET", "half", "whole");
       String grown = server.digest();
       server.stop();

@@ -74,7 +74,7 @@ class OtherVersionsTest {
     assertThat(ask("HMGET packed a b")).isEqualTo("one 2");
     assertThat(ask("HMGET apart a b")).isEqualTo("one 2");
     assertThatThrownBy(() -> load(new Rdb(15).octets(32).string("k").octets(7).string("one")))
-        .hasMessageContaining("there is no hash template 7, in key \"k\"");
+        .hasMessageContaining("unknown hash template 7, in key \"k\"");
   }
 
   /** A stream of one entry, 1-1 f v, which a consumer has given back, up to its groups' end. */
@@ -116,7 +116,7 @@ class OtherVersionsTest {
   @Test
   void shouldNameVersionAndTypeOfWhatItDoesNotKnow() {
     assertThatThrownBy(() -> load(new Rdb(14).octets(28).string("k").octets(0, 0)))
-        .hasMessageContaining("a value that cannot be held")
+        .hasMessageContaining("unsupported value type")
         .hasMessageContaining("(sparse array, type 28) of RDB version 14");
     assertThatThrownBy(() -> load(new Rdb(17).octets(34).string("k")))
         .hasMessageContaining("unknown value type or opcode 34 in RDB version 17");

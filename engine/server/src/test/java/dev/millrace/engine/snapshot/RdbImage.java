@@ -106,7 +106,7 @@ final class RdbImage implements RdbVisitor {
 
   @Override
   public void value(RdbEntry entry, int rdbType, ValueSource from) throws IOException {
-    throw new ValueFormatException("a value that cannot be held");
+    throw new ValueFormatException("unsupported value type");
   }
 
   private void put(RdbEntry entry, String value, boolean integer) {

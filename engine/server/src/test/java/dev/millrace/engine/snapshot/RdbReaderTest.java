@@ -124,7 +124,7 @@ class RdbReaderTest {
       RdbFormatException refused = refusal(file);
       assertThat(refused)
           .hasMessageStartingWith(
-              "a value that cannot be held, in key \"some.list\" (list as quicklist of listpacks,"
+              "unsupported value type, in key \"some.list\" (list as quicklist of listpacks,"
                   + " type 18)")
           .hasMessageEndingWith("(at offset " + refused.offset() + ")");
       assertThat(file[(int) refused.offset()]).isEqualTo((byte) 18);
@@ -139,21 +139,21 @@ class RdbReaderTest {
     assertRefused("VALKEY011".getBytes(StandardCharsets.US_ASCII), 6, "RDB version 11");
     assertRefused("REDIS0000".getBytes(StandardCharsets.US_ASCII), 5, "RDB version 0");
     assertRefused("REDIS".getBytes(StandardCharsets.US_ASCII), 5, "end inside the header");
-    assertRefused(new Rdb(10).octets(254, 16).bytes(), 9, "database 16 is beyond the 16");
+    assertRefused(new Rdb(10).octets(254, 16).bytes(), 9, "database 16 is out of range: 16");
     assertRefused(new Rdb(10).octets(8, 0).bytes(), 9, "unknown value type or opcode 8");
-    assertRefused(new Rdb(10).octets(0, 0x85).bytes(), 10, "byte 0x85 is not a length, in a key");
+    assertRefused(new Rdb(10).octets(0, 0x85).bytes(), 10, "invalid length byte 0x85 in a key");
     assertRefused(
-        new Rdb(10).octets(0, 0x81, 0x80, 0, 0, 0, 0, 0, 0, 0).bytes(), 10, "beyond 63 bits");
+        new Rdb(10).octets(0, 0x81, 0x80, 0, 0, 0, 0, 0, 0, 0).bytes(), 10, "exceeds 63 bits");
     assertRefused(
         new Rdb(10).octets(0, 0x81, 0, 0, 1, 0, 0, 0, 0, 0).bytes(), 10, "a key of 1099511627776");
     assertRefused(
         new Rdb(10).octets(0).string("k").octets(0xc3, 1, 0x40, 89, 0).bytes(),
         12,
-        "1 compressed bytes cannot stand for 89");
+        "1 compressed bytes cannot expand to 89");
     assertRefused(
         new Rdb(10).octets(0).string("k").octets(0xc3, 2, 5, 0x20, 9).bytes(),
         12,
-        "damaged compression");
+        "corrupt compressed data");
     assertRefused(new Rdb(10).octets(247, 1, 2, 2, 6).bytes(), 13, "unknown module opcode 6");
   }
 
@@ -181,7 +181,7 @@ class RdbReaderTest {
     for (int bit = 0; bit < 64; bit++) {
       byte[] damaged = file.clone();
       damaged[file.length - 1 - bit / 8] ^= (byte) (1 << (bit % 8));
-      assertRefused(damaged, file.length - 8, "the checksum is");
+      assertRefused(damaged, file.length - 8, "expected checksum");
     }
     byte[] none = file.clone();
     Arrays.fill(none, file.length - 8, file.length, (byte) 0);

@@ -157,7 +157,7 @@ class SnapshotFileTest {
     assertThat(channel.hasFailed()).isTrue();
     release.countDown();
     assertThat(outcome().result()).isEqualTo(Result.FAILED);
-    assertThat(outcome().failure()).hasMessageContaining("the disk does not keep up");
+    assertThat(outcome().failure()).hasMessageContaining("the disk is too slow");
     assertThat(directory.resolve("base.tmp")).doesNotExist();
     assertThat(put(channel, 0, "late", -1, value)).isFalse();
     channel.abort();

@@ -34,9 +34,9 @@ final class Questions {
     try {
       return executor.ask(() -> commands.answer(command), Duration.ofSeconds(SECONDS_MAX));
     } catch (TimeoutException e) {
-      throw new IOException("the server has not answered for " + SECONDS_MAX + " seconds", e);
+      throw new IOException("the server has not responded for " + SECONDS_MAX + " seconds", e);
     } catch (ExecutionException e) {
-      throw new IOException("the server failed to answer", e);
+      throw new IOException("the server failed to respond", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);

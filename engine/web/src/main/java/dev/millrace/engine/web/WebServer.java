@@ -70,12 +70,12 @@ final class WebServer implements AutoCloseable {
     try {
       http = HttpServer.create(place, WAITING_MAX);
     } catch (IOException e) {
-      throw new IOException("http-port " + port + " of " + address + ": " + e.getMessage(), e);
+      throw new IOException("cannot listen on http-port " + port + " at " + address + ": " + e.getMessage(), e);
     }
     http.createContext("/", this::answer);
     http.setExecutor(threads);
     http.start();
-    LOG.info("metrics and a page at http://{}:{}/", address, port);
+    LOG.info("Serving metrics and the status page at http://{}:{}/", address, port);
   }
 
   private static byte[] page() throws IOException {
@@ -101,7 +101,7 @@ final class WebServer implements AutoCloseable {
 
   private Answer answerTo(String method, String path) {
     if (!method.equals("GET") && !method.equals("HEAD")) {
-      return Answer.text(NOT_ALLOWED, TEXT, "GET is all there is\n");
+      return Answer.text(NOT_ALLOWED, TEXT, "Method not allowed: use GET or HEAD\n");
     }
     Content content = contents.get(path);
     if (content == null) {
