@@ -71,25 +71,25 @@ public final class AclCommands implements CommandGroup {
         "DELUSER <username> [<username> ...]",
         "    Deletes users, and closes their connections.",
         "DRYRUN <username> <command> [<arg> ...]",
-        "    Tells whether a user may run a command, without running it.",
+        "    Checks whether a user may run a command, without running it.",
         "GETUSER <username>",
         "    The permissions of a user.",
         "GENPASS [<bits>]",
-        "    Makes a password that cannot be guessed, of 256 bits if not said otherwise.",
+        "    Generates a secure random password, of 256 bits by default.",
         "LIST",
         "    All users as lines of a configuration file.",
         "LOAD",
         "    Reads the users from the ACL file.",
         "LOG [<count> | RESET]",
-        "    What was denied lately.",
+        "    Recently denied commands and logins.",
         "SAVE",
         "    Writes the users to the ACL file.",
         "SETUSER <username> <attribute> [<attribute> ...]",
-        "    Makes a user, or changes one.",
+        "    Creates or modifies a user.",
         "USERS",
         "    The names of all users.",
         "WHOAMI",
-        "    The user this connection is.");
+        "    The user of this connection.");
   }
 
   private static List<String> words(Call call, int from) {

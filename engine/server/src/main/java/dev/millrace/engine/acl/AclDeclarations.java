@@ -19,8 +19,8 @@ final class AclDeclarations {
         .group("server")
         .since("6.0.0")
         .arity(-2)
-        .summary("Groups the commands about users and their permissions.")
-        .complexity("It depends on the subcommand.");
+        .summary("Groups the subcommands for users and their permissions.")
+        .complexity("Depends on the subcommand.");
   }
 
   static Command.Builder cat() {
@@ -48,7 +48,7 @@ final class AclDeclarations {
         .since("7.0.0")
         .arity(-4)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
-        .summary("Tells whether a user may run a command.")
+        .summary("Checks whether a user may run a command.")
         .complexity("O(N) in the number of arguments.")
         .arguments(
             Argument.of("username", "string"),
@@ -61,7 +61,7 @@ final class AclDeclarations {
         .since("6.0.0")
         .arity(-2)
         .flags(NOSCRIPT, LOADING, STALE)
-        .summary("Makes a password.")
+        .summary("Generates a secure random password.")
         .complexity("O(1)")
         .arguments(Argument.of("bits", "integer").optional());
   }
@@ -81,7 +81,7 @@ final class AclDeclarations {
         .since("6.0.0")
         .arity(2)
         .flags(LOADING, STALE)
-        .summary("Explains the subcommands.")
+        .summary("Lists the subcommands.")
         .complexity("O(1)");
   }
 
@@ -108,7 +108,7 @@ final class AclDeclarations {
         .since("6.0.0")
         .arity(-2)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
-        .summary("Lists what was denied lately.")
+        .summary("Lists recently denied commands and logins.")
         .complexity("O(N) in the number of entries shown.")
         .arguments(
             Argument.oneOf(
@@ -130,7 +130,7 @@ final class AclDeclarations {
         .since("6.0.0")
         .arity(-3)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
-        .summary("Makes a user, or changes one.")
+        .summary("Creates or modifies a user.")
         .complexity("O(N) in the number of rules.")
         .arguments(
             Argument.of("username", "string"), Argument.of("rule", "string").optional().multiple());
@@ -150,7 +150,7 @@ final class AclDeclarations {
         .since("6.0.0")
         .arity(2)
         .flags(NOSCRIPT, LOADING, STALE)
-        .summary("Names the user of the connection.")
+        .summary("Returns the user of the connection.")
         .complexity("O(1)");
   }
 }

@@ -95,7 +95,7 @@ public final class AclFileCommands {
               if (failure == null) {
                 client.reply().ok();
               } else {
-                LOG.warn("the users cannot be saved: {}", failure.getMessage());
+                LOG.warn("Cannot save the ACL file: {}", failure.getMessage());
                 client
                     .reply()
                     .error(

@@ -20,8 +20,8 @@ final class ClientDeclarations {
         .group("connection")
         .since("2.4.0")
         .arity(-2)
-        .summary("Groups the commands about client connections.")
-        .complexity("It depends on the subcommand.");
+        .summary("Groups the subcommands for client connections.")
+        .complexity("Depends on the subcommand.");
   }
 
   static Command.Builder clientList() {
@@ -80,7 +80,7 @@ final class ClientDeclarations {
         .arity(-3)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .categories("connection")
-        .summary("Ends the wait of a blocked client.")
+        .summary("Unblocks a blocked client.")
         .complexity("O(1)")
         .arguments(
             Argument.of("client-id", "integer"),
@@ -108,7 +108,7 @@ final class ClientDeclarations {
         .arity(2)
         .flags(NOSCRIPT, LOADING, STALE)
         .categories("connection")
-        .summary("Answers how this connection tracks keys.")
+        .summary("Returns how this connection tracks keys.")
         .complexity("O(1)");
   }
 
@@ -118,7 +118,7 @@ final class ClientDeclarations {
         .arity(2)
         .flags(NOSCRIPT, LOADING, STALE)
         .categories("connection")
-        .summary("Answers the number of this connection.")
+        .summary("Returns the ID of this connection.")
         .complexity("O(1)");
   }
 
@@ -128,7 +128,7 @@ final class ClientDeclarations {
         .arity(3)
         .flags(NOSCRIPT, LOADING, STALE)
         .categories("connection")
-        .summary("Says whether the keys of the next command are tracked.")
+        .summary("Sets whether the keys of the next command are tracked.")
         .complexity("O(1)")
         .arguments(
             Argument.oneOf("mode", Argument.token("yes", "YES"), Argument.token("no", "NO")));
@@ -172,7 +172,7 @@ final class ClientDeclarations {
         .arity(-3)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .categories("connection")
-        .summary("Holds back commands for a time.")
+        .summary("Pauses commands for a given time.")
         .complexity("O(1)")
         .arguments(
             Argument.of("timeout", "integer"),
@@ -187,7 +187,7 @@ final class ClientDeclarations {
         .arity(2)
         .flags(LOADING, STALE)
         .categories("connection")
-        .summary("Explains the subcommands.")
+        .summary("Lists the subcommands.")
         .complexity("O(1)");
   }
 
@@ -198,7 +198,7 @@ final class ClientDeclarations {
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .categories("connection")
         .summary("Ends a pause.")
-        .complexity("O(N) in the number of clients that wait.");
+        .complexity("O(N) in the number of paused clients.");
   }
 
   static Command.Builder clientGetredir() {
@@ -207,7 +207,7 @@ final class ClientDeclarations {
         .arity(2)
         .flags(NOSCRIPT, LOADING, STALE)
         .categories("connection")
-        .summary("Answers where invalidations of this connection go.")
+        .summary("Returns the client that receives this connection's invalidations.")
         .complexity("O(1)");
   }
 
@@ -217,7 +217,7 @@ final class ClientDeclarations {
         .arity(2)
         .flags(NOSCRIPT, LOADING, STALE)
         .categories("connection")
-        .summary("Answers the name of this connection.")
+        .summary("Returns the name of this connection.")
         .complexity("O(1)");
   }
 
@@ -250,14 +250,14 @@ final class ClientDeclarations {
 
   static Command.Builder clientNoTouch() {
     return ofConnection("no-touch", "7.2.0", 3)
-        .summary("Whether this connection's commands count as a use of their keys.")
+        .summary("Sets whether this connection's commands update the LRU/LFU data of keys.")
         .arguments(
             Argument.oneOf("enabled", Argument.token("on", "ON"), Argument.token("off", "OFF")));
   }
 
   static Command.Builder clientSetinfo() {
     return ofConnection("setinfo", "7.2.0", 4)
-        .summary("Names the client library behind this connection, or its version.")
+        .summary("Sets the name or version of this connection's client library.")
         .arguments(
             Argument.oneOf(
                 "attr",
@@ -267,7 +267,7 @@ final class ClientDeclarations {
 
   static Command.Builder clientCapa() {
     return ofConnection("capa", "8.0.0", -3)
-        .summary("Says what this connection's client can do.")
+        .summary("Declares the client's capabilities.")
         .arguments(Argument.of("capability", "string").multiple());
   }
 
@@ -286,7 +286,7 @@ final class ClientDeclarations {
         .arity(3)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .categories("connection")
-        .summary("Spares this connection when clients are evicted.")
+        .summary("Exempts this connection from client eviction.")
         .complexity("O(1)")
         .arguments(
             Argument.oneOf("enabled", Argument.token("on", "ON"), Argument.token("off", "OFF")));

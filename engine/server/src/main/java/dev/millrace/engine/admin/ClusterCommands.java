@@ -49,8 +49,8 @@ public final class ClusterCommands implements CommandGroup {
             .group("cluster")
             .since("3.0.0")
             .arity(-2)
-            .summary("Groups the commands of a cluster's nodes.")
-            .complexity("It depends on the subcommand.");
+            .summary("Groups the Redis Cluster subcommands.")
+            .complexity("Depends on the subcommand.");
     declareQuestions(cluster);
     declareQuestionsOfAdministrators(cluster);
     declareSlots(cluster);
@@ -60,7 +60,7 @@ public final class ClusterCommands implements CommandGroup {
         connection("readonly", LOADING, STALE, FAST)
             .summary("Lets a connection read from a replica of a cluster."));
     table.add(
-        connection("readwrite", LOADING, STALE, FAST).summary("Takes back what READONLY allowed."));
+        connection("readwrite", LOADING, STALE, FAST).summary("Reverts READONLY."));
     table.add(
         connection("asking", FAST)
             .summary("Allows the next command on a slot that is being imported."));
@@ -92,23 +92,23 @@ public final class ClusterCommands implements CommandGroup {
     to.subcommand(
         question("links", "7.0.0", 2)
             .tips(NONDETERMINISTIC)
-            .summary("Lists the connections between nodes."));
-    to.subcommand(question("myid", "3.0.0", 2).summary("Answers this node's ID."));
+            .summary("Lists the cluster bus links."));
+    to.subcommand(question("myid", "3.0.0", 2).summary("Returns this node's ID."));
     to.subcommand(
         question("keyslot", "3.0.0", 3)
-            .summary("Answers the slot of a key.")
+            .summary("Returns the slot of a key.")
             .arguments(Argument.of("key", "string")));
     to.subcommand(
         question("getkeysinslot", "3.0.0", 4)
             .tips(NONDETERMINISTIC)
-            .summary("Answers keys of a slot.")
+            .summary("Returns keys of a slot.")
             .arguments(Argument.of("slot", "integer"), Argument.of("count", "integer")));
     to.subcommand(
         question("countkeysinslot", "3.0.0", 3)
             .summary("Counts the keys of a slot.")
             .arguments(Argument.of("slot", "integer")));
     to.subcommand(
-        child("help", "5.0.0", 2).flags(LOADING, STALE).summary("Explains the subcommands."));
+        child("help", "5.0.0", 2).flags(LOADING, STALE).summary("Lists the subcommands."));
   }
 
   private void declareQuestionsOfAdministrators(Command.Builder to) {
@@ -124,7 +124,7 @@ public final class ClusterCommands implements CommandGroup {
         child("count-failure-reports", "3.0.0", 3)
             .flags(ADMIN, STALE)
             .tips(NONDETERMINISTIC)
-            .summary("Counts who says that a node has failed.")
+            .summary("Counts the failure reports for a node.")
             .arguments(Argument.of("node-id", "string")));
   }
 
@@ -136,18 +136,18 @@ public final class ClusterCommands implements CommandGroup {
                 Argument.of("start-slot", "integer"),
                 Argument.of("end-slot", "integer"))
             .multiple();
-    to.subcommand(change("addslots", "3.0.0", -3).summary("Takes slots.").arguments(slots));
+    to.subcommand(change("addslots", "3.0.0", -3).summary("Assigns slots to this node.").arguments(slots));
     to.subcommand(
-        change("addslotsrange", "7.0.0", -4).summary("Takes ranges of slots.").arguments(ranges));
-    to.subcommand(change("delslots", "3.0.0", -3).summary("Gives slots up.").arguments(slots));
+        change("addslotsrange", "7.0.0", -4).summary("Assigns slot ranges to this node.").arguments(ranges));
+    to.subcommand(change("delslots", "3.0.0", -3).summary("Unassigns slots.").arguments(slots));
     to.subcommand(
         change("delslotsrange", "7.0.0", -4)
-            .summary("Gives ranges of slots up.")
+            .summary("Unassigns slot ranges.")
             .arguments(ranges));
-    to.subcommand(change("flushslots", "3.0.0", 2).summary("Gives all slots up."));
+    to.subcommand(change("flushslots", "3.0.0", 2).summary("Unassigns all of this node's slots."));
     to.subcommand(
         change("setslot", "3.0.0", -4)
-            .summary("Moves a slot between nodes, step by step.")
+            .summary("Sets a slot's owner or migration state.")
             .arguments(
                 Argument.of("slot", "integer"),
                 Argument.oneOf(
@@ -158,7 +158,7 @@ public final class ClusterCommands implements CommandGroup {
                     Argument.token("stable", "STABLE"))));
     to.subcommand(
         change("migration", "8.4.0", -4)
-            .summary("Moves slots to this node, and tells how far that is.")
+            .summary("Migrates slots to this node atomically, and reports the progress.")
             .arguments(migration()));
   }
 
@@ -188,21 +188,21 @@ public final class ClusterCommands implements CommandGroup {
 
   private void declareNodes(Command.Builder to) {
     Argument node = Argument.of("node-id", "string");
-    to.subcommand(change("forget", "3.0.0", 3).summary("Forgets a node.").arguments(node));
+    to.subcommand(change("forget", "3.0.0", 3).summary("Removes a node from this node's table.").arguments(node));
     to.subcommand(
         change("replicate", "3.0.0", 3)
             .summary("Makes this node a replica of another.")
             .arguments(node));
     to.subcommand(
         change("meet", "3.0.0", -4)
-            .summary("Meets another node.")
+            .summary("Connects this node to another, joining its cluster.")
             .arguments(
                 Argument.of("ip", "string"),
                 Argument.of("port", "integer"),
                 Argument.of("cluster_bus_port", "integer").since("4.0.0").optional()));
     to.subcommand(
         change("failover", "3.0.0", -2)
-            .summary("Makes this replica the master.")
+            .summary("Promotes this replica to master.")
             .arguments(
                 Argument.oneOf(
                         "options",
@@ -212,7 +212,7 @@ public final class ClusterCommands implements CommandGroup {
     to.subcommand(
         child("reset", "3.0.0", -2)
             .flags(ADMIN, NOSCRIPT, STALE)
-            .summary("Forgets the cluster.")
+            .summary("Resets this node's cluster state.")
             .arguments(
                 Argument.oneOf(
                         "hard_soft", Argument.token("hard", "HARD"), Argument.token("soft", "SOFT"))
@@ -221,7 +221,7 @@ public final class ClusterCommands implements CommandGroup {
     to.subcommand(
         change("bumpepoch", "3.0.0", 2)
             .tips(NONDETERMINISTIC)
-            .summary("Goes on to the next configuration epoch."));
+            .summary("Increments the configuration epoch."));
     to.subcommand(
         change("set-config-epoch", "3.0.0", 3)
             .summary("Sets a new node's configuration epoch.")
@@ -240,7 +240,7 @@ public final class ClusterCommands implements CommandGroup {
     return Command.named(name)
         .since(since)
         .arity(arity)
-        .complexity("O(N) in the number of nodes or slots it is about.")
+        .complexity("O(N) in the number of nodes or slots involved.")
         .handledBy(handlers.apply(CLUSTER + "|" + name));
   }
 

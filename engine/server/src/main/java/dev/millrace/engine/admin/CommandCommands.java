@@ -53,17 +53,17 @@ public final class CommandCommands implements CommandGroup {
                         HelpText.of(
                             "COMMAND",
                             "(no subcommand)",
-                            "    Describes every command to programs.",
+                            "    Returns the details of every command.",
                             "COUNT",
                             "    The number of commands.",
                             "DOCS [<command> ...]",
-                            "    Describes commands to people.",
+                            "    Returns the documentation of commands.",
                             "GETKEYS <command line>",
                             "    The keys of a command line.",
                             "GETKEYSANDFLAGS <command line>",
-                            "    The keys of a command line and what is done with each.",
+                            "    The keys of a command line and their access flags.",
                             "INFO [<command> ...]",
-                            "    Describes commands to programs.",
+                            "    Returns the details of commands.",
                             "LIST [FILTERBY (MODULE <name>|ACLCAT <category>|PATTERN <glob>)]",
                             "    The names of commands.")))
             .subcommand(

@@ -40,7 +40,7 @@ final class CommandDeclarations {
         .arity(-4)
         .flags(LOADING, STALE)
         .categories("connection")
-        .summary("Finds the keys in a command line and what is done with them.")
+        .summary("Finds the keys in a command line and their access flags.")
         .complexity("O(N) in the number of arguments.");
   }
 
@@ -70,7 +70,7 @@ final class CommandDeclarations {
         .flags(LOADING, STALE)
         .categories("connection")
         .tips("nondeterministic_output_order")
-        .summary("Describes commands to people.")
+        .summary("Returns the documentation of commands.")
         .complexity("O(N) in the number of commands asked for.")
         .arguments(Argument.of("command-name", "string").optional().multiple());
   }
@@ -82,7 +82,7 @@ final class CommandDeclarations {
         .flags(LOADING, STALE)
         .categories("connection")
         .tips("nondeterministic_output_order")
-        .summary("Describes commands to programs.")
+        .summary("Returns the details of commands.")
         .complexity("O(N) in the number of commands asked for.")
         .arguments(Argument.of("command-name", "string").optional().multiple());
   }
@@ -93,7 +93,7 @@ final class CommandDeclarations {
         .arity(2)
         .flags(LOADING, STALE)
         .categories("connection")
-        .summary("Explains the subcommands.")
+        .summary("Lists the subcommands.")
         .complexity("O(1)");
   }
 

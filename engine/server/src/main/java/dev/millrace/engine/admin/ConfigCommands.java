@@ -66,13 +66,13 @@ public final class ConfigCommands implements CommandGroup {
                         HelpText.of(
                             "CONFIG",
                             "GET <pattern> [<pattern> ...]",
-                            "    Directives whose names fit, with their values.",
+                            "    The directives that match the patterns, with their values.",
                             "SET <directive> <value> [<directive> <value> ...]",
-                            "    Sets directives, all or none.",
+                            "    Sets directives atomically.",
                             "RESETSTAT",
-                            "    Sets the counters of INFO back.",
+                            "    Resets the INFO counters.",
                             "REWRITE",
-                            "    Writes the present values to the configuration file.")))
+                            "    Writes the current values to the configuration file.")))
             .subcommand(ConfigDeclarations.configGet().handledBy(this::get))
             .subcommand(
                 ConfigDeclarations.configResetstat()

@@ -17,8 +17,8 @@ final class ConfigDeclarations {
         .group("server")
         .since("2.0.0")
         .arity(-2)
-        .summary("Groups the commands about configuration.")
-        .complexity("It depends on the subcommand.");
+        .summary("Groups the subcommands for configuration.")
+        .complexity("Depends on the subcommand.");
   }
 
   static Command.Builder configRewrite() {
@@ -26,7 +26,7 @@ final class ConfigDeclarations {
         .since("2.8.0")
         .arity(2)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
-        .summary("Writes the present values to the configuration file.")
+        .summary("Writes the current values to the configuration file.")
         .complexity("O(1)");
   }
 
@@ -35,7 +35,7 @@ final class ConfigDeclarations {
         .since("5.0.0")
         .arity(2)
         .flags(LOADING, STALE)
-        .summary("Explains the subcommands.")
+        .summary("Lists the subcommands.")
         .complexity("O(1)");
   }
 
@@ -44,7 +44,7 @@ final class ConfigDeclarations {
         .since("2.0.0")
         .arity(-3)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
-        .summary("Answers directives and their values.")
+        .summary("Returns directives and their values.")
         .complexity("O(N) in the number of directives.")
         .arguments(Argument.block("parameter", Argument.of("parameter", "string")).multiple());
   }
@@ -54,7 +54,7 @@ final class ConfigDeclarations {
         .since("2.0.0")
         .arity(2)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
-        .summary("Sets the counters of INFO back.")
+        .summary("Resets the INFO counters.")
         .complexity("O(1)");
   }
 
@@ -64,7 +64,7 @@ final class ConfigDeclarations {
         .arity(-4)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .tips("request_policy:all_nodes", "response_policy:all_succeeded")
-        .summary("Sets directives, all or none.")
+        .summary("Sets directives atomically.")
         .complexity("O(N) in the number of directives given.")
         .arguments(
             Argument.block(

@@ -223,7 +223,7 @@ public final class ConnectionCommands implements CommandGroup {
    */
   static String name(Call call, int argument, String whyNot) {
     if (call.length(argument) > NAME_BYTES_MAX) {
-      throw new CommandError("ERR A client's names cannot be longer than 4096 bytes.");
+      throw new CommandError("ERR Client names cannot be longer than 4096 bytes.");
     }
     String name = call.text(argument);
     if (!isName(name)) {

@@ -25,7 +25,7 @@ final class ConnectionDeclarations {
         .traits(Trait.SERVES_LISTENERS, Trait.TELLS_HEALTH)
         .categories("connection")
         .tips("request_policy:all_shards", "response_policy:all_succeeded")
-        .summary("Answers PONG, or the argument.")
+        .summary("Returns PONG, or the argument.")
         .complexity("O(1)")
         .arguments(Argument.of("message", "string").optional());
   }
@@ -37,7 +37,7 @@ final class ConnectionDeclarations {
         .arity(2)
         .flags(LOADING, STALE, FAST)
         .categories("connection")
-        .summary("Answers its argument.")
+        .summary("Returns its argument.")
         .complexity("O(1)")
         .arguments(Argument.of("message", "string"));
   }
@@ -88,7 +88,7 @@ final class ConnectionDeclarations {
         .arity(2)
         .flags(LOADING, STALE, FAST)
         .categories("connection")
-        .summary("Chooses the database of the connection.")
+        .summary("Selects the connection's database.")
         .complexity("O(1)")
         .arguments(Argument.of("index", "integer"));
   }
@@ -114,7 +114,7 @@ final class ConnectionDeclarations {
         .flags(NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, ALLOW_BUSY)
         .traits(Trait.ENDS_TRANSACTION, Trait.NEVER_QUEUED, Trait.SERVES_LISTENERS)
         .categories("connection")
-        .summary("Brings the connection to the state of a new one.")
+        .summary("Resets the connection to its initial state.")
         .complexity("O(1)");
   }
 }

@@ -102,13 +102,13 @@ final class DatasetDigest {
 
   private void collection(byte[] digest, long entry, StoredTypes types) {
     if (!payload.encode(entry, types, false)) {
-      throw new IllegalStateException("a collection of more than 2 GiB has no digest");
+      throw new IllegalStateException("cannot compute the digest of a collection larger than 2 GiB");
     }
     payload.decode(payload.address(), payload.length());
     try {
       values.value(digest, payload.type(), payload.source());
     } catch (IOException e) {
-      throw new UncheckedIOException("a value is not what it was written as", e);
+      throw new UncheckedIOException("cannot decode a value that was just serialized", e);
     }
   }
 

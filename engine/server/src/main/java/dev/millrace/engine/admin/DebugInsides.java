@@ -83,7 +83,7 @@ final class DebugInsides {
       case null, default -> throw NOT_LISTPACK;
     }
     LOG.warn(
-        "DEBUG LISTPACK: {} elements in {} bytes, its key's entry included",
+        "DEBUG LISTPACK: {} elements in {} bytes, including the key's entry",
         elements,
         call.keyspace().inspection().memoryUsage(entry));
     call.reply().simple("Listpack structure printed on stdout");

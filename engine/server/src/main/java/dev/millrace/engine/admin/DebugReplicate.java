@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DebugReplicate {
   private static final CommandError NOT_IN_THE_LOG =
-      new CommandError("ERR only a command that writes or is published can be in the stream");
+      new CommandError("ERR only write and publish commands can be replicated");
 
   private @Nullable CommandTable commands;
 

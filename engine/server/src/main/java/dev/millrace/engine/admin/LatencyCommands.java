@@ -42,17 +42,17 @@ public final class LatencyCommands implements CommandGroup {
                         HelpText.of(
                             "LATENCY",
                             "DOCTOR",
-                            "    A report in words.",
+                            "    A human-readable latency report.",
                             "GRAPH <event>",
-                            "    The samples of an event as a drawing.",
+                            "    The samples of an event as an ASCII graph.",
                             "HISTOGRAM [<command> ...]",
-                            "    How long commands took: cumulative counts by microseconds.",
+                            "    Cumulative histograms of command latency, in microseconds.",
                             "HISTORY <event>",
                             "    The samples of an event.",
                             "LATEST",
                             "    The last sample and the maximum of every event.",
                             "RESET [<event> ...]",
-                            "    Forgets the samples of all or some events.")))
+                            "    Clears the samples of all or some events.")))
             .subcommand(MonitorDeclarations.latencyHistogram().handledBy(this::histogram))
             .subcommand(MonitorDeclarations.latencyLatest().handledBy(this::latest)));
   }
@@ -109,8 +109,7 @@ public final class LatencyCommands implements CommandGroup {
     if (monitor.events().isEmpty()) {
       text.append(
           monitor.isOff()
-              ? "Latency is not being watched: CONFIG SET latency-monitor-threshold"
-                  + " <milliseconds> begins.\n"
+              ? "Latency monitoring is disabled. Enable it with CONFIG SET" + " latency-monitor-threshold <milliseconds>.\n"
               : "No event has reached the threshold.\n");
     }
     monitor

@@ -39,16 +39,16 @@ public final class MemoryCommands implements CommandGroup {
                         HelpText.of(
                             "MEMORY",
                             "DOCTOR",
-                            "    A report in words.",
+                            "    A human-readable memory report.",
                             "MALLOC-STATS",
-                            "    The allocator's figures.",
+                            "    Allocator statistics.",
                             "PURGE",
-                            "    Gives free memory back to the system.",
+                            "    Returns free memory to the operating system.",
                             "STATS",
-                            "    What memory is used for.",
+                            "    A breakdown of memory usage.",
                             "USAGE <key> [SAMPLES <count>]",
-                            "    The bytes that a key takes; of a large collection only so many",
-                            "    elements are looked at.")))
+                            "    The memory used by a key, in bytes. For a large collection," + " only that many",
+                            "    elements are sampled.")))
             .subcommand(MonitorDeclarations.memoryMallocStats().handledBy(this::mallocStats))
             .subcommand(MonitorDeclarations.memoryDoctor().handledBy(this::doctor))
             .subcommand(MonitorDeclarations.memoryStats().handledBy(this::stats))
@@ -166,30 +166,19 @@ public final class MemoryCommands implements CommandGroup {
   private void doctor(Call call) {
     String text;
     if (memory.datasetBytes() < SMALL_BYTES) {
-      text = "There is too little data to say anything about.\n";
+      text = "The dataset is too small for a diagnosis.\n";
     } else if (fragmentation() > FRAGMENTATION_WORTH_A_WORD) {
       text =
-          "The allocator holds "
-              + InfoWriter.human(memory.reservedBytes())
-              + " for "
-              + InfoWriter.human(memory.datasetBytes())
-              + " of data: slabs are partly empty after deletions. MEMORY PURGE gives empty ones"
-              + " back.\n";
+          "The allocator holds " + InfoWriter.human(memory.reservedBytes()) + " for " + InfoWriter.human(memory.datasetBytes()) + " of data: slabs are partly empty after deletions. MEMORY PURGE releases the empty" + " ones.\n";
     } else {
-      text = "Nothing stands out.\n";
+      text = "No memory problems detected.\n";
     }
     call.reply().verbatim("txt", text.getBytes(StandardCharsets.US_ASCII));
   }
 
   private void mallocStats(Call call) {
     String text =
-        "slab allocator: "
-            + memory.datasetBytes()
-            + " bytes handed out, "
-            + memory.reservedBytes()
-            + " bytes mapped\nJava heap: "
-            + memory.heapBytes()
-            + " bytes used\n";
+        "slab allocator: " + memory.datasetBytes() + " bytes allocated, " + memory.reservedBytes() + " bytes mapped\nJava heap: " + memory.heapBytes() + " bytes used\n";
     call.reply().verbatim("txt", text.getBytes(StandardCharsets.US_ASCII));
   }
 }

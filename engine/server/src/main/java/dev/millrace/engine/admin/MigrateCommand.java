@@ -53,11 +53,11 @@ public final class MigrateCommand implements CommandGroup {
       new CommandError(
           "ERR When using MIGRATE KEYS option, the key argument must be set to the empty string");
   private static final CommandError NOT_HERE =
-      new CommandError("ERR MIGRATE is not possible inside a transaction or a script");
+      new CommandError("ERR MIGRATE is not allowed inside a transaction or a script");
   private static final CommandError TOO_LARGE =
-      new CommandError("ERR a value of more than 2 GiB cannot be sent");
+      new CommandError("ERR MIGRATE cannot send a value larger than 2 GiB");
   private static final String CHANGED =
-      "ERR a key was changed while it was sent: it was not deleted here";
+      "ERR a key was modified while it was being migrated, so it was not deleted from this server";
 
   private final Clients clients;
   private final DumpPayload payload;

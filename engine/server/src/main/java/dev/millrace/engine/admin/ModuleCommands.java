@@ -48,8 +48,8 @@ public final class ModuleCommands implements CommandGroup {
             .group("server")
             .since("4.0.0")
             .arity(-2)
-            .summary("Groups the commands about modules.")
-            .complexity("It depends on the subcommand.")
+            .summary("Groups the subcommands for modules.")
+            .complexity("Depends on the subcommand.")
             .subcommand(
                 change("loadex", "7.0.0", -3)
                     .summary("Loads a module with settings.")
@@ -73,12 +73,12 @@ public final class ModuleCommands implements CommandGroup {
             .subcommand(
                 child("help", "5.0.0", 2)
                     .flags(LOADING, STALE)
-                    .summary("Explains the subcommands.")
+                    .summary("Lists the subcommands.")
                     .handledBy(
                         HelpText.of(
                             "MODULE",
                             "LIST",
-                            "    Lists the modules that are loaded: none, for none can be.",
+                            "    Lists the loaded modules: always none, because modules are" + " not supported.",
                             "LOAD <path> [<arg> ...]",
                             "    Refused.",
                             "LOADEX <path> [[CONFIG NAME VALUE] [CONFIG NAME VALUE]] [ARGS ...]",

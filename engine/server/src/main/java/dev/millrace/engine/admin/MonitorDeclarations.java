@@ -18,8 +18,8 @@ final class MonitorDeclarations {
         .group("server")
         .since("2.2.12")
         .arity(-2)
-        .summary("Groups the commands about slow commands.")
-        .complexity("It depends on the subcommand.");
+        .summary("Groups the slow log subcommands.")
+        .complexity("Depends on the subcommand.");
   }
 
   static Command.Builder slowlogReset() {
@@ -47,7 +47,7 @@ final class MonitorDeclarations {
         .since("6.2.0")
         .arity(2)
         .flags(LOADING, STALE)
-        .summary("Explains the subcommands.")
+        .summary("Lists the subcommands.")
         .complexity("O(1)");
   }
 
@@ -57,8 +57,8 @@ final class MonitorDeclarations {
         .arity(-2)
         .flags(ADMIN, LOADING, STALE)
         .tips("request_policy:all_nodes", "nondeterministic_output")
-        .summary("Answers the newest entries of the slow log.")
-        .complexity("O(N) in the number of entries answered.")
+        .summary("Returns the newest entries of the slow log.")
+        .complexity("O(N) in the number of entries returned.")
         .arguments(Argument.of("count", "integer").optional());
   }
 
@@ -67,8 +67,8 @@ final class MonitorDeclarations {
         .group("server")
         .since("2.8.13")
         .arity(-2)
-        .summary("Groups the commands about latency.")
-        .complexity("It depends on the subcommand.");
+        .summary("Groups the subcommands for latency.")
+        .complexity("Depends on the subcommand.");
   }
 
   static Command.Builder latencyReset() {
@@ -77,7 +77,7 @@ final class MonitorDeclarations {
         .arity(-2)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .tips("request_policy:all_nodes", "response_policy:all_succeeded")
-        .summary("Forgets the samples of events.")
+        .summary("Clears the samples of events.")
         .complexity("O(1)")
         .arguments(Argument.of("event", "string").optional().multiple());
   }
@@ -88,7 +88,7 @@ final class MonitorDeclarations {
         .arity(3)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .tips("nondeterministic_output", "request_policy:all_nodes", "response_policy:special")
-        .summary("Draws the samples of an event.")
+        .summary("Draws the samples of an event as an ASCII graph.")
         .complexity("O(1)")
         .arguments(Argument.of("event", "string"));
   }
@@ -99,7 +99,7 @@ final class MonitorDeclarations {
         .arity(3)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .tips("nondeterministic_output", "request_policy:all_nodes", "response_policy:special")
-        .summary("Answers the samples of an event.")
+        .summary("Returns the samples of an event.")
         .complexity("O(1)")
         .arguments(Argument.of("event", "string"));
   }
@@ -110,7 +110,7 @@ final class MonitorDeclarations {
         .arity(2)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .tips("nondeterministic_output", "request_policy:all_nodes", "response_policy:special")
-        .summary("Reports on latency in words.")
+        .summary("Returns a human-readable latency report.")
         .complexity("O(1)");
   }
 
@@ -119,7 +119,7 @@ final class MonitorDeclarations {
         .since("2.8.13")
         .arity(2)
         .flags(LOADING, STALE)
-        .summary("Explains the subcommands.")
+        .summary("Lists the subcommands.")
         .complexity("O(1)");
   }
 
@@ -129,7 +129,7 @@ final class MonitorDeclarations {
         .arity(-2)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .tips("nondeterministic_output", "request_policy:all_nodes", "response_policy:special")
-        .summary("Answers how long commands took, as cumulative counts.")
+        .summary("Returns cumulative histograms of command latency.")
         .complexity("O(N) in the number of commands asked for.")
         .arguments(Argument.of("command", "string").optional().multiple());
   }
@@ -140,7 +140,7 @@ final class MonitorDeclarations {
         .arity(2)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .tips("nondeterministic_output", "request_policy:all_nodes", "response_policy:special")
-        .summary("Answers the last sample of each event.")
+        .summary("Returns the last sample of each event.")
         .complexity("O(1)");
   }
 
@@ -149,8 +149,8 @@ final class MonitorDeclarations {
         .group("server")
         .since("4.0.0")
         .arity(-2)
-        .summary("Groups the commands about memory.")
-        .complexity("It depends on the subcommand.");
+        .summary("Groups the subcommands for memory.")
+        .complexity("Depends on the subcommand.");
   }
 
   static Command.Builder memoryMallocStats() {
@@ -158,7 +158,7 @@ final class MonitorDeclarations {
         .since("4.0.0")
         .arity(2)
         .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special")
-        .summary("Answers the allocator's figures.")
+        .summary("Returns allocator statistics.")
         .complexity("O(1)");
   }
 
@@ -167,7 +167,7 @@ final class MonitorDeclarations {
         .since("4.0.0")
         .arity(2)
         .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special")
-        .summary("Reports on memory in words.")
+        .summary("Returns a human-readable memory report.")
         .complexity("O(1)");
   }
 
@@ -176,7 +176,7 @@ final class MonitorDeclarations {
         .since("4.0.0")
         .arity(2)
         .flags(LOADING, STALE)
-        .summary("Explains the subcommands.")
+        .summary("Lists the subcommands.")
         .complexity("O(1)");
   }
 
@@ -185,7 +185,7 @@ final class MonitorDeclarations {
         .since("4.0.0")
         .arity(2)
         .tips("nondeterministic_output", "request_policy:all_shards", "response_policy:special")
-        .summary("Answers what memory is used for.")
+        .summary("Returns a breakdown of memory usage.")
         .complexity("O(1)");
   }
 
@@ -194,7 +194,7 @@ final class MonitorDeclarations {
         .since("4.0.0")
         .arity(2)
         .tips("request_policy:all_shards", "response_policy:all_succeeded")
-        .summary("Gives free memory back to the system.")
+        .summary("Returns free memory to the operating system.")
         .complexity("O(N) in the free memory held.");
   }
 
@@ -204,7 +204,7 @@ final class MonitorDeclarations {
         .arity(-3)
         .flags(READONLY)
         .keys(2, 2, 1, "RO")
-        .summary("Answers the bytes that a key takes.")
+        .summary("Returns the memory used by a key, in bytes.")
         .complexity("O(N) in the number of samples.")
         .arguments(
             Argument.key("key"), Argument.of("count", "integer").after("SAMPLES").optional());

@@ -26,7 +26,7 @@ final class ServerDeclarations {
         .arity(1)
         .flags(LOADING, STALE, FAST)
         .tips("nondeterministic_output")
-        .summary("Answers the server's time in seconds and microseconds.")
+        .summary("Returns the server's time in seconds and microseconds.")
         .complexity("O(1)");
   }
 
@@ -38,7 +38,7 @@ final class ServerDeclarations {
         .flags(LOADING, STALE, FAST)
         .categories("admin", "dangerous")
         .tips("nondeterministic_output")
-        .summary("Answers when the dataset was last saved.")
+        .summary("Returns when the dataset was last saved.")
         .complexity("O(1)");
   }
 
@@ -48,7 +48,7 @@ final class ServerDeclarations {
         .since("1.0.0")
         .arity(1)
         .flags(ADMIN, NOSCRIPT, NO_ASYNC_LOADING, NO_MULTI)
-        .summary("Saves the dataset and answers when that is done.")
+        .summary("Saves the dataset and replies when the save is complete.")
         .complexity("O(N) in the number of keys.");
   }
 
@@ -58,7 +58,7 @@ final class ServerDeclarations {
         .since("1.0.0")
         .arity(-1)
         .flags(ADMIN, NOSCRIPT, NO_ASYNC_LOADING)
-        .summary("Starts to save the dataset.")
+        .summary("Saves the dataset in the background.")
         .complexity("O(1)")
         .arguments(Argument.token("schedule", "SCHEDULE").since("3.2.2").optional());
   }
@@ -69,7 +69,7 @@ final class ServerDeclarations {
         .since("1.0.0")
         .arity(1)
         .flags(ADMIN, NOSCRIPT, NO_ASYNC_LOADING)
-        .summary("Takes a new base for the log.")
+        .summary("Writes a new AOF base in the background.")
         .complexity("O(1)");
   }
 
@@ -80,7 +80,7 @@ final class ServerDeclarations {
         .since("1.0.0")
         .arity(-1)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE, NO_MULTI, ALLOW_BUSY)
-        .summary("Ends the server.")
+        .summary("Shuts the server down.")
         .complexity("O(N) in the number of keys when it saves, else O(1).")
         .arguments(
             Argument.oneOf(
@@ -99,7 +99,7 @@ final class ServerDeclarations {
         .since("5.0.0")
         .arity(-1)
         .flags(READONLY, FAST)
-        .summary("Draws something and names the version.")
+        .summary("Returns a picture and the version.")
         .complexity("O(1)")
         .arguments(Argument.of("version", "integer").after("VERSION").optional());
   }
@@ -111,8 +111,8 @@ final class ServerDeclarations {
         .arity(3)
         .flags(WRITE, FAST)
         .categories("keyspace", "dangerous")
-        .summary("Exchanges two databases.")
-        .complexity("O(N) in the clients that watch keys of the two.")
+        .summary("Swaps two databases.")
+        .complexity("O(N) in the number of clients that watch keys in either database.")
         .arguments(Argument.of("index1", "integer"), Argument.of("index2", "integer"));
   }
 
@@ -136,7 +136,7 @@ final class ServerDeclarations {
         .since("1.0.0")
         .arity(-2)
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
-        .summary("Groups the commands for tests and for looking inside.")
-        .complexity("It depends on the subcommand.");
+        .summary("Groups the subcommands for testing and debugging.")
+        .complexity("Depends on the subcommand.");
   }
 }

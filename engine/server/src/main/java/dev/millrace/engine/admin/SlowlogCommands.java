@@ -44,13 +44,13 @@ public final class SlowlogCommands implements CommandGroup {
                         HelpText.of(
                             "SLOWLOG",
                             "GET [<count>]",
-                            "    The newest entries: 10, or so many, or with -1 all. Each is its",
-                            "    number, unix time, microseconds, arguments, client's address and",
-                            "    client's name.",
+                            "    The newest entries: 10 by default, all with -1. Each has its",
+                            "    ID, Unix time, duration in microseconds, arguments, client" + " address and",
+                            "    client name.",
                             "LEN",
                             "    The number of entries.",
                             "RESET",
-                            "    Forgets all entries.")))
+                            "    Deletes all entries.")))
             .subcommand(MonitorDeclarations.slowlogGet().handledBy(this::get)));
   }
 

@@ -83,7 +83,7 @@ final class ValueDigest {
         from.eightBytes();
         listpackTriples(digest, from);
       }
-      default -> throw new IOException("no digest of RDB type " + rdbType);
+      default -> throw new IOException("cannot compute the digest of RDB type " + rdbType);
     }
   }
 
@@ -100,7 +100,7 @@ final class ValueDigest {
       case 5, 17 -> Entry.ZSET;
       case 4, 16, 24, 25 -> Entry.HASH;
       case 15, 19, 21 -> Entry.STREAM;
-      default -> throw new IOException("no digest of RDB type " + rdbType);
+      default -> throw new IOException("cannot compute the digest of RDB type " + rdbType);
     };
   }
 
@@ -128,7 +128,7 @@ final class ValueDigest {
         case 1, 2 -> sha1.mix(digest, Decimal.bytes(from.number()));
         case 4 -> sha1.mix(digest, Decimal.bytes(from.eightBytes()));
         case 5 -> mix(digest, from);
-        default -> throw new IOException("no digest of a module's part of kind " + kind);
+        default -> throw new IOException("cannot compute the digest of a module field of kind " + kind);
       }
     }
   }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Waiting implements Client.Blocker {
   private static final CommandError NOT_HERE =
-      new CommandError("ERR this command is for clients that can wait");
+      new CommandError("ERR this command is not allowed for a client that cannot block");
 
   private final Clients clients;
   private final Client client;

@@ -117,7 +117,7 @@ public final class Config {
     }
     if (replication.replicaof.value().isSet()) {
       return isLed
-          ? "replicaof directive not allowed with consensus-voters, who name the master"
+          ? "replicaof directive not allowed with consensus-voters: the voters elect the master"
           : "replicaof directive not allowed in cluster mode";
     }
     replication.replicaof.markWithoutMeaning();
@@ -167,12 +167,11 @@ public final class Config {
   public List<String> remarks() {
     List<String> all = new ArrayList<>(remarks);
     if (!withoutEffect.isEmpty()) {
-      all.add("Directives without effect here: " + String.join(", ", withoutEffect));
+      all.add("Ignoring directives that have no effect in Millrace: " + String.join(", ", withoutEffect));
     }
     if (persistence.aofTimestampEnabled.value()) {
       all.add(
-          "aof-timestamp-enabled writes nothing into the log, whose ledger has the times:"
-              + " millrace aof truncate DIR --time TIME goes back to one");
+          "aof-timestamp-enabled adds no annotations to the AOF, because its ledger already" + " records timestamps. For point-in-time recovery, run millrace aof truncate DIR" + " --time TIME");
     }
     return all;
   }
@@ -319,7 +318,7 @@ public final class Config {
       } catch (ConfigException refusedOldValue) {
         // It was in effect a moment ago, so this is the system's doing, and the setting stands.
         org.slf4j.LoggerFactory.getLogger(Config.class)
-            .warn("A setting could not be put back into effect: {}", refusedOldValue.text());
+            .warn("Cannot restore the previous value of a setting: {}", refusedOldValue.text());
       }
     }
   }

@@ -106,7 +106,7 @@ public final class ConfigLoader {
       }
       try {
         if (line.indexOf(0) >= 0) {
-          throw new ConfigException("There is a zero byte in this line: is the file a text?");
+          throw new ConfigException("This line contains a NUL byte: is this a text file?");
         }
         List<String> words = Words.split(line);
         if (words == null) {
@@ -129,7 +129,7 @@ public final class ConfigLoader {
   /** A space that was copied from a web page looks like one, and is none. */
   private static String hint(String line) {
     return line.contains(NO_BREAK_SPACE)
-        ? ". There is a no-break space in this line, as web pages have them: type it anew"
+        ? ". This line contains a no-break space, probably pasted from a web page: retype it"
         : "";
   }
 
@@ -170,7 +170,7 @@ public final class ConfigLoader {
         include(arguments.get(0), depth);
       }
       case "loadmodule" ->
-          throw new ConfigException("Modules are not supported: there is nothing that loads them");
+          throw new ConfigException("Modules are not supported");
       case "sentinel" -> throw new ConfigException("sentinel directive while not in sentinel mode");
       case "user" -> {
         if (words.size() < 2) {
@@ -198,7 +198,7 @@ public final class ConfigLoader {
   private String valueHere(String name, String value) {
     String here = OtherVersions.valueHere(name, value);
     if (!here.equals(value)) {
-      config.addRemark(name + " " + value + " is taken as " + here);
+      config.addRemark(name + " " + value + " is treated as " + here);
     }
     return here;
   }

@@ -46,16 +46,15 @@ public final class ConsensusSettings {
   @Nullable String lead(
       ReplicationSettings replication, PersistenceSettings persistence, ClusterSettings cluster) {
     if (!persistence.appendonly.value()) {
-      return "consensus-voters needs appendonly yes: a write is answered once it is on disks";
+      return "consensus-voters requires appendonly yes: a write is acknowledged only once it is" + " on disk";
     }
     if (!persistence.appendfsync.isNamed()) {
       persistence.appendfsync.value(PersistenceSettings.AppendFsync.ALWAYS);
     } else if (persistence.appendfsync.value() != PersistenceSettings.AppendFsync.ALWAYS) {
-      return "consensus-voters needs appendfsync always: a write is answered once it is on disks";
+      return "consensus-voters requires appendfsync always: a write is acknowledged only once" + " it is on disk";
     }
     if (replication.replApplyDelay.value() != 0 || replication.replSyncLess.value()) {
-      return "consensus-voters needs nodes that have all data at once: repl-apply-delay and"
-          + " repl-sync-less are for others";
+      return "consensus-voters cannot be combined with repl-apply-delay or repl-sync-less:" + " every node needs the complete, current dataset";
     }
     replication.replApplyDelay.markImmutable();
     replication.replSyncLess.markImmutable();
@@ -73,7 +72,7 @@ public final class ConsensusSettings {
   private static String groupName(String text) throws ConfigException {
     if (!text.matches("[A-Za-z0-9._-]{1,64}")) {
       throw new ConfigException(
-          "a group's name is 1 to 64 letters, digits, dots, hyphens and underscores");
+          "a group name must be 1 to 64 letters, digits, dots, hyphens or underscores");
     }
     return text;
   }
@@ -88,13 +87,13 @@ public final class ConsensusSettings {
         return List.of();
       }
       if (words.size() > VOTERS_MAX) {
-        throw new ConfigException("there are at most " + VOTERS_MAX + " voters");
+        throw new ConfigException("at most " + VOTERS_MAX + " voters are allowed");
       }
       List<ReplicaOf> all = new java.util.ArrayList<>();
       for (String word : words) {
         ReplicaOf one = address(word);
         if (one == null) {
-          throw new ConfigException("'" + word + "' is no host:port of a voter");
+          throw new ConfigException("'" + word + "' is not a valid voter address (host:port)");
         }
         if (!all.contains(one)) {
           all.add(one);

@@ -62,7 +62,7 @@ public final class LinesDirective extends Directive {
 
   @Override
   void restore(Object snapshot) {
-    throw new IllegalStateException(name() + " is not set by CONFIG SET");
+    throw new IllegalStateException(name() + " cannot be set with CONFIG SET");
   }
 
   @Override

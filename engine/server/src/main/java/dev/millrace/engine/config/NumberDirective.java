@@ -171,7 +171,7 @@ public final class NumberDirective extends Directive {
     long all = SystemMemory.HERE.bytes();
     if (all == Long.MAX_VALUE) {
       throw new ConfigException(
-          "this system does not say how much memory there is: name an amount");
+          "cannot determine the total memory of this system: specify a size instead of a percentage");
     }
     return all / 100 * percent;
   }

@@ -49,7 +49,7 @@ final class AcceptPause extends ChannelDuplexHandler {
     long now = System.nanoTime();
     if (now - complainedNanos >= COMPLAIN_NANOS) {
       complainedNanos = now;
-      LOG.warn("connections cannot be accepted at the moment: {}", cause.getMessage());
+      LOG.warn("Error accepting client connections, pausing briefly: {}", cause.getMessage());
     }
     if (!paused) {
       paused = true;

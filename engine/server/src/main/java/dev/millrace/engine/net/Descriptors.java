@@ -60,7 +60,7 @@ final class Descriptors {
         }
       }
     } catch (IOException | NumberFormatException e) {
-      LOG.info("the limit of open files is unknown: {}", e.getMessage());
+      LOG.info("Unable to obtain the current open files limit: {}", e.getMessage());
     }
     return Integer.MAX_VALUE;
   }

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: any.
  */
 final class HandshakeFailures {
-  static final String HUNG_UP = "it hung up in the midst of the handshake";
+  static final String HUNG_UP = "the peer closed the connection during the handshake";
 
   private static final Logger LOG = LoggerFactory.getLogger(HandshakeFailures.class);
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -28,8 +28,8 @@ final class HandshakeFailures {
       untold++;
       return;
     }
-    String others = untold == 0 ? "" : " (and " + untold + " others before)";
-    LOG.warn("no TLS with {}: {}{}", channel.remoteAddress(), reason, others);
+    String others = untold == 0 ? "" : " (" + untold + " earlier failures were not logged)";
+    LOG.warn("TLS handshake with {} failed: {}{}", channel.remoteAddress(), reason, others);
     toldNanos = now;
     untold = 0;
   }

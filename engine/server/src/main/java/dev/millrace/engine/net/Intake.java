@@ -447,7 +447,7 @@ final class Intake extends ChannelInboundHandlerAdapter {
     if (cause instanceof IOException) {
       LOG.debug("{}: {}", connection, cause.toString());
     } else {
-      LOG.error("{} is closed after an unexpected error", connection, cause);
+      LOG.error("Closing {} after an unexpected error", connection, cause);
       inputDropped = true;
       cutOff = true;
     }

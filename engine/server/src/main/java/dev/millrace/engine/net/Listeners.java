@@ -43,7 +43,7 @@ final class Listeners {
         listen(server, name, tcp.isEmpty() ? port : port());
       }
       if (tcp.isEmpty() && !addresses.isEmpty()) {
-        throw new BindException("none of the addresses " + addresses + " is here");
+        throw new BindException("none of the bind addresses " + addresses + " is available on this host");
       }
       started = true;
     } finally {
@@ -67,7 +67,7 @@ final class Listeners {
                 + e.getMessage(),
             e);
       }
-      LOG.info("{} is passed over: {}", name.text(), e.getMessage());
+      LOG.info("Skipping optional bind address {}: {}", name.text(), e.getMessage());
     }
   }
 
@@ -154,7 +154,7 @@ final class Listeners {
       try {
         Files.deleteIfExists(unixPath);
       } catch (IOException e) {
-        LOG.warn("{} could not be deleted: {}", unixPath, e.getMessage());
+        LOG.warn("Cannot delete {}: {}", unixPath, e.getMessage());
       }
     }
   }

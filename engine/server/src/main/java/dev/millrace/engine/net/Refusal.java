@@ -21,9 +21,7 @@ final class Refusal extends ChannelInboundHandlerAdapter {
   /** From another machine, in protected mode. */
   static final Refusal PROTECTED =
       new Refusal(
-          "-DENIED protected mode: without a password for the default user, only clients on this"
-              + " machine are let in. Set requirepass (or a password by ACL SETUSER default), or"
-              + " CONFIG SET protected-mode no where the network itself keeps strangers out.\r\n");
+          "-DENIED protected mode: the default user has no password, so only local clients" + " are accepted. Set requirepass (or set a password with ACL SETUSER default), or" + " run CONFIG SET protected-mode no if the network is trusted.\r\n");
 
   private final byte[] answer;
 

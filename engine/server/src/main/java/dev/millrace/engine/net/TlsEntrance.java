@@ -74,7 +74,7 @@ final class TlsEntrance implements AutoCloseable {
 
   void begin(Channel channel) {
     if (handshakes.size() >= handshakesMax) {
-      failures.report(channel, "too many handshakes are under way");
+      failures.report(channel, "too many TLS handshakes in progress");
       ChannelFuture _ = channel.close();
       return;
     }

@@ -529,6 +529,6 @@ public final class Executor implements Runnable {
 
   /** Logs what ended the thread; the process cannot go on without it. */
   public static void died(Thread thread, Throwable cause) {
-    LOG.error("{} ended: the server stops", thread.getName(), cause);
+    LOG.error("Thread {} terminated unexpectedly; shutting down", thread.getName(), cause);
   }
 }

@@ -12,7 +12,7 @@ public final class ProtocolError {
   static final ProtocolError UNBALANCED_QUOTES = says("unbalanced quotes in request");
   static final ProtocolError BIG_COUNT_LINE = says("too big mbulk count string");
   static final ProtocolError BIG_LENGTH_LINE = says("too big bulk count string");
-  static final ProtocolError INLINE_IN_LOG = says("a line that is no command");
+  static final ProtocolError INLINE_IN_LOG = says("unexpected inline command");
   static final ProtocolError INVALID_COUNT = says("invalid multibulk length");
   static final ProtocolError INVALID_LENGTH = says("invalid bulk length");
   static final ProtocolError UNAUTHENTICATED_COUNT = says("unauthenticated multibulk length");

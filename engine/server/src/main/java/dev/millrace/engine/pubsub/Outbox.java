@@ -160,7 +160,7 @@ public final class Outbox implements OutputBound {
   private void close(Client client, Connection connection) {
     closed++;
     LOG.warn(
-        "client id={} addr={} is closed: {} bytes wait for it, more than its output buffer limit",
+        "Client id={} addr={} closed for overcoming of output buffer limits: {} bytes pending",
         client.id(),
         connection.remoteAddress(),
         client.waitingBytes());

@@ -59,15 +59,15 @@ public final class PubSubCommands implements CommandGroup {
     return HelpText.of(
         "PUBSUB",
         "CHANNELS [<pattern>]",
-        "    The channels somebody listens to, or those that fit the pattern.",
+        "    The channels that have subscribers, optionally matching the pattern.",
         "NUMPAT",
-        "    How many patterns somebody listens to.",
+        "    The number of patterns that have subscribers.",
         "NUMSUB [<channel> ...]",
-        "    How many listen to each channel by its name.",
+        "    The number of subscribers of each channel, not counting patterns.",
         "SHARDCHANNELS [<pattern>]",
-        "    As CHANNELS, of shard channels.",
+        "    Like CHANNELS, for shard channels.",
         "SHARDNUMSUB [<shardchannel> ...]",
-        "    As NUMSUB, of shard channels.");
+        "    Like NUMSUB, for shard channels.");
   }
 
   private void subscribe(Call call, Kind kind) {

@@ -24,7 +24,7 @@ final class PubSubDeclarations {
         .arity(-2)
         .flags(PUBSUB, NOSCRIPT, LOADING, STALE)
         .traits(Trait.SERVES_LISTENERS)
-        .summary("Listens to channels.")
+        .summary("Subscribes to channels.")
         .complexity("O(N) in the number of channels.")
         .arguments(Argument.of("channel", "string").multiple());
   }
@@ -37,7 +37,7 @@ final class PubSubDeclarations {
         .arity(-1)
         .flags(PUBSUB, NOSCRIPT, LOADING, STALE)
         .traits(Trait.SERVES_LISTENERS)
-        .summary("Stops listening to channels.")
+        .summary("Unsubscribes from channels.")
         .complexity("O(N) in the number of channels.")
         .arguments(Argument.of("channel", "string").optional().multiple());
   }
@@ -50,7 +50,7 @@ final class PubSubDeclarations {
         .arity(-2)
         .flags(PUBSUB, NOSCRIPT, LOADING, STALE)
         .traits(Trait.SERVES_LISTENERS)
-        .summary("Listens to the channels that fit patterns.")
+        .summary("Subscribes to the channels that match patterns.")
         .complexity("O(N) in the number of patterns.")
         .arguments(Argument.block("pattern", Argument.of("pattern", "pattern")).multiple());
   }
@@ -63,7 +63,7 @@ final class PubSubDeclarations {
         .arity(-1)
         .flags(PUBSUB, NOSCRIPT, LOADING, STALE)
         .traits(Trait.SERVES_LISTENERS)
-        .summary("Stops listening to patterns.")
+        .summary("Unsubscribes from patterns.")
         .complexity("O(N) in the number of patterns.")
         .arguments(Argument.of("pattern", "pattern").optional().multiple());
   }
@@ -76,7 +76,7 @@ final class PubSubDeclarations {
         .flags(PUBSUB, NOSCRIPT, LOADING, STALE)
         .traits(Trait.SERVES_LISTENERS)
         .keys(1, -1, 1, "not_key")
-        .summary("Listens to shard channels.")
+        .summary("Subscribes to shard channels.")
         .complexity("O(N) in the number of channels.")
         .arguments(Argument.of("shardchannel", "string").multiple());
   }
@@ -89,7 +89,7 @@ final class PubSubDeclarations {
         .flags(PUBSUB, NOSCRIPT, LOADING, STALE)
         .traits(Trait.SERVES_LISTENERS)
         .keys(1, -1, 1, "not_key")
-        .summary("Stops listening to shard channels.")
+        .summary("Unsubscribes from shard channels.")
         .complexity("O(N) in the number of channels.")
         .arguments(Argument.of("shardchannel", "string").optional().multiple());
   }
@@ -102,7 +102,7 @@ final class PubSubDeclarations {
         .arity(3)
         .flags(PUBSUB, LOADING, STALE, FAST, MAY_REPLICATE)
         .summary("Sends a message to a channel.")
-        .complexity("O(N+M) with N listeners and M patterns.")
+        .complexity("O(N+M) with N subscribers and M patterns.")
         .arguments(Argument.of("channel", "string"), Argument.of("message", "string"));
   }
 
@@ -115,7 +115,7 @@ final class PubSubDeclarations {
         .flags(PUBSUB, LOADING, STALE, FAST, MAY_REPLICATE)
         .keys(1, 1, 1, "not_key")
         .summary("Sends a message to a shard channel.")
-        .complexity("O(N) in the number of listeners.")
+        .complexity("O(N) in the number of subscribers.")
         .arguments(Argument.of("shardchannel", "string"), Argument.of("message", "string"));
   }
 
@@ -124,8 +124,8 @@ final class PubSubDeclarations {
         .group("pubsub")
         .since("2.8.0")
         .arity(-2)
-        .summary("Groups the commands that tell who listens.")
-        .complexity("It depends on the subcommand.");
+        .summary("Groups the subcommands that inspect Pub/Sub.")
+        .complexity("Depends on the subcommand.");
   }
 
   static Command.Builder channels() {
@@ -133,7 +133,7 @@ final class PubSubDeclarations {
         .since("2.8.0")
         .arity(-2)
         .flags(PUBSUB, LOADING, STALE)
-        .summary("Lists the channels somebody listens to.")
+        .summary("Lists the channels that have subscribers.")
         .complexity("O(N) in the number of channels.")
         .arguments(Argument.of("pattern", "pattern").optional());
   }
@@ -143,7 +143,7 @@ final class PubSubDeclarations {
         .since("2.8.0")
         .arity(-2)
         .flags(PUBSUB, LOADING, STALE)
-        .summary("Counts the listeners of channels.")
+        .summary("Counts the subscribers of channels.")
         .complexity("O(N) in the number of channels asked for.")
         .arguments(Argument.of("channel", "string").optional().multiple());
   }
@@ -153,7 +153,7 @@ final class PubSubDeclarations {
         .since("2.8.0")
         .arity(2)
         .flags(PUBSUB, LOADING, STALE)
-        .summary("Counts the patterns somebody listens to.")
+        .summary("Counts the patterns that have subscribers.")
         .complexity("O(1)");
   }
 
@@ -162,7 +162,7 @@ final class PubSubDeclarations {
         .since("7.0.0")
         .arity(-2)
         .flags(PUBSUB, LOADING, STALE)
-        .summary("Lists the shard channels somebody listens to.")
+        .summary("Lists the shard channels that have subscribers.")
         .complexity("O(N) in the number of channels.")
         .arguments(Argument.of("pattern", "pattern").optional());
   }
@@ -172,7 +172,7 @@ final class PubSubDeclarations {
         .since("7.0.0")
         .arity(-2)
         .flags(PUBSUB, LOADING, STALE)
-        .summary("Counts the listeners of shard channels.")
+        .summary("Counts the subscribers of shard channels.")
         .complexity("O(N) in the number of channels asked for.")
         .arguments(Argument.of("shardchannel", "string").optional().multiple());
   }
@@ -182,7 +182,7 @@ final class PubSubDeclarations {
         .since("6.2.0")
         .arity(2)
         .flags(LOADING, STALE)
-        .summary("Explains the subcommands.")
+        .summary("Lists the subcommands.")
         .complexity("O(1)");
   }
 

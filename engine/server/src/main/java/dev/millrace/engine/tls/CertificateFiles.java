@@ -28,12 +28,12 @@ final class CertificateFiles {
                   CertificateFactory.getInstance("X.509")
                       .generateCertificate(new ByteArrayInputStream(block.content())));
         } catch (CertificateException e) {
-          throw new ConfigException(file + " holds a damaged certificate: " + e.getMessage());
+          throw new ConfigException(file + " contains a corrupt certificate: " + e.getMessage());
         }
       }
     }
     if (found.isEmpty()) {
-      throw new ConfigException(file + " holds no certificate");
+      throw new ConfigException(file + " contains no certificate");
     }
     return found;
   }
@@ -51,7 +51,7 @@ final class CertificateFiles {
       throw new ConfigException(directory + ": " + FileTrouble.cause(e));
     }
     if (found.isEmpty()) {
-      throw new ConfigException(directory + " holds no certificate");
+      throw new ConfigException(directory + " contains no certificate");
     }
     return found;
   }

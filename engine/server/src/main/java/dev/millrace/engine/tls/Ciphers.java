@@ -70,7 +70,7 @@ final class Ciphers {
   private static void require(List<String> chosen, String directive, String words)
       throws ConfigException {
     if (chosen.isEmpty()) {
-      throw new ConfigException(directive + " '" + words + "' names no cipher that there is");
+      throw new ConfigException(directive + " '" + words + "' matches no supported cipher");
     }
   }
 

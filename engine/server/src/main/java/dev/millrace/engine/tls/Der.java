@@ -49,7 +49,7 @@ final class Der {
         return element(SEQUENCE, VERSION, element(SEQUENCE, EC, value), element(OCTET_STRING, key));
       }
     }
-    throw new IllegalArgumentException("it does not name its curve");
+    throw new IllegalArgumentException("the EC key does not name its curve");
   }
 
   /**
@@ -59,7 +59,7 @@ final class Der {
    */
   static ByteBuffer next(ByteBuffer at, int tag) {
     if ((at.get() & 0xff) != tag) {
-      throw new IllegalArgumentException("it is no private key");
+      throw new IllegalArgumentException("not a private key");
     }
     int length = length(at);
     ByteBuffer inside = at.slice(at.position(), length);

@@ -55,7 +55,7 @@ record PemBlock(String label, @Nullable String encryption, byte[] content) {
       }
     }
     if (label != null) {
-      throw new ConfigException(file + " ends within its " + label);
+      throw new ConfigException(file + " is truncated inside its " + label);
     }
     return blocks;
   }
@@ -64,7 +64,7 @@ record PemBlock(String label, @Nullable String encryption, byte[] content) {
     try {
       return Base64.getDecoder().decode(base64);
     } catch (IllegalArgumentException e) {
-      throw new ConfigException(file + " is damaged: " + e.getMessage());
+      throw new ConfigException(file + " is corrupt: " + e.getMessage());
     }
   }
 }

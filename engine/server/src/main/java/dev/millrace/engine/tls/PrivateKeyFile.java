@@ -41,14 +41,14 @@ final class PrivateKeyFile {
         return read(file, block, password);
       }
     }
-    throw new ConfigException(file + " holds no private key");
+    throw new ConfigException(file + " contains no private key");
   }
 
   private static PrivateKey read(Path file, PemBlock block, String password)
       throws ConfigException {
     boolean encrypted = block.encryption() != null || block.label().equals("ENCRYPTED PRIVATE KEY");
     if (encrypted && password.isEmpty()) {
-      throw new ConfigException(file + " is encrypted, and no password for it is set");
+      throw new ConfigException(file + " is encrypted, but no passphrase is configured for it");
     }
     try {
       String encryption = block.encryption();
@@ -63,8 +63,8 @@ final class PrivateKeyFile {
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       throw new ConfigException(
           encrypted
-              ? file + " cannot be decrypted: is the password for it right?"
-              : file + " holds no private key that can be used: " + e.getMessage());
+              ? file + " cannot be decrypted: check its passphrase"
+              : file + " contains no usable private key: " + e.getMessage());
     }
   }
 
@@ -76,7 +76,7 @@ final class PrivateKeyFile {
         // The next one may know it.
       }
     }
-    throw new InvalidKeySpecException("it is none of " + ALGORITHMS);
+    throw new InvalidKeySpecException("the key algorithm is not one of " + ALGORITHMS);
   }
 
   private static PKCS8EncodedKeySpec decrypt(byte[] key, String password)

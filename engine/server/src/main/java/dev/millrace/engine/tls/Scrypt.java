@@ -30,7 +30,7 @@ record Scrypt(byte[] salt, int cost, int blockSize, int parallel) {
             && blockBytes * cost <= MEMORY_BYTES_MAX
             && blockBytes * parallel <= MEMORY_BYTES_MAX;
     if (!fits) {
-      throw new GeneralSecurityException("its scrypt parameters ask for too much");
+      throw new GeneralSecurityException("the key's scrypt parameters exceed the supported limits");
     }
     byte[] blocks = stretch(password, salt, (int) blockBytes * parallel);
     ByteBuffer at = ByteBuffer.wrap(blocks).order(ByteOrder.LITTLE_ENDIAN);

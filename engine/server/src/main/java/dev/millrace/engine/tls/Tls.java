@@ -111,8 +111,7 @@ public final class Tls implements SocketLayer {
           || settings.replication.value()
           || settings.cluster.value()) {
         throw new ConfigException(
-            "tls-ca-cert-file or tls-ca-cert-dir is needed to judge the certificates of others,"
-                + " unless tls-auth-clients, tls-replication and tls-cluster are all no");
+            "tls-ca-cert-file or tls-ca-cert-dir is required to verify peer certificates," + " unless tls-auth-clients, tls-replication and tls-cluster are all no");
       }
       return new TrustManager[0];
     }
@@ -126,7 +125,7 @@ public final class Tls implements SocketLayer {
       factory.init(store);
       return factory.getTrustManagers();
     } catch (GeneralSecurityException | IOException e) {
-      throw new ConfigException("the authorities' certificates cannot be used: " + e.getMessage());
+      throw new ConfigException("cannot load the CA certificates: " + e.getMessage());
     }
   }
 
@@ -137,7 +136,7 @@ public final class Tls implements SocketLayer {
       context.init(new KeyManager[] {identity}, trusted, null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new ConfigException("this Java speaks no TLS: " + e.getMessage());
+      throw new ConfigException("this JVM does not support TLS: " + e.getMessage());
     }
   }
 
@@ -159,13 +158,13 @@ public final class Tls implements SocketLayer {
               .toList()
               .indexOf(word.toLowerCase(Locale.ROOT));
       if (known < 0) {
-        throw new ConfigException("tls-protocols: " + word + " is none of " + PROTOCOLS);
+        throw new ConfigException("tls-protocols: " + word + " is not one of " + PROTOCOLS);
       }
       spoken.add(PROTOCOLS.get(known));
     }
     spoken.removeAll(PROTOCOLS.subList(0, 2));
     if (spoken.isEmpty()) {
-      throw new ConfigException("tls-protocols: TLSv1 and TLSv1.1 are not spoken any more");
+      throw new ConfigException("tls-protocols: TLSv1 and TLSv1.1 are no longer supported");
     }
     return spoken.toArray(new String[0]);
   }

@@ -112,7 +112,7 @@ class ConfigLoaderTest {
   void shouldSayWhatIsWrongWithALineWhereTheEyeDoesNotSeeIt() {
     assertThatThrownBy(() -> load("port\u00c2\u00a07\n", "-"))
         .hasMessageContaining("no-break space");
-    assertThatThrownBy(() -> load("port 7\0 \n", "-")).hasMessageContaining("zero byte");
+    assertThatThrownBy(() -> load("port 7\0 \n", "-")).hasMessageContaining("NUL byte");
   }
 
   @Test
@@ -148,7 +148,7 @@ class ConfigLoaderTest {
             *** FATAL CONFIG FILE ERROR (Millrace 1.2.3) ***
             Reading the configuration file, at line 2
             >>> 'loadmodule /x.so'
-            Modules are not supported: there is nothing that loads them
+            Modules are not supported
             """);
     assertThatThrownBy(() -> load("user\n", "-")).hasMessageContaining("Bad directive");
     assertThatThrownBy(() -> load("rename-command FLUSHALL\n", "-"))

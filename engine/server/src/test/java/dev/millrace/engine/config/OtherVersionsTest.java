@@ -29,7 +29,7 @@ class OtherVersionsTest {
 
     assertThat(config.remarks())
         .containsExactly(
-            "Directives without effect here: locale-collate, set-max-listpack-entries,"
+            "Ignoring directives that have no effect in Millrace: locale-collate, set-max-listpack-entries,"
                 + " set-max-listpack-value, hide-user-data-from-log,"
                 + " commandlog-request-larger-than");
     assertThat(config.replication.replRdbChannel.value()).isFalse();
@@ -66,8 +66,8 @@ class OtherVersionsTest {
     assertThat(config.replication.masterauth.value()).isEqualTo("secret");
     assertThat(config.remarks())
         .containsExactly(
-            "loglevel nothing is taken as warning",
-            "maxmemory-policy allkeys-lrm is taken as allkeys-lru");
+            "loglevel nothing is treated as warning",
+            "maxmemory-policy allkeys-lrm is treated as allkeys-lru");
   }
 
   @Test
@@ -75,7 +75,7 @@ class OtherVersionsTest {
     loader.load("tls-auth-clients-user off\npreload-file \"\"\n");
 
     assertThatThrownBy(() -> loader.load("tls-auth-clients-user CN\n"))
-        .hasMessageContaining("Millrace does not have this");
+        .hasMessageContaining("Millrace does not support this directive");
   }
 
   @Test

@@ -116,7 +116,7 @@ class DebugBesideRedisTest {
       // Redis would send these too; our log is the stream, and has to be readable at a start.
       for (String refused : List.of("foo", "SHUTDOWN", "MULTI")) {
         assertThat(twins.talk.ours(0).wire("DEBUG", "REPLICATE", refused))
-            .startsWith("-ERR only a command that writes");
+            .startsWith("-ERR only write and publish commands");
       }
     }
   }

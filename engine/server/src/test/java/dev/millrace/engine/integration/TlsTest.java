@@ -266,18 +266,13 @@ class TlsTest {
       Files.writeString(certificates.keyFile("server"), client.getPrivateKeyPEM());
       assertThat(server.client().wire("CONFIG", "SET", "tls-key-file", key))
           .isEqualTo(
-              "-ERR CONFIG SET failed (possibly related to argument 'tls-key-file') - Unable to"
-                  + " update TLS configuration: "
-                  + key
-                  + " is not the key of the certificate in "
-                  + file
-                  + "\r\n");
+              "-ERR CONFIG SET failed (possibly related to argument 'tls-key-file') - Unable" + " to update TLS configuration: the private key in " + key + " does not match the certificate in " + file + "\r\n");
       certificates.write("server", certificates.issue("latest", 10));
       assertThat(server.client().wire("CONFIG", "SET", "tls-ca-cert-file", "/nowhere"))
           .endsWith(
               " - Unable to update TLS configuration: /nowhere: No such file or directory\r\n");
       assertThat(server.client().wire("CONFIG", "SET", "tls-ciphers", "nonsense"))
-          .endsWith("tls-ciphers 'nonsense' names no cipher that there is\r\n");
+          .endsWith("tls-ciphers 'nonsense' matches no supported cipher\r\n");
       assertThat(shownName()).isEqualTo("CN=renewed");
       assertThat(before.text("PING")).isEqualTo("PONG");
     }

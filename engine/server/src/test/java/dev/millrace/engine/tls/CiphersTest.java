@@ -45,8 +45,8 @@ class CiphersTest {
             Ciphers.choose(ENABLED, "ECDSA", "TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_CCM_SHA256"))
         .containsExactly(ENABLED[1], ENABLED[2]);
     assertThatThrownBy(() -> Ciphers.choose(ENABLED, "", "nonsense"))
-        .hasMessage("tls-ciphersuites 'nonsense' names no cipher that there is");
+        .hasMessage("tls-ciphersuites 'nonsense' matches no supported cipher");
     assertThatThrownBy(() -> Ciphers.choose(ENABLED, "RC4:!ALL", ""))
-        .hasMessage("tls-ciphers 'RC4:!ALL' names no cipher that there is");
+        .hasMessage("tls-ciphers 'RC4:!ALL' matches no supported cipher");
   }
 }

@@ -53,17 +53,17 @@ class PrivateKeyFileTest {
   @Test
   void shouldSayWhichFileCannotBeUsedAndWhy(@TempDir Path directory) throws Exception {
     Path encrypted = key("rsa-pkcs8-encrypted");
-    assertRefused(encrypted, "", " is encrypted, and no password for it is set");
-    assertRefused(encrypted, "wrong", " cannot be decrypted: is the password for it right?");
+    assertRefused(encrypted, "", " is encrypted, but no passphrase is configured for it");
+    assertRefused(encrypted, "wrong", " cannot be decrypted: check its passphrase");
     assertRefused(
-        key("ec-sec1-aes128"), "wrong", " cannot be decrypted: is the password for it right?");
+        key("ec-sec1-aes128"), "wrong", " cannot be decrypted: check its passphrase");
     assertRefused(directory.resolve("none"), "", ": No such file or directory");
-    assertRefused(write(directory, "hello"), "", " holds no private key");
-    assertRefused(write(directory, "-----BEGIN PRIVATE KEY-----\nAAAA\n"), "", " ends within its");
+    assertRefused(write(directory, "hello"), "", " contains no private key");
+    assertRefused(write(directory, "-----BEGIN PRIVATE KEY-----\nAAAA\n"), "", " is truncated inside its");
     assertRefused(
         write(directory, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"),
         "",
-        " holds no private key that can be used");
+        " contains no usable private key");
   }
 
   private static Path write(Path directory, String text) throws IOException {

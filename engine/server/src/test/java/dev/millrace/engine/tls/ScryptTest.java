@@ -24,6 +24,6 @@ class ScryptTest {
   @Test
   void shouldRefuseAKeyThatAsksForMoreMemoryThanThereIs() {
     assertThatThrownBy(() -> new Scrypt(new byte[8], 1 << 30, 8, 1).key("password", 32))
-        .hasMessageContaining("too much");
+        .hasMessageContaining("exceed the supported limits");
   }
 }

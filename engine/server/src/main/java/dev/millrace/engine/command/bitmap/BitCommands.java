@@ -41,7 +41,7 @@ final class BitCommands implements CommandGroup {
             .flags(WRITE, DENYOOM)
             .categories("bitmap")
             .keys(1, 1, 1, "RW", "access", "update")
-            .summary("Sets or clears one bit of a string, which grows where it must.")
+            .summary("Sets or clears one bit of a string, growing it if needed.")
             .complexity("O(1)")
             .arguments(
                 Argument.key("key"),

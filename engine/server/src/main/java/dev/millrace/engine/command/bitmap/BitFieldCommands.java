@@ -73,7 +73,7 @@ final class BitFieldCommands implements CommandGroup {
                     0,
                     List.of("RW", "access", "update", "variable_flags"),
                     "This command allows both access and modification of the key"))
-            .summary("Reads, sets and counts numbers of any width inside a string.")
+            .summary("Reads, sets and increments integers of any width inside a string.")
             .complexity("O(1) for each number.")
             .arguments(Argument.key("key"), operation(encoding, offset).optional().multiple())
             .handledBy(this::bitField));

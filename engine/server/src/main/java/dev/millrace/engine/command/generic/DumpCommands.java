@@ -50,7 +50,7 @@ final class DumpCommands implements CommandGroup {
   private static final CommandError BAD_FORMAT = new CommandError("ERR Bad data format");
 
   private static final CommandError TOO_LARGE =
-      new CommandError("ERR The value is too large for a payload");
+      new CommandError("ERR The value is too large for DUMP");
 
   private static final int FREQ_MAX = 255;
   private static final long NOT_GIVEN = -1;
@@ -80,7 +80,7 @@ final class DumpCommands implements CommandGroup {
             .categories("keyspace")
             .keys(1, 1, 1, "RO", "access")
             .tips("nondeterministic_output")
-            .summary("Returns a value in the form RESTORE takes.")
+            .summary("Serializes a value for RESTORE.")
             .complexity("O(N) in the size of the value.")
             .arguments(Argument.key("key"))
             .handledBy(this::dump));
@@ -95,7 +95,7 @@ final class DumpCommands implements CommandGroup {
         .flags(WRITE, DENYOOM)
         .categories("keyspace", "dangerous")
         .keys(1, 1, 1, "OW", "update")
-        .summary("Gives a key a value in the form DUMP returned.")
+        .summary("Creates a key from a value serialized by DUMP.")
         .complexity("O(N) in the size of the value.")
         .arguments(
             Argument.key("key"),

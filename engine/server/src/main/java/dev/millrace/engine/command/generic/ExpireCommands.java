@@ -45,7 +45,7 @@ final class ExpireCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        expiring("expire", "1.0.0", "seconds", "integer", "Lets a key live so many seconds more.")
+        expiring("expire", "1.0.0", "seconds", "integer", "Sets a key's time to live in seconds.")
             .handledBy(call -> expire(call, true, true)));
     table.add(
         expiring(
@@ -53,7 +53,7 @@ final class ExpireCommands implements CommandGroup {
                 "2.6.0",
                 "milliseconds",
                 "integer",
-                "Lets a key live so many milliseconds more.")
+                "Sets a key's time to live in milliseconds.")
             .handledBy(call -> expire(call, false, true)));
     table.add(
         expiring(
@@ -61,7 +61,7 @@ final class ExpireCommands implements CommandGroup {
                 "1.2.0",
                 "unix-time-seconds",
                 "unix-time",
-                "Lets a key live until a Unix time in seconds.")
+                "Sets a key's expiry as a Unix time in seconds.")
             .handledBy(call -> expire(call, true, false)));
     table.add(
         expiring(
@@ -69,7 +69,7 @@ final class ExpireCommands implements CommandGroup {
                 "2.6.0",
                 "unix-time-milliseconds",
                 "unix-time",
-                "Lets a key live until a Unix time in milliseconds.")
+                "Sets a key's expiry as a Unix time in milliseconds.")
             .handledBy(call -> expire(call, false, false)));
     table.add(
         Command.named("persist")
@@ -79,7 +79,7 @@ final class ExpireCommands implements CommandGroup {
             .flags(WRITE, FAST)
             .categories("keyspace")
             .keys(1, 1, 1, "RW", "update")
-            .summary("Lets a key live for ever.")
+            .summary("Removes a key's expiry.")
             .complexity("O(1)")
             .arguments(Argument.key("key"))
             .handledBy(this::persist));

@@ -52,7 +52,7 @@ final class FlushCommands implements CommandGroup {
         .categories("keyspace", "dangerous")
         .tips("request_policy:all_shards", "response_policy:all_succeeded")
         .summary(summary)
-        .complexity("O(1), and O(N) in the number of keys for the memory to come back in slices.")
+        .complexity("O(1); freeing the memory incrementally is O(N) in the number of keys.")
         .arguments(
             Argument.oneOf(
                     "async",

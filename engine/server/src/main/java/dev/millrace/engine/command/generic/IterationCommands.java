@@ -40,12 +40,12 @@ final class IterationCommands implements CommandGroup {
             .arguments(Argument.of("pattern", "pattern"))
             .handledBy(this::keys));
     table.add(
-        whole("scan", "Returns some keys and where to go on, until all have been seen.")
+        whole("scan", "Iterates over the keys with a cursor.")
             .since("2.8.0")
             .arity(-2)
             .flags(READONLY)
             .tips("nondeterministic_output", "request_policy:special")
-            .complexity("O(1) a call, O(N) in the number of keys for a whole iteration.")
+            .complexity("O(1) per call, O(N) in the number of keys for a whole iteration.")
             .arguments(
                 Argument.of("cursor", "integer"),
                 Argument.of("pattern", "pattern").after("MATCH").optional(),
@@ -53,7 +53,7 @@ final class IterationCommands implements CommandGroup {
                 Argument.of("type", "string").after("TYPE").since("6.0.0").optional())
             .handledBy(this::scan));
     table.add(
-        whole("randomkey", "Returns some key.")
+        whole("randomkey", "Returns a random key.")
             .arity(1)
             .flags(READONLY)
             .tips("request_policy:all_shards", "nondeterministic_output")

@@ -27,13 +27,13 @@ final class KeyCommands implements CommandGroup {
             .keys(1, -1, 1, "RM", "delete")
             .handledBy(this::delete));
     table.add(
-        several("unlink", "Deletes keys and gives their memory back later.")
+        several("unlink", "Deletes keys and frees their memory later.")
             .since("4.0.0")
             .flags(WRITE, FAST)
             .keys(1, -1, 1, "RM", "delete")
             .handledBy(this::delete));
     table.add(
-        several("exists", "Counts the keys named that exist.")
+        several("exists", "Counts how many of the given keys exist.")
             .since("1.0.0")
             .flags(READONLY, FAST)
             .keys(1, -1, 1, "RO")
@@ -52,7 +52,7 @@ final class KeyCommands implements CommandGroup {
             .flags(READONLY, FAST)
             .categories("keyspace")
             .keys(1, 1, 1, "RO")
-            .summary("Names the type of the value a key holds.")
+            .summary("Returns the type of a key's value.")
             .complexity("O(1)")
             .arguments(Argument.key("key"))
             .handledBy(this::type));

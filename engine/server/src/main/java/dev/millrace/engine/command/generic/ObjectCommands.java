@@ -69,12 +69,12 @@ final class ObjectCommands implements CommandGroup {
             .group("generic")
             .since("2.2.3")
             .arity(-2)
-            .summary("Tells how values are kept.")
-            .complexity("It depends on the subcommand.")
+            .summary("Groups the subcommands that inspect values.")
+            .complexity("Depends on the subcommand.")
             .subcommand(
-                about("encoding", "2.2.3", "Names the form a value is kept in.", this::encoding))
+                about("encoding", "2.2.3", "Returns the encoding of a value.", this::encoding))
             .subcommand(
-                about("idletime", "2.2.3", "Tells how long ago a key was used.", this::idleTime))
+                about("idletime", "2.2.3", "Returns the time since a key was last accessed.", this::idleTime))
             .subcommand(
                 Command.named("help")
                     .since("6.2.0")
@@ -84,7 +84,7 @@ final class ObjectCommands implements CommandGroup {
                     .summary("Lists the subcommands.")
                     .complexity("O(1)")
                     .handledBy(this::help))
-            .subcommand(about("freq", "4.0.0", "Tells how often a key is used.", this::frequency))
+            .subcommand(about("freq", "4.0.0", "Returns the access frequency of a key.", this::frequency))
             .subcommand(
                 about("refcount", "2.2.3", "Counts the references to a value.", this::references)));
   }

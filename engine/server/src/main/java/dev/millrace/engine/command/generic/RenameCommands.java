@@ -36,11 +36,11 @@ final class RenameCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        renaming("rename", "Gives a value another key, in place of what that key held.", "update")
+        renaming("rename", "Renames a key, overwriting the destination.", "update")
             .flags(WRITE)
             .handledBy(this::rename));
     table.add(
-        renaming("renamenx", "Gives a value another key unless that key exists.", "insert")
+        renaming("renamenx", "Renames a key unless the destination exists.", "insert")
             .flags(WRITE, FAST)
             .handledBy(this::renameNx));
     table.add(
@@ -52,7 +52,7 @@ final class RenameCommands implements CommandGroup {
             .categories("keyspace")
             .keys(1, 1, 1, "RO", "access")
             .keys(2, 2, 1, "OW", "update")
-            .summary("Copies a value to another key, perhaps of another database.")
+            .summary("Copies a value to another key, optionally in another database.")
             .complexity("O(N) in the size of the value.")
             .arguments(
                 Argument.key("source"),

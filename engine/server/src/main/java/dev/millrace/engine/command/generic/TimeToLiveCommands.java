@@ -23,21 +23,21 @@ final class TimeToLiveCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        telling("ttl", "1.0.0", "Tells how many seconds a key has to live.")
+        telling("ttl", "1.0.0", "Returns a key's time to live in seconds.")
             .tips("nondeterministic_output")
             .handledBy(call -> tell(call, true, true)));
     table.add(
-        telling("pttl", "2.6.0", "Tells how many milliseconds a key has to live.")
+        telling("pttl", "2.6.0", "Returns a key's time to live in milliseconds.")
             .tips("nondeterministic_output")
             .handledBy(call -> tell(call, false, true)));
     table.add(
-        telling("expiretime", "7.0.0", "Tells the Unix time in seconds at which a key expires.")
+        telling("expiretime", "7.0.0", "Returns the Unix time in seconds at which a key expires.")
             .handledBy(call -> tell(call, true, false)));
     table.add(
         telling(
                 "pexpiretime",
                 "7.0.0",
-                "Tells the Unix time in milliseconds at which a key expires.")
+                "Returns the Unix time in milliseconds at which a key expires.")
             .handledBy(call -> tell(call, false, false)));
   }
 

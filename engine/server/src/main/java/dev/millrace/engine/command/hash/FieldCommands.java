@@ -57,7 +57,7 @@ final class FieldCommands implements CommandGroup {
               call.reply().ok();
             }));
     table.add(
-        HashCommands.onHash("hsetnx", "Sets a field of a hash unless it is there already.")
+        HashCommands.onHash("hsetnx", "Sets a field of a hash unless it exists.")
             .since("2.0.0")
             .arity(4)
             .flags(WRITE, DENYOOM, FAST)
@@ -67,7 +67,7 @@ final class FieldCommands implements CommandGroup {
             .arguments(key, field, Argument.of("value", "string"))
             .handledBy(this::setIfAbsent));
     table.add(
-        HashCommands.onHash("hdel", "Removes fields from a hash, and the hash with the last.")
+        HashCommands.onHash("hdel", "Removes fields from a hash; deletes the hash if it becomes empty.")
             .since("2.0.0")
             .arity(-3)
             .flags(WRITE, FAST)
@@ -101,7 +101,7 @@ final class FieldCommands implements CommandGroup {
             .arguments(key, field.multiple())
             .handledBy(this::getSeveral));
     table.add(
-        HashCommands.onHash("hexists", "Tells whether a hash has a field.")
+        HashCommands.onHash("hexists", "Checks whether a hash has a field.")
             .since("2.0.0")
             .arity(3)
             .flags(READONLY, FAST)

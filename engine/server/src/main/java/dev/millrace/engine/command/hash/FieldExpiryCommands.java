@@ -59,31 +59,31 @@ final class FieldExpiryCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        expiring("hexpire", "Lets fields live so many seconds more.", "seconds", "integer")
+        expiring("hexpire", "Sets the time to live of fields in seconds.", "seconds", "integer")
             .handledBy(call -> expire(call, 1000, true)));
     table.add(
         expiring(
                 "hpexpire",
-                "Lets fields live so many milliseconds more.",
+                "Sets the time to live of fields in milliseconds.",
                 "milliseconds",
                 "integer")
             .handledBy(call -> expire(call, 1, true)));
     table.add(
         expiring(
                 "hexpireat",
-                "Lets fields live until a moment in seconds.",
+                "Sets the expiry of fields as a Unix time in seconds.",
                 "unix-time-seconds",
                 "unix-time")
             .handledBy(call -> expire(call, 1000, false)));
     table.add(
         expiring(
                 "hpexpireat",
-                "Lets fields live until a moment in milliseconds.",
+                "Sets the expiry of fields as a Unix time in milliseconds.",
                 "unix-time-milliseconds",
                 "unix-time")
             .handledBy(call -> expire(call, 1, false)));
     table.add(
-        HashCommands.onHash("hpersist", "Lets fields live on without an expiry.")
+        HashCommands.onHash("hpersist", "Removes the expiry of fields.")
             .since("7.4.0")
             .arity(-5)
             .flags(WRITE, FAST)

@@ -25,18 +25,18 @@ final class FieldTimeCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        telling("httl", "Returns how many seconds fields have to live.")
+        telling("httl", "Returns the time to live of fields in seconds.")
             .tips("nondeterministic_output")
             .handledBy(call -> reply(call, 1000, true)));
     table.add(
-        telling("hpttl", "Returns how many milliseconds fields have to live.")
+        telling("hpttl", "Returns the time to live of fields in milliseconds.")
             .tips("nondeterministic_output")
             .handledBy(call -> reply(call, 1, true)));
     table.add(
-        telling("hexpiretime", "Returns the moment fields expire at, in seconds.")
+        telling("hexpiretime", "Returns the expiry of fields as a Unix time in seconds.")
             .handledBy(call -> reply(call, 1000, false)));
     table.add(
-        telling("hpexpiretime", "Returns the moment fields expire at, in milliseconds.")
+        telling("hpexpiretime", "Returns the expiry of fields as a Unix time in milliseconds.")
             .handledBy(call -> reply(call, 1, false)));
   }
 

@@ -49,7 +49,7 @@ final class HashCounterCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        counter("hincrby", "Adds a whole number to the number a field holds.")
+        counter("hincrby", "Increments a field by an integer.")
             .since("2.0.0")
             .arguments(
                 Argument.key("key"),
@@ -57,7 +57,7 @@ final class HashCounterCommands implements CommandGroup {
                 Argument.of("increment", "integer"))
             .handledBy(this::add));
     table.add(
-        counter("hincrbyfloat", "Adds a number with a fraction to the number a field holds.")
+        counter("hincrbyfloat", "Increments a field by a floating-point number.")
             .since("2.6.0")
             .arguments(
                 Argument.key("key"),

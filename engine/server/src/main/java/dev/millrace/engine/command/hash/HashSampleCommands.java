@@ -43,7 +43,7 @@ final class HashSampleCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        HashCommands.onHash("hrandfield", "Returns fields of a hash drawn at random.")
+        HashCommands.onHash("hrandfield", "Returns random fields of a hash.")
             .since("6.2.0")
             .arity(-2)
             .flags(READONLY)

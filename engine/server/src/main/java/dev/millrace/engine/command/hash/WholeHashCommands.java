@@ -60,13 +60,13 @@ final class WholeHashCommands implements CommandGroup {
         all("hvals", "Returns the values of all fields of a hash.")
             .handledBy(call -> all(call, replyValue, false)));
     table.add(
-        HashCommands.onHash("hscan", "Returns some fields with their values and where to go on.")
+        HashCommands.onHash("hscan", "Iterates over the fields and values of a hash with a cursor.")
             .since("2.8.0")
             .arity(-3)
             .flags(READONLY)
             .tips("nondeterministic_output")
             .keys(1, 1, 1, "RO", "access")
-            .complexity("O(1) a call, O(N) in the number of fields for a whole iteration.")
+            .complexity("O(1) per call, O(N) in the number of fields for a whole iteration.")
             .arguments(
                 Argument.key("key"),
                 Argument.of("cursor", "integer"),

@@ -47,7 +47,7 @@ public final class HyperLogLogCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        declaration("pfadd", "Adds elements to an estimate of how many there are.")
+        declaration("pfadd", "Adds elements to a HyperLogLog.")
             .arity(-2)
             .flags(WRITE, DENYOOM, FAST)
             .keys(1, 1, 1, "RW", "insert")
@@ -55,7 +55,7 @@ public final class HyperLogLogCommands implements CommandGroup {
             .arguments(Argument.key("key"), Argument.of("element", "string").optional().multiple())
             .handledBy(this::add));
     table.add(
-        declaration("pfcount", "Estimates how many different elements were added.")
+        declaration("pfcount", "Estimates the number of distinct elements added.")
             .arity(-2)
             .flags(READONLY, MAY_REPLICATE)
             .keys(
@@ -70,16 +70,16 @@ public final class HyperLogLogCommands implements CommandGroup {
                     List.of("RW", "access"),
                     "RW because it may change the internal representation of the key, and propagate"
                         + " to replicas"))
-            .complexity("O(1) for one key, O(N) in the number of keys for more, each of them slow.")
+            .complexity("O(1) for one key; O(N) in the number of keys otherwise, with a large constant.")
             .arguments(Argument.key("key").multiple())
             .handledBy(this::count));
     table.add(
-        declaration("pfmerge", "Merges estimates into one.")
+        declaration("pfmerge", "Merges HyperLogLogs into one.")
             .arity(-2)
             .flags(WRITE, DENYOOM)
             .keys(1, 1, 1, "RW", "access", "insert")
             .keys(2, -1, 1, "RO", "access")
-            .complexity("O(N) in the number of keys, each of them slow.")
+            .complexity("O(N) in the number of keys, with a large constant.")
             .arguments(
                 Argument.key("destkey"),
                 new Argument("sourcekey", "key", "", 1, "", List.of("multiple"), List.of()))

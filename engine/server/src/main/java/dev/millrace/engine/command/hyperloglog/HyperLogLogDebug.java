@@ -39,7 +39,7 @@ final class HyperLogLogDebug implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        HyperLogLogCommands.declaration("pfdebug", "Shows how an estimate is kept.")
+        HyperLogLogCommands.declaration("pfdebug", "Shows the internals of a HyperLogLog.")
             .arity(3)
             .flags(WRITE, DENYOOM, ADMIN)
             .keys(2, 2, 1, "RW", "access")
@@ -50,7 +50,7 @@ final class HyperLogLogDebug implements CommandGroup {
         HyperLogLogCommands.declaration("pfselftest", "Tests registers and estimator.")
             .arity(1)
             .flags(ADMIN)
-            .complexity("O(1), and slow.")
+            .complexity("O(1), with a large constant.")
             .handledBy(this::selfTest));
   }
 

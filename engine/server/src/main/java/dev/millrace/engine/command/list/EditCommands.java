@@ -31,7 +31,7 @@ final class EditCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        edit("lset", "1.0.0", "Puts an element in the place of the one at an index.")
+        edit("lset", "1.0.0", "Replaces the element at an index.")
             .arity(4)
             .flags(DENYOOM)
             .keys(1, 1, 1, "RW", "update")
@@ -39,7 +39,7 @@ final class EditCommands implements CommandGroup {
             .arguments(Argument.of("index", "integer"), Argument.of("element", "string"))
             .handledBy(this::set));
     table.add(
-        edit("linsert", "2.2.0", "Puts an element before or behind another.")
+        edit("linsert", "2.2.0", "Inserts an element before or after another.")
             .arity(5)
             .flags(DENYOOM)
             .keys(1, 1, 1, "RW", "insert")
@@ -51,17 +51,17 @@ final class EditCommands implements CommandGroup {
                 Argument.of("element", "string"))
             .handledBy(this::insert));
     table.add(
-        edit("lrem", "1.0.0", "Removes elements that are equal to one given.")
+        edit("lrem", "1.0.0", "Removes elements that are equal to the given one.")
             .arity(4)
             .keys(1, 1, 1, "RW", "delete")
             .complexity("O(N) in the number of elements.")
             .arguments(Argument.of("count", "integer"), Argument.of("element", "string"))
             .handledBy(this::remove));
     table.add(
-        edit("ltrim", "1.0.0", "Removes all elements but those from one index to another.")
+        edit("ltrim", "1.0.0", "Trims a list to a range of indexes.")
             .arity(4)
             .keys(1, 1, 1, "RW", "delete")
-            .complexity("O(N) in the number of nodes to seek through; what goes is freed later.")
+            .complexity("O(N) in the number of nodes to seek through; removed elements are freed later.")
             .arguments(Argument.of("start", "integer"), Argument.of("stop", "integer"))
             .handledBy(this::trim));
   }

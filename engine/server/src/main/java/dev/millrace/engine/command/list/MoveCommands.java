@@ -57,11 +57,11 @@ final class MoveCommands implements CommandGroup {
             .arguments(from, to)
             .handledBy(this::move));
     table.add(
-        move("rpoplpush", "1.2.0", "Moves the last element of a list before the first of another.")
+        move("rpoplpush", "1.2.0", "Moves the last element of a list to the head of another.")
             .arity(3)
             .handledBy(this::popPush));
     table.add(
-        move("blmove", "6.2.0", "Moves an element from list to list, and waits for one to move.")
+        move("blmove", "6.2.0", "Moves an element between lists; blocks until one is available.")
             .flags(NOSCRIPT, BLOCKING)
             .arity(6)
             .arguments(from, to, timeout)
@@ -70,7 +70,7 @@ final class MoveCommands implements CommandGroup {
         move(
                 "brpoplpush",
                 "2.2.0",
-                "Moves the last element of a list before the first of another, and waits for one.")
+                "Moves the last element of a list to the head of another; blocks until one" + " is available.")
             .flags(NOSCRIPT, BLOCKING)
             .arity(4)
             .arguments(timeout)

@@ -40,14 +40,14 @@ final class PopCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        pop("lpop", "Takes the first elements of a list.").handledBy(call -> pop(call, true)));
+        pop("lpop", "Pops elements from the head of a list.").handledBy(call -> pop(call, true)));
     table.add(
-        pop("rpop", "Takes the last elements of a list.").handledBy(call -> pop(call, false)));
+        pop("rpop", "Pops elements from the tail of a list.").handledBy(call -> pop(call, false)));
     table.add(
-        waiting("blpop", "Takes the first element of a list, and waits for one when there is none.")
+        waiting("blpop", "Pops the first element of a list; blocks until one is available.")
             .handledBy(call -> popOrWait(call, first)));
     table.add(
-        waiting("brpop", "Takes the last element of a list, and waits for one when there is none.")
+        waiting("brpop", "Pops the last element of a list; blocks until one is available.")
             .handledBy(call -> popOrWait(call, last)));
   }
 
@@ -60,7 +60,7 @@ final class PopCommands implements CommandGroup {
         .categories("list")
         .keys(1, 1, 1, "RW", "access", "delete")
         .summary(summary)
-        .complexity("O(N) in the number of elements taken.")
+        .complexity("O(N) in the number of elements popped.")
         .arguments(Argument.key("key"), Argument.of("count", "integer").since("6.2.0").optional());
   }
 

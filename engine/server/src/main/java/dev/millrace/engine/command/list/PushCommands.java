@@ -31,16 +31,16 @@ final class PushCommands implements CommandGroup {
         push(
                 "lpush",
                 "1.0.0",
-                "Adds elements before the first one of a list, making it if need be.")
+                "Pushes elements to the head of a list, creating it if needed.")
             .handledBy(call -> push(call, true, false)));
     table.add(
-        push("rpush", "1.0.0", "Adds elements behind the last one of a list, making it if need be.")
+        push("rpush", "1.0.0", "Pushes elements to the tail of a list, creating it if needed.")
             .handledBy(call -> push(call, false, false)));
     table.add(
-        push("lpushx", "2.2.0", "Adds elements before the first one of a list that exists.")
+        push("lpushx", "2.2.0", "Pushes elements to the head of an existing list.")
             .handledBy(call -> push(call, true, true)));
     table.add(
-        push("rpushx", "2.2.0", "Adds elements behind the last one of a list that exists.")
+        push("rpushx", "2.2.0", "Pushes elements to the tail of an existing list.")
             .handledBy(call -> push(call, false, true)));
   }
 

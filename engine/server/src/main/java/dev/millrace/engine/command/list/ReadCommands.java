@@ -51,21 +51,21 @@ final class ReadCommands implements CommandGroup {
             .complexity("O(1)")
             .handledBy(this::length));
     table.add(
-        reading("lindex", "1.0.0", "Tells the element of a list at an index.")
+        reading("lindex", "1.0.0", "Returns the element of a list at an index.")
             .keys(1, 1, 1, "RO", "access")
             .arity(3)
             .complexity("O(N) in the number of nodes between it and the nearer end.")
             .arguments(Argument.of("index", "integer"))
             .handledBy(this::index));
     table.add(
-        reading("lrange", "1.0.0", "Tells the elements of a list from one index to another.")
+        reading("lrange", "1.0.0", "Returns the elements of a list from one index to another.")
             .keys(1, 1, 1, "RO", "access")
             .arity(4)
-            .complexity("O(S+N): nodes between the first and the nearer end, and elements told.")
+            .complexity("O(S+N): nodes between the first and the nearer end, and elements returned.")
             .arguments(Argument.of("start", "integer"), Argument.of("stop", "integer"))
             .handledBy(this::range));
     table.add(
-        reading("lpos", "6.0.6", "Tells at which indexes of a list an element is.")
+        reading("lpos", "6.0.6", "Returns the indexes of an element in a list.")
             .keys(1, 1, 1, "RO", "access")
             .arity(-3)
             .complexity("O(N) in the number of elements compared.")

@@ -40,7 +40,7 @@ final class SeveralPopCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        several("lmpop", 1, "Takes elements from an end of the first list that is not empty.")
+        several("lmpop", 1, "Pops elements from the first non-empty list.")
             .arity(-4)
             .arguments(arguments())
             .handledBy(this::pop));
@@ -48,7 +48,7 @@ final class SeveralPopCommands implements CommandGroup {
         several(
                 "blmpop",
                 2,
-                "Takes elements from an end of the first list that is not empty, and waits for one.")
+                "Pops elements from the first non-empty list; blocks until one is available.")
             .arity(-5)
             .flags(BLOCKING)
             .arguments(Argument.of("timeout", "double"))
@@ -74,7 +74,7 @@ final class SeveralPopCommands implements CommandGroup {
                 List.of("RW", "access", "delete"),
                 ""))
         .summary(summary)
-        .complexity("O(N+M) in the number of keys and of elements taken.");
+        .complexity("O(N+M) in the number of keys and of elements popped.");
   }
 
   private static Argument[] arguments() {

@@ -99,7 +99,7 @@ public final class OnceCommand implements AutoCloseable {
         .group("generic")
         .since("7.0.0")
         .complexity("O(1)")
-        .summary("Begins a series of numbered commands for MILLRACE ONCE.")
+        .summary("Starts a session of numbered commands for MILLRACE ONCE.")
         .handledBy(call -> call.reply().bulk(SessionId.issued(call.nowMillis()).text()));
   }
 
@@ -110,8 +110,8 @@ public final class OnceCommand implements AutoCloseable {
         .flags(WRITE, NOSCRIPT, MOVABLEKEYS)
         .group("generic")
         .since("7.0.0")
-        .complexity("That of the command.")
-        .summary("Carries a write out once, however often it is asked for.")
+        .complexity("Depends on the command.")
+        .summary("Runs a write exactly once, however often it is retried (idempotent retries).")
         .keys(new KeySpec(-1, "", 0, KeySpec.Find.UNKNOWN, 0, 0, 0, List.of("RW"), ""))
         .keysOf(this::keys)
         .judgedBy(asked -> commandAt(asked, NESTED))
@@ -147,7 +147,7 @@ public final class OnceCommand implements AutoCloseable {
     SessionId session = SessionId.of(call.text(SESSION));
     if (session == null) {
       throw new CommandError(
-          "ERR '" + call.text(SESSION) + "' is no session: see MILLRACE SESSION");
+          "ERR '" + call.text(SESSION) + "' is not a valid session ID: see MILLRACE SESSION");
     }
     long sequence = call.longArgument(SEQUENCE, BAD_SEQUENCE);
     if (sequence < 1) {
@@ -156,7 +156,7 @@ public final class OnceCommand implements AutoCloseable {
     long age = call.nowMillis() - session.beganMillis();
     if (age > SESSION_MILLIS || age < -CLOCKS_DIFFER_MILLIS) {
       throw new CommandError(
-          "ERR this session is over, and nobody may know any more what was done in it");
+          "ERR session expired; the outcome of its commands is no longer recorded");
     }
     Command command = requireSuited(call);
     // The call is another's while a command of ours runs; what the client sent stays where it is.
@@ -186,7 +186,7 @@ public final class OnceCommand implements AutoCloseable {
         || command.has(BLOCKING)
         || keys(call.request(), 0).isEmpty()) {
       throw new CommandError(
-          "ERR MILLRACE ONCE is for commands that write to keys they name, and do not wait");
+          "ERR MILLRACE ONCE supports only non-blocking write commands that name their keys");
     }
     if (!runner.get().mayRun(call.client(), nested(call.request()), command)) {
       throw new CommandError(
@@ -194,8 +194,7 @@ public final class OnceCommand implements AutoCloseable {
     }
     if (evicts.getAsBoolean()) {
       throw new CommandError(
-          "ERR MILLRACE ONCE needs the maxmemory-policy noeviction: what was done must not be"
-              + " forgotten");
+          "ERR MILLRACE ONCE requires maxmemory-policy noeviction, so that deduplication" + " records are never evicted");
     }
     return command;
   }
@@ -238,13 +237,7 @@ public final class OnceCommand implements AutoCloseable {
     long last = noted == null ? 0 : Long.parseLong(text(noted));
     if (sequence <= last - KEPT) {
       throw new CommandError(
-          "ERR "
-              + sequence
-              + " is too old to be known: this session has come to "
-              + last
-              + ", and the last "
-              + KEPT
-              + " are kept");
+          "ERR sequence number " + sequence + " is too old: this session is at " + last + ", and only the last " + KEPT + " are recorded");
     }
     ScriptRunner running = runner.get();
     int effects = running.effects();
@@ -274,10 +267,10 @@ public final class OnceCommand implements AutoCloseable {
     int protocol = known[known.length - 1] - '0';
     byte[] answer = Arrays.copyOf(known, known.length - 1);
     if (answer.length == TOO_LONG.length) {
-      throw new CommandError("ERR this was done, and its answer was too long to be kept");
+      throw new CommandError("ERR the command was already executed, but its reply was too long to record");
     }
     if (protocol != reply.protocol()) {
-      throw new CommandError("ERR this was done, and is answered in RESP" + protocol + " alone");
+      throw new CommandError("ERR the command was already executed, and its reply is available only in RESP" + protocol);
     }
     reply.raw(answer);
   }

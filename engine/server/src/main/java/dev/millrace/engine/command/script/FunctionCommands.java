@@ -52,7 +52,7 @@ public final class FunctionCommands implements CommandGroup {
             .handledBy(lua.guarded(call -> libraries.call(call, false))));
     table.add(
         ScriptDeclarations.runner(
-                "fcall_ro", "7.0.0", "function", true, true, "Calls a function that only reads.")
+                "fcall_ro", "7.0.0", "function", true, true, "Calls a read-only function.")
             .preparedBy(lua)
             .judgedBy(libraries::kind)
             .handledBy(lua.guarded(call -> libraries.call(call, true))));

@@ -36,13 +36,13 @@ public final class ScriptCommands implements CommandGroup {
             .handledBy(lua.guarded(call -> scripts.eval(call, false))));
     table.add(
         ScriptDeclarations.runner(
-                "evalsha", "2.6.0", "sha1", false, false, "Runs a Lua script that is kept.")
+                "evalsha", "2.6.0", "sha1", false, false, "Runs a cached Lua script.")
             .preparedBy(lua)
             .judgedBy(scripts::kindOfSha)
             .handledBy(lua.guarded(call -> scripts.evalSha(call, false))));
     table.add(
         ScriptDeclarations.runner(
-                "eval_ro", "7.0.0", "script", true, true, "Runs a Lua script that only reads.")
+                "eval_ro", "7.0.0", "script", true, true, "Runs a read-only Lua script.")
             .preparedBy(lua)
             .judgedBy(scripts::kind)
             .handledBy(lua.guarded(call -> scripts.eval(call, true))));
@@ -53,7 +53,7 @@ public final class ScriptCommands implements CommandGroup {
                 "sha1",
                 true,
                 false,
-                "Runs a Lua script that is kept and only reads.")
+                "Runs a cached read-only Lua script.")
             .preparedBy(lua)
             .judgedBy(scripts::kindOfSha)
             .handledBy(lua.guarded(call -> scripts.evalSha(call, true))));

@@ -50,7 +50,7 @@ final class ScriptDeclarations {
         .arity(-3)
         .flags(kind, NOSCRIPT, STALE, SKIP_MONITOR, NO_MANDATORY_KEYS, MOVABLEKEYS)
         .keys(KeySpec.counted(2, notes, flags))
-        .complexity("That of what it runs.")
+        .complexity("Depends on the script or function.")
         .arguments(
             Argument.of(first, "string"),
             Argument.of("numkeys", "integer"),
@@ -63,12 +63,12 @@ final class ScriptDeclarations {
         .group("scripting")
         .since("2.6.0")
         .arity(-2)
-        .summary("Commands about the scripts that are kept.")
-        .complexity("That of the subcommand.");
+        .summary("Groups the subcommands for the script cache.")
+        .complexity("Depends on the subcommand.");
   }
 
   static Command.Builder scriptLoad() {
-    return scripting("load", "2.6.0", "Keeps a script without running it.")
+    return scripting("load", "2.6.0", "Caches a script without running it.")
         .arity(3)
         .flags(NOSCRIPT, STALE)
         .tips(ALL_NODES, ALL_SUCCEEDED)
@@ -77,7 +77,7 @@ final class ScriptDeclarations {
   }
 
   static Command.Builder scriptExists() {
-    return scripting("exists", "2.6.0", "Says which scripts are kept.")
+    return scripting("exists", "2.6.0", "Checks which scripts are cached.")
         .arity(-3)
         .flags(NOSCRIPT)
         .tips(ALL_SHARDS, "response_policy:agg_logical_and")
@@ -86,7 +86,7 @@ final class ScriptDeclarations {
   }
 
   static Command.Builder scriptFlush() {
-    return scripting("flush", "2.6.0", "Forgets all scripts.")
+    return scripting("flush", "2.6.0", "Empties the script cache.")
         .arity(-2)
         .flags(NOSCRIPT)
         .tips(ALL_NODES, ALL_SUCCEEDED)
@@ -102,7 +102,7 @@ final class ScriptDeclarations {
   }
 
   static Command.Builder scriptKill() {
-    return scripting("kill", "2.6.0", "Stops the script that runs.")
+    return scripting("kill", "2.6.0", "Kills the running script.")
         .arity(2)
         .flags(NOSCRIPT, ALLOW_BUSY)
         .tips(ALL_SHARDS, ONE_SUCCEEDED)
@@ -134,8 +134,8 @@ final class ScriptDeclarations {
         .group("scripting")
         .since("7.0.0")
         .arity(-2)
-        .summary("Commands about libraries of functions.")
-        .complexity("That of the subcommand.");
+        .summary("Groups the subcommands for function libraries.")
+        .complexity("Depends on the subcommand.");
   }
 
   static Command.Builder functionLoad() {
@@ -143,7 +143,7 @@ final class ScriptDeclarations {
         .arity(-3)
         .flags(WRITE, DENYOOM, NOSCRIPT)
         .tips(ALL_SHARDS, ALL_SUCCEEDED)
-        .complexity("O(1) but for compiling it.")
+        .complexity("O(1), not counting compilation.")
         .arguments(
             Argument.token("replace", "REPLACE").optional(),
             Argument.of("function-code", "string"));
@@ -179,7 +179,7 @@ final class ScriptDeclarations {
   }
 
   static Command.Builder functionStats() {
-    return scripting("stats", "7.0.0", "Tells of the function that runs, and how many there are.")
+    return scripting("stats", "7.0.0", "Returns the running function and the number of functions.")
         .arity(2)
         .flags(NOSCRIPT, ALLOW_BUSY)
         .tips("nondeterministic_output", ALL_SHARDS, "response_policy:special")
@@ -187,7 +187,7 @@ final class ScriptDeclarations {
   }
 
   static Command.Builder functionKill() {
-    return scripting("kill", "7.0.0", "Stops the function that runs.")
+    return scripting("kill", "7.0.0", "Kills the running function.")
         .arity(2)
         .flags(NOSCRIPT, ALLOW_BUSY)
         .tips(ALL_SHARDS, ONE_SUCCEEDED)
@@ -195,14 +195,14 @@ final class ScriptDeclarations {
   }
 
   static Command.Builder functionDump() {
-    return scripting("dump", "7.0.0", "Answers all libraries as one payload.")
+    return scripting("dump", "7.0.0", "Returns all libraries as one payload.")
         .arity(2)
         .flags(NOSCRIPT)
         .complexity("O(N) in the number of functions.");
   }
 
   static Command.Builder functionRestore() {
-    return scripting("restore", "7.0.0", "Adds the libraries of a payload.")
+    return scripting("restore", "7.0.0", "Restores the libraries from a payload.")
         .arity(-3)
         .flags(WRITE, DENYOOM, NOSCRIPT)
         .tips(ALL_SHARDS, ALL_SUCCEEDED)

@@ -58,7 +58,7 @@ final class IntersectionCommands implements CommandGroup {
   public void declare(CommandTable table) {
     String complexity = "O(N*M) in the size of the smallest set and the number of sets.";
     table.add(
-        SetCommands.onSet("sinter", "Returns the members that all of several sets have.")
+        SetCommands.onSet("sinter", "Returns the intersection of sets.")
             .since("1.0.0")
             .arity(-2)
             .flags(READONLY)
@@ -68,7 +68,7 @@ final class IntersectionCommands implements CommandGroup {
             .arguments(Argument.key("key").multiple())
             .handledBy(this::intersect));
     table.add(
-        SetCommands.onSet("sinterstore", "Makes a set of the members that several sets have.")
+        SetCommands.onSet("sinterstore", "Stores the intersection of sets in a key.")
             .since("1.0.0")
             .arity(-3)
             .flags(WRITE, DENYOOM)
@@ -78,7 +78,7 @@ final class IntersectionCommands implements CommandGroup {
             .arguments(Argument.key("destination"), SetCommands.second("key").multiple())
             .handledBy(this::store));
     table.add(
-        SetCommands.onSet("sintercard", "Counts the members that all of several sets have.")
+        SetCommands.onSet("sintercard", "Counts the members of the intersection of sets.")
             .since("7.0.0")
             .arity(-3)
             .flags(READONLY, MOVABLEKEYS)

@@ -40,7 +40,7 @@ final class MemberCommands implements CommandGroup {
             .arguments(key, member.multiple())
             .handledBy(this::add));
     table.add(
-        SetCommands.onSet("srem", "Removes members from a set, and the set with the last.")
+        SetCommands.onSet("srem", "Removes members from a set; deletes the set if it becomes empty.")
             .since("1.0.0")
             .arity(-3)
             .flags(WRITE, FAST)
@@ -60,7 +60,7 @@ final class MemberCommands implements CommandGroup {
             .arguments(Argument.key("source"), SetCommands.second("destination"), member)
             .handledBy(this::move));
     table.add(
-        SetCommands.onSet("sismember", "Tells whether a set has a member.")
+        SetCommands.onSet("sismember", "Checks whether a set has a member.")
             .since("1.0.0")
             .arity(3)
             .flags(READONLY, FAST)
@@ -71,7 +71,7 @@ final class MemberCommands implements CommandGroup {
             .handledBy(
                 call -> call.reply().integer(has(call, SetCommands.find(call, 1), 2) ? 1 : 0)));
     table.add(
-        SetCommands.onSet("smismember", "Tells of several members whether a set has them.")
+        SetCommands.onSet("smismember", "Checks which of several members a set has.")
             .since("6.2.0")
             .arity(-3)
             .flags(READONLY, FAST)

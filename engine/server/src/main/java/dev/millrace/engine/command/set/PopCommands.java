@@ -48,7 +48,7 @@ final class PopCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        SetCommands.onSet("spop", "Removes and returns members drawn at random.")
+        SetCommands.onSet("spop", "Removes and returns random members.")
             .since("1.0.0")
             .arity(-2)
             .flags(WRITE, FAST)
@@ -59,7 +59,7 @@ final class PopCommands implements CommandGroup {
                 Argument.key("key"), Argument.of("count", "integer").since("3.2.0").optional())
             .handledBy(this::pop));
     table.add(
-        SetCommands.onSet("srandmember", "Returns members drawn at random.")
+        SetCommands.onSet("srandmember", "Returns random members.")
             .since("1.0.0")
             .arity(-2)
             .flags(READONLY)

@@ -48,16 +48,16 @@ final class UnionCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        replying("sunion", "Returns the members that any of several sets has.")
+        replying("sunion", "Returns the union of sets.")
             .handledBy(call -> reply(call, false)));
     table.add(
-        storing("sunionstore", "Makes a set of the members that any of several sets has.")
+        storing("sunionstore", "Stores the union of sets in a key.")
             .handledBy(call -> store(call, false)));
     table.add(
-        replying("sdiff", "Returns the members of a set that no other of several sets has.")
+        replying("sdiff", "Returns the difference between the first set and the others.")
             .handledBy(call -> reply(call, true)));
     table.add(
-        storing("sdiffstore", "Makes a set of a set's members that no other of several sets has.")
+        storing("sdiffstore", "Stores the difference between the first set and the others in a key.")
             .handledBy(call -> store(call, true)));
   }
 

@@ -58,13 +58,13 @@ final class WholeSetCommands implements CommandGroup {
             .arguments(Argument.key("key"))
             .handledBy(this::members));
     table.add(
-        SetCommands.onSet("sscan", "Returns some members and where to go on.")
+        SetCommands.onSet("sscan", "Iterates over the members of a set with a cursor.")
             .since("2.8.0")
             .arity(-3)
             .flags(READONLY)
             .tips("nondeterministic_output")
             .keys(1, 1, 1, "RO", "access")
-            .complexity("O(1) a call, O(N) in the number of members for a whole iteration.")
+            .complexity("O(1) per call, O(N) in the number of members for a whole iteration.")
             .arguments(
                 Argument.key("key"),
                 Argument.of("cursor", "integer"),

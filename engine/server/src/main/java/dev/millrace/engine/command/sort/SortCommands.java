@@ -131,7 +131,7 @@ public final class SortCommands implements CommandGroup {
                 "RO",
                 "access"))
         .summary(summary)
-        .complexity("O(N+M*log(M)) in the number of elements and of those replied; O(N) unsorted.")
+        .complexity("O(N+M*log(M)) for N elements and M returned; O(N) unsorted.")
         .arguments(
             Argument.key("key"),
             pattern("BY").optional(),

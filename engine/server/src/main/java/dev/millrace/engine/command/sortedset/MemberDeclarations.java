@@ -52,7 +52,7 @@ final class MemberDeclarations {
         .categories("sortedset")
         .keys(1, 1, 1, "RW", "access", "update")
         .member(3)
-        .summary("Adds to the score of a member, which begins at zero.")
+        .summary("Increments the score of a member, starting from zero.")
         .complexity("O(log(N)) in the size of the sorted set.")
         .arguments(
             Argument.key("key"),
@@ -152,7 +152,7 @@ final class MemberDeclarations {
         .categories("sortedset")
         .tips("nondeterministic_output")
         .keys(1, 1, 1, "RO", "access")
-        .summary("Returns members drawn at random.")
+        .summary("Returns random members.")
         .complexity("O(N*log(M)) for N members returned of M.")
         .arguments(
             Argument.key("key"),
@@ -173,8 +173,8 @@ final class MemberDeclarations {
         .tips("nondeterministic_output")
         .keys(1, 1, 1, "RO", "access")
         .summary(
-            "Returns some members with their scores and where to go on, until all have been seen.")
-        .complexity("O(1) a call, O(N) in the size of the sorted set for a whole iteration.")
+            "Iterates over the members and scores of a sorted set with a cursor.")
+        .complexity("O(1) per call, O(N) in the size of the sorted set for a whole iteration.")
         .arguments(
             Argument.key("key"),
             Argument.of("cursor", "integer"),

@@ -104,7 +104,7 @@ final class AppendCommands implements CommandGroup {
                     0,
                     List.of("RW", "update"),
                     "UPDATE instead of INSERT because of the optional trimming feature"))
-            .summary("Adds an entry to a stream, and trims the stream if told to.")
+            .summary("Adds an entry to a stream, and optionally trims the stream.")
             .complexity("O(1) to add; O(N) to trim N entries.")
             .arguments(
                 Argument.key("key"),
@@ -128,7 +128,7 @@ final class AppendCommands implements CommandGroup {
             .tips("nondeterministic_output")
             .keys(1, 1, 1, "RW", "delete")
             .summary("Deletes the oldest entries of a stream, to a length or up to an ID.")
-            .complexity("O(N) in the number of entries deleted, of which whole nodes go at once.")
+            .complexity("O(N) in the number of entries deleted; whole nodes are removed at once.")
             .arguments(Argument.key("key"), trimArgument())
             .handledBy(this::trim));
   }

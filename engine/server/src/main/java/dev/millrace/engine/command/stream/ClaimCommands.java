@@ -85,7 +85,7 @@ final class ClaimCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        claim("xclaim", "Makes a consumer the holder of entries pending with others.", "update")
+        claim("xclaim", "Transfers pending entries to another consumer.", "update")
             .since("5.0.0")
             .complexity("O(log N) with N entries pending in the group, for each ID.")
             .arguments(
@@ -102,7 +102,7 @@ final class ClaimCommands implements CommandGroup {
                 Argument.of("id", "string").after("LASTID").optional())
             .handledBy(this::claim));
     table.add(
-        claim("xautoclaim", "Claims entries that have been pending for long.", "delete")
+        claim("xautoclaim", "Claims entries that have been pending for a minimum idle time.", "delete")
             .since("6.2.0")
             .complexity("O(1) for a small COUNT.")
             .arguments(

@@ -67,7 +67,7 @@ final class EntryCommands implements CommandGroup {
                 Argument.of("count", "integer").after("COUNT").optional())
             .handledBy(call -> range(call, false)));
     table.add(
-        range("xrevrange", "Reads the entries of a stream between two IDs, the last first.")
+        range("xrevrange", "Reads the entries of a stream between two IDs, in reverse order.")
             .arguments(
                 Argument.key("key"),
                 Argument.of("end", "string"),

@@ -82,10 +82,10 @@ final class GroupCommands implements CommandGroup {
             .group("stream")
             .since("5.0.0")
             .arity(-2)
-            .summary("Works on the consumer groups of a stream.")
+            .summary("Groups the subcommands for consumer groups.")
             .complexity("Depends on the subcommand.")
             .subcommand(
-                sub("create", "Makes a consumer group.", "insert")
+                sub("create", "Creates a consumer group.", "insert")
                     .arity(-5)
                     .flags(DENYOOM)
                     .arguments(
@@ -96,7 +96,7 @@ final class GroupCommands implements CommandGroup {
                         entriesReadArgument())
                     .handledBy(this::create))
             .subcommand(
-                sub("setid", "Sets how far a consumer group has read.", "update")
+                sub("setid", "Sets the last delivered ID of a consumer group.", "update")
                     .arity(-5)
                     .arguments(
                         Argument.key("key"),
@@ -107,11 +107,11 @@ final class GroupCommands implements CommandGroup {
             .subcommand(
                 sub("destroy", "Destroys a consumer group.", "delete")
                     .arity(4)
-                    .complexity("O(N) in the number of entries pending, freed in slices.")
+                    .complexity("O(N) in the number of pending entries, which are freed incrementally.")
                     .arguments(Argument.key("key"), Argument.of("groupname", "string"))
                     .handledBy(this::destroy))
             .subcommand(
-                ofConsumer("createconsumer", "Makes a consumer of a group.", "insert")
+                ofConsumer("createconsumer", "Creates a consumer in a group.", "insert")
                     .since("6.2.0")
                     .flags(DENYOOM)
                     .handledBy(this::createConsumer))
@@ -124,7 +124,7 @@ final class GroupCommands implements CommandGroup {
                     .arity(2)
                     .flags(LOADING, STALE)
                     .categories("stream")
-                    .summary("Tells the subcommands.")
+                    .summary("Lists the subcommands.")
                     .complexity("O(1)")
                     .handledBy(call -> help(call, HELP))));
   }

@@ -65,8 +65,8 @@ final class PendingCommands implements CommandGroup {
             .categories("stream")
             .tips("nondeterministic_output")
             .keys(1, 1, 1, "RO", "access")
-            .summary("Tells what was delivered to consumers of a group and not acknowledged.")
-            .complexity("O(N) in the number of entries looked at, or of consumers in a summary.")
+            .summary("Returns the entries that were delivered to a group and not acknowledged.")
+            .complexity("O(N) in the number of entries scanned, or of consumers in a summary.")
             .arguments(
                 Argument.key("key"),
                 Argument.of("group", "string"),

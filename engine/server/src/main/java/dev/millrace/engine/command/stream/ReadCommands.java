@@ -68,7 +68,7 @@ final class ReadCommands implements CommandGroup {
             .flags(BLOCKING, READONLY, MOVABLEKEYS)
             .categories("stream")
             .keys(keys(1))
-            .summary("Reads the entries of streams behind given IDs, and may wait for some.")
+            .summary("Reads the entries of streams after given IDs, optionally blocking.")
             .complexity("O(N) in the number of entries returned, for each stream.")
             .arguments(count(), block(), streams())
             .handledBy(call -> read(call, false)));
@@ -80,7 +80,7 @@ final class ReadCommands implements CommandGroup {
             .flags(BLOCKING, WRITE, MOVABLEKEYS)
             .categories("stream")
             .keys(keys(4))
-            .summary("Reads entries of streams as a consumer of a group, and may wait for some.")
+            .summary("Reads entries of streams as a consumer of a group, optionally blocking.")
             .complexity("O(N) in the number of entries returned, for each stream.")
             .arguments(
                 Argument.block(

@@ -58,10 +58,10 @@ final class XinfoCommands implements CommandGroup {
             .group("stream")
             .since("5.0.0")
             .arity(-2)
-            .summary("Tells about a stream and its consumer groups.")
+            .summary("Describes a stream and its consumer groups.")
             .complexity("Depends on the subcommand.")
             .subcommand(
-                sub("stream", "Tells about a stream.")
+                sub("stream", "Describes a stream.")
                     .arity(-3)
                     .arguments(
                         Argument.key("key"),
@@ -71,12 +71,12 @@ final class XinfoCommands implements CommandGroup {
                             .optional())
                     .handledBy(this::stream))
             .subcommand(
-                sub("groups", "Tells about the consumer groups of a stream.")
+                sub("groups", "Describes the consumer groups of a stream.")
                     .arity(3)
                     .arguments(Argument.key("key"))
                     .handledBy(this::groups))
             .subcommand(
-                sub("consumers", "Tells about the consumers of a group.")
+                sub("consumers", "Describes the consumers of a group.")
                     .arity(4)
                     .tips("nondeterministic_output")
                     .arguments(Argument.key("key"), Argument.of("groupname", "string"))
@@ -87,7 +87,7 @@ final class XinfoCommands implements CommandGroup {
                     .arity(2)
                     .flags(LOADING, STALE)
                     .categories("stream")
-                    .summary("Tells the subcommands.")
+                    .summary("Lists the subcommands.")
                     .complexity("O(1)")
                     .handledBy(call -> GroupCommands.help(call, HELP))));
   }

@@ -37,31 +37,31 @@ final class CounterCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        counter("incr", "Adds one to the number a key holds.")
+        counter("incr", "Increments a key by one.")
             .since("1.0.0")
             .arity(2)
             .arguments(Argument.key("key"))
             .handledBy(call -> add(call, 1)));
     table.add(
-        counter("decr", "Takes one from the number a key holds.")
+        counter("decr", "Decrements a key by one.")
             .since("1.0.0")
             .arity(2)
             .arguments(Argument.key("key"))
             .handledBy(call -> add(call, -1)));
     table.add(
-        counter("incrby", "Adds a whole number to the number a key holds.")
+        counter("incrby", "Increments a key by an integer.")
             .since("1.0.0")
             .arity(3)
             .arguments(Argument.key("key"), Argument.of("increment", "integer"))
             .handledBy(call -> add(call, call.longArgument(2))));
     table.add(
-        counter("decrby", "Takes a whole number from the number a key holds.")
+        counter("decrby", "Decrements a key by an integer.")
             .since("1.0.0")
             .arity(3)
             .arguments(Argument.key("key"), Argument.of("decrement", "integer"))
             .handledBy(this::decrBy));
     table.add(
-        counter("incrbyfloat", "Adds a number with a fraction to the number a key holds.")
+        counter("incrbyfloat", "Increments a key by a floating-point number.")
             .since("2.6.0")
             .arity(3)
             .arguments(Argument.key("key"), Argument.of("increment", "double"))

@@ -47,7 +47,7 @@ final class RangeCommands implements CommandGroup {
             .categories("string")
             .keys(1, 1, 1, "RW", "insert")
             .summary("Adds bytes to the end of a string.")
-            .complexity("O(1) amortized, for a value that grows gets room to grow further.")
+            .complexity("O(1) amortized, because a growing value is given spare capacity.")
             .arguments(Argument.key("key"), Argument.of("value", "string"))
             .handledBy(this::append));
     table.add(
@@ -70,7 +70,7 @@ final class RangeCommands implements CommandGroup {
             .flags(WRITE, DENYOOM)
             .categories("string")
             .keys(1, 1, 1, "RW", "update")
-            .summary("Overwrites a part of a string, which grows where it must.")
+            .summary("Overwrites a part of a string, growing it if needed.")
             .complexity("O(M) in the length of the part, and of what the string grows by.")
             .arguments(
                 Argument.key("key"),

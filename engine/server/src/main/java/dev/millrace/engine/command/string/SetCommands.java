@@ -56,7 +56,7 @@ final class SetCommands implements CommandGroup {
                     0,
                     List.of("RW", "access", "update", "variable_flags"),
                     "RW and ACCESS due to the optional `GET` argument"))
-            .summary("Gives a key a string value, whatever it held before.")
+            .summary("Sets a key to a string value, overwriting any type.")
             .complexity("O(1)")
             .arguments(
                 Argument.key("key"),
@@ -77,14 +77,14 @@ final class SetCommands implements CommandGroup {
                     .optional())
             .handledBy(this::set));
     table.add(
-        one("setnx", "Gives a key a string value unless it exists.", "insert")
+        one("setnx", "Sets a key to a string value unless it exists.", "insert")
             .flags(FAST)
             .since("1.0.0")
             .arity(3)
             .arguments(Argument.key("key"), Argument.of("value", "string"))
             .handledBy(this::setNx));
     table.add(
-        one("setex", "Gives a key a string value and a time to live in seconds.", "update")
+        one("setex", "Sets a key to a string value with a time to live in seconds.", "update")
             .since("2.0.0")
             .arity(4)
             .arguments(
@@ -93,7 +93,7 @@ final class SetCommands implements CommandGroup {
                 Argument.of("value", "string"))
             .handledBy(call -> setWithExpiry(call, Expiry.EX)));
     table.add(
-        one("psetex", "Gives a key a string value and a time to live in milliseconds.", "update")
+        one("psetex", "Sets a key to a string value with a time to live in milliseconds.", "update")
             .since("2.6.0")
             .arity(4)
             .arguments(
@@ -109,7 +109,7 @@ final class SetCommands implements CommandGroup {
             .flags(WRITE, DENYOOM, FAST)
             .categories("string")
             .keys(1, 1, 1, "RW", "access", "update")
-            .summary("Gives a key a string value and returns the one it had.")
+            .summary("Sets a key to a string value and returns the old value.")
             .complexity("O(1)")
             .arguments(Argument.key("key"), Argument.of("value", "string"))
             .handledBy(this::getSet));
@@ -128,7 +128,7 @@ final class SetCommands implements CommandGroup {
             .categories("string")
             .keys(1, -1, 2, "OW", "update")
             .tips("request_policy:multi_shard", "response_policy:all_succeeded")
-            .summary("Gives several keys string values at once.")
+            .summary("Sets several keys to string values atomically.")
             .complexity("O(N) in the number of keys.")
             .arguments(pairs)
             .handledBy(this::mSet));
@@ -141,7 +141,7 @@ final class SetCommands implements CommandGroup {
             .categories("string")
             .keys(1, -1, 2, "OW", "insert")
             .tips("request_policy:multi_shard", "response_policy:agg_min")
-            .summary("Gives several keys string values at once, unless any of them exists.")
+            .summary("Sets several keys to string values atomically, unless any of them exists.")
             .complexity("O(N) in the number of keys.")
             .arguments(pairs)
             .handledBy(this::mSetNx));

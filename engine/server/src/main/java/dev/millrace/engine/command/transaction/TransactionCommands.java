@@ -41,7 +41,7 @@ public final class TransactionCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        plain("multi", "1.2.0", "Begins a transaction: what follows is queued.")
+        plain("multi", "1.2.0", "Starts a transaction: the following commands are queued.")
             .arity(1)
             .traits(Trait.NEVER_QUEUED)
             .complexity("O(1)")
@@ -54,17 +54,17 @@ public final class TransactionCommands implements CommandGroup {
             .flags(NOSCRIPT, LOADING, STALE, SKIP_SLOWLOG)
             .traits(Trait.RUNS_QUEUE, Trait.ENDS_TRANSACTION, Trait.NEVER_QUEUED)
             .categories("transaction")
-            .summary("Runs what a transaction queued.")
-            .complexity("It depends on the commands queued.")
+            .summary("Runs the queued commands of a transaction.")
+            .complexity("Depends on the commands queued.")
             .handledBy(this::exec));
     table.add(
-        plain("discard", "2.0.0", "Ends a transaction and forgets what it queued.")
+        plain("discard", "2.0.0", "Discards a transaction and its queued commands.")
             .arity(1)
             .traits(Trait.ENDS_TRANSACTION, Trait.NEVER_QUEUED)
             .complexity("O(N) in the number of commands queued.")
             .handledBy(this::discard));
     table.add(
-        plain("watch", "2.2.0", "Makes the next EXEC depend on keys that nobody else changes.")
+        plain("watch", "2.2.0", "Makes the next EXEC fail if any of the keys is modified.")
             .arity(-2)
             .traits(Trait.NEVER_QUEUED)
             .keys(1, -1, 1, "RO")
@@ -72,7 +72,7 @@ public final class TransactionCommands implements CommandGroup {
             .arguments(Argument.key("key").multiple())
             .handledBy(this::watch));
     table.add(
-        plain("unwatch", "2.2.0", "Forgets all keys watched.")
+        plain("unwatch", "2.2.0", "Stops watching all keys.")
             .arity(1)
             .complexity("O(1)")
             .handledBy(this::unwatch));

@@ -67,20 +67,20 @@ class OnceCommandTest {
     for (int i = 1; i <= OnceCommand.KEPT + 5; i++) {
       assertThat(once(i, "INCR", "n")).isEqualTo(":" + i);
     }
-    assertThat(once(5, "INCR", "n")).startsWith("-ERR 5 is too old to be known");
+    assertThat(once(5, "INCR", "n")).startsWith("-ERR sequence number 5 is too old");
     assertThat(once(6, "INCR", "n")).isEqualTo(":6");
     assertThat(client.text("HLEN", "millrace:once:" + session))
         .isEqualTo(Integer.toString(OnceCommand.KEPT + 1));
     session = "000000000000" + session.substring(12);
-    assertThat(once(1, "INCR", "n")).startsWith("-ERR this session is over");
+    assertThat(once(1, "INCR", "n")).startsWith("-ERR session expired");
   }
 
   @Test
   void shouldRefuseWhatItCannotDoOnce() {
-    assertThat(once(1, "GET", "n")).startsWith("-ERR MILLRACE ONCE is for commands that write");
+    assertThat(once(1, "GET", "n")).startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
     assertThat(once(1, "BLPOP", "n", 0))
-        .startsWith("-ERR MILLRACE ONCE is for commands that write");
-    assertThat(once(1, "FLUSHALL", "ASYNC")).startsWith("-ERR MILLRACE ONCE is for commands");
+        .startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
+    assertThat(once(1, "FLUSHALL", "ASYNC")).startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
     assertThat(once(1, "NONE", "n")).startsWith("-ERR unknown command 'NONE'");
     Object[] withinItself = new Object[400_000];
     for (int i = 0; i < withinItself.length; i += 4) {
@@ -88,10 +88,10 @@ class OnceCommandTest {
     }
     client.text("ACL", "SETUSER", "app", "on", "nopass", "~app:*", "+@all");
     client.text("AUTH", "app", "");
-    assertThat(once(1, withinItself)).startsWith("-ERR MILLRACE ONCE is for commands that write");
+    assertThat(once(1, withinItself)).startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
     client.text("AUTH", "default", "");
     client.text("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "allkeys-lru");
-    assertThat(once(1, "INCR", "n")).startsWith("-ERR MILLRACE ONCE needs the maxmemory-policy");
+    assertThat(once(1, "INCR", "n")).startsWith("-ERR MILLRACE ONCE requires maxmemory-policy");
   }
 
   @Test
