@@ -52,7 +52,7 @@ class SideBySideTest {
   @CsvSource({
     "--rounds 2 --starts 3, --starts must be between 1 and --rounds",
     "--rounds 0, --rounds must be at least 1",
-    "--tls, --tls needs --load redis-benchmark",
+    "--tls, --tls requires --load redis-benchmark",
     "--also valkey, is not TITLE=PATH"
   })
   void shouldRefuseWhatCannotBeMeasured(String options, String why) {
