@@ -116,7 +116,8 @@ final class ChronicleLedger implements Ledger {
     try {
       force();
     } catch (DiskFullException e) {
-      SegmentedLog.LOGGER.warn("Cannot sync the ledger, so it lags behind the AOF: {}", e.getMessage());
+      SegmentedLog.LOGGER.warn(
+          "Cannot sync the ledger, so it lags behind the AOF: {}", e.getMessage());
     }
   }
 
@@ -384,7 +385,8 @@ final class ChronicleLedger implements Ledger {
           doneWithout = true;
           missed = true;
           SegmentedLog.LOGGER.warn(
-              "Not enough disk space for ledger {}; the AOF continues without it until space" + " is freed: {} bytes free",
+              "Not enough disk space for ledger {}; the AOF continues without it until space"
+                  + " is freed: {} bytes free",
               files.directory(),
               room);
         }

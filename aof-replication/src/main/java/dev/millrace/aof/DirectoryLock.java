@@ -74,7 +74,8 @@ public final class DirectoryLock implements AutoCloseable {
         }
         if (ending && !told) {
           told = true;
-          SegmentedLog.LOGGER.info("Waiting for {}, which is shutting down, to release {}", found[0], whole);
+          SegmentedLog.LOGGER.info(
+              "Waiting for {}, which is shutting down, to release {}", found[0], whole);
         }
         LockSupport.parkNanos(POLL_NANOS);
       }

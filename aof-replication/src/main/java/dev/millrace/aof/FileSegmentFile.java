@@ -236,6 +236,8 @@ final class FileSegmentFile implements SegmentFile {
       Path parent = path.toAbsolutePath().getParent();
       full = parent != null && Files.exists(parent) && FileSegmentStore.usableBytes(parent) == 0;
     }
-    return full ? new DiskFullException("not enough disk space for " + path + ": " + e.getMessage(), e) : e;
+    return full
+        ? new DiskFullException("not enough disk space for " + path + ": " + e.getMessage(), e)
+        : e;
   }
 }

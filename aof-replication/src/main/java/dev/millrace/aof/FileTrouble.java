@@ -47,7 +47,9 @@ public final class FileTrouble {
       case FileSystemException other when other.getReason() != null -> other.getReason();
       case InvalidPathException unspeakable ->
           unspeakable.getReason().startsWith("Malformed")
-              ? unspeakable.getInput() + ": the name cannot be encoded in the current locale; start the server with" + " LC_ALL=C.UTF-8"
+              ? unspeakable.getInput()
+                  + ": the name cannot be encoded in the current locale; start the server with"
+                  + " LC_ALL=C.UTF-8"
               : "No such file or directory";
       default -> plain(failure);
     };

@@ -316,7 +316,9 @@ public final class Journal implements EventHandler<StreamEvent> {
       }
       if (again == null || again.offset() < writer.written()) {
         throw new IOException(
-            "fsync failed for the data from offset " + from + " on, and that data is no longer in memory");
+            "fsync failed for the data from offset "
+                + from
+                + " on, and that data is no longer in memory");
       }
     }
     writer.rewritten();

@@ -25,7 +25,8 @@ final class LateSteps {
     try {
       finish();
     } catch (DiskFullException e) {
-      SegmentedLog.LOGGER.warn("AOF file operation postponed until disk space is freed: {}", e.getMessage());
+      SegmentedLog.LOGGER.warn(
+          "AOF file operation postponed until disk space is freed: {}", e.getMessage());
     }
   }
 

@@ -110,7 +110,11 @@ final class LedgerState {
 
   /** Says that the log ends before what was durable. */
   String endsTooEarly(long end) {
-    return "the AOF ends before offset " + durable + ", up to which it had been fsynced: " + (durable - end) + " bytes are lost";
+    return "the AOF ends before offset "
+        + durable
+        + ", up to which it had been fsynced: "
+        + (durable - end)
+        + " bytes are lost";
   }
 
   /** Where the server stopped in order; -1 when it did not. */

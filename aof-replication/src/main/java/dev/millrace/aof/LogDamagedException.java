@@ -26,7 +26,13 @@ public sealed class LogDamagedException extends IOException permits AnnotatedLog
    */
   public LogDamagedException(String file, long offset, String problem, String mendingCommand) {
     super(
-        problem + " in " + file + (offset < 0 ? "" : " at replication offset " + offset) + "; check it with `millrace aof verify`, repair it with `" + mendingCommand + "`");
+        problem
+            + " in "
+            + file
+            + (offset < 0 ? "" : " at replication offset " + offset)
+            + "; check it with `millrace aof verify`, repair it with `"
+            + mendingCommand
+            + "`");
     this.file = file;
     this.offset = offset;
     this.problem = problem;

@@ -146,7 +146,8 @@ public final class LogInspector {
     for (int i = 0; i < files.segments().size(); i++) {
       SegmentName name = files.segments().get(i);
       if (before != null && beforeEnd != name.startOffset()) {
-        String gap = "ends at " + beforeEnd + " but the next segment starts at " + name.startOffset();
+        String gap =
+            "ends at " + beforeEnd + " but the next segment starts at " + name.startOffset();
         long at = Math.min(beforeEnd, name.startOffset());
         findings.add(new Finding(before.fileName(), at, gap, false));
       }

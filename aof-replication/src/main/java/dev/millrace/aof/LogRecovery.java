@@ -392,7 +392,9 @@ final class LogRecovery {
       if (newer || kept.size() >= options.basesKept()) {
         store.delete(name.fileName());
         report.add(
-            "removed " + name + (newer ? ", which had not been adopted yet" : ", which had been replaced"));
+            "removed "
+                + name
+                + (newer ? ", which had not been adopted yet" : ", which had been replaced"));
         continue;
       }
       try (SegmentFile file = store.openToRead(name.fileName())) {

@@ -37,7 +37,10 @@ final class BlockMemory {
     long address = MMAP.call(0, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS, -1, 0);
     if (address < 0) {
       throw new OutOfMemoryError(
-          "cannot allocate " + bytes + " bytes for a backlog block: " + SystemCall.describe(address));
+          "cannot allocate "
+              + bytes
+              + " bytes for a backlog block: "
+              + SystemCall.describe(address));
     }
     MAPPED_BYTES.addAndGet(bytes);
     return address;

@@ -101,7 +101,8 @@ public final class Millrace {
   /** A Sentinel; the launcher script starts it directly too. */
   @Command(
       name = "sentinel",
-      description = "Run a Sentinel: monitor masters and fail over to a replica. Takes sentinel.conf.")
+      description =
+          "Run a Sentinel: monitor masters and fail over to a replica. Takes sentinel.conf.")
   private static final class SentinelCommand implements Callable<Integer> {
     @Unmatched private List<String> arguments = new ArrayList<>();
 
@@ -116,7 +117,9 @@ public final class Millrace {
   /** A voter; the launcher script starts it directly too. */
   @Command(
       name = "voter",
-      description = "Run a voter: one member of the Raft group that elects the leader. Takes" + " --consensus-voters host:port ….")
+      description =
+          "Run a voter: one member of the Raft group that elects the leader. Takes"
+              + " --consensus-voters host:port ….")
   private static final class VoterCommand implements Callable<Integer> {
     @Unmatched private List<String> arguments = new ArrayList<>();
 

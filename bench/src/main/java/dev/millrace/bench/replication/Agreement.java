@@ -29,7 +29,8 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Measure consensus mode: the cost of synchronous replication, and the failover time.")
+    description =
+        "Measure consensus mode: the cost of synchronous replication, and the failover time.")
 final class Agreement implements Callable<Integer> {
   private static final int VALUE_BYTES = 64;
   private static final long KEYS = 100_000;
@@ -105,7 +106,8 @@ final class Agreement implements Callable<Integer> {
           table.markdown(
               String.format(
                   Locale.ROOT,
-                  "%d clients write %d bytes each, without pipelining, with appendfsync" + " always; medians of %d rounds. %d leaders were killed.",
+                  "%d clients write %d bytes each, without pipelining, with appendfsync"
+                      + " always; medians of %d rounds. %d leaders were killed.",
                   contest.connections(),
                   VALUE_BYTES,
                   rounds,

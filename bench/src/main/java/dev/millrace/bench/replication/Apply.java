@@ -36,7 +36,10 @@ final class Apply implements Callable<Integer> {
   @Option(names = "--writes", description = "SETs missed per round.", defaultValue = "2000000")
   private int writes;
 
-  @Option(names = "--keys", description = "Number of distinct keys, chosen at random.", defaultValue = "100000")
+  @Option(
+      names = "--keys",
+      description = "Number of distinct keys, chosen at random.",
+      defaultValue = "100000")
   private int keys;
 
   @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "64")

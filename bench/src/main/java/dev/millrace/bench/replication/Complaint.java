@@ -40,7 +40,10 @@ final class Complaint implements Callable<Integer> {
       defaultValue = "100000000")
   private long writesMax;
 
-  @Option(names = "--keys", description = "Number of keys that are preloaded and then written to.", defaultValue = "1000000")
+  @Option(
+      names = "--keys",
+      description = "Number of keys that are preloaded and then written to.",
+      defaultValue = "1000000")
   private long keys;
 
   @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "500")
@@ -87,7 +90,9 @@ final class Complaint implements Callable<Integer> {
         table.markdown(
             String.format(
                 Locale.ROOT,
-                "%,.0f s of SETs at full speed, %d connections, pipeline %d, %d-byte values," + " %,d preloaded keys; a stock replica starts its full sync when the writes" + " start, over a link of %.1f MB/s; client-output-buffer-limit replica %s.",
+                "%,.0f s of SETs at full speed, %d connections, pipeline %d, %d-byte values,"
+                    + " %,d preloaded keys; a stock replica starts its full sync when the writes"
+                    + " start, over a link of %.1f MB/s; client-output-buffer-limit replica %s.",
                 seconds,
                 contest.connections(),
                 pipeline,

@@ -37,13 +37,15 @@ final class Outage implements Callable<Integer> {
 
   @Option(
       names = "--level-seconds",
-      description = "How long to wait for the replica to catch up, initially and after it reconnects.",
+      description =
+          "How long to wait for the replica to catch up, initially and after it reconnects.",
       defaultValue = "900")
   private double levelSeconds;
 
   @Option(
       names = "--replica-idle",
-      description = "Run the replica only when the CPU is otherwise idle, to simulate a separate host.")
+      description =
+          "Run the replica only when the CPU is otherwise idle, to simulate a separate host.")
   private boolean replicaIdle;
 
   @Option(
@@ -91,7 +93,9 @@ final class Outage implements Callable<Integer> {
         table.markdown(
             String.format(
                 Locale.ROOT,
-                "%,d keys of %d bytes; the replica is disconnected for %,.0f s of %,.0f" + " writes/s, the last %.0f s of them undisturbed; then it reconnects%s while" + " the writes continue. Latency is measured from each write's scheduled time.",
+                "%,d keys of %d bytes; the replica is disconnected for %,.0f s of %,.0f"
+                    + " writes/s, the last %.0f s of them undisturbed; then it reconnects%s while"
+                    + " the writes continue. Latency is measured from each write's scheduled time.",
                 dataset.keys(),
                 dataset.valueBytes(),
                 seconds,

@@ -43,7 +43,10 @@ final class SlotMove implements Callable<Integer> {
   @Option(names = "--slots", description = "Number of slots to migrate.", defaultValue = "8192")
   private int slots;
 
-  @Option(names = "--gigabytes", description = "Size of the data in those slots.", defaultValue = "2")
+  @Option(
+      names = "--gigabytes",
+      description = "Size of the data in those slots.",
+      defaultValue = "2")
   private double gigabytes;
 
   @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "1000")
@@ -68,11 +71,15 @@ final class SlotMove implements Callable<Integer> {
       names = "--kill-after",
       paramLabel = "SECONDS",
       description =
-          "Kill and restart the source this long after the migration starts; 0 means never." + " Millrace only, with appendfsync always.",
+          "Kill and restart the source this long after the migration starts; 0 means never."
+              + " Millrace only, with appendfsync always.",
       defaultValue = "0")
   private double killAfterSeconds;
 
-  @Option(names = "--redis-cli", description = "The redis-cli executable that migrates the slots on Redis.", defaultValue = "redis-cli")
+  @Option(
+      names = "--redis-cli",
+      description = "The redis-cli executable that migrates the slots on Redis.",
+      defaultValue = "redis-cli")
   private String redisCli = "redis-cli";
 
   @Mixin private final Contest contest;
@@ -108,7 +115,10 @@ final class SlotMove implements Callable<Integer> {
         table.markdown(
             String.format(
                 Locale.ROOT,
-                "%,d of %,d slots migrate with %,d keys of %d bytes and a hash of %,d" + " fields, under %,.0f writes/s to all slots. Latency is measured from each" + " write's scheduled time until the node that then owns the key acknowledges" + " it.",
+                "%,d of %,d slots migrate with %,d keys of %d bytes and a hash of %,d"
+                    + " fields, under %,.0f writes/s to all slots. Latency is measured from each"
+                    + " write's scheduled time until the node that then owns the key acknowledges"
+                    + " it.",
                 slots,
                 ClusterNodes.SLOTS,
                 keys(),
@@ -157,7 +167,8 @@ final class SlotMove implements Callable<Integer> {
         table.decimal("duration, s", (System.nanoTime() - start) / 1e9);
         report(undisturbed, writers.latencies(), table);
         table.put("writes to these slots paused, ms", held);
-        table.count("keys written meanwhile, each with its last acknowledged value", writers.take());
+        table.count(
+            "keys written meanwhile, each with its last acknowledged value", writers.take());
       }
       contest.say("%s: comparing the datasets", contender.title());
       awaitDigest(nodes, before);
@@ -172,7 +183,8 @@ final class SlotMove implements Callable<Integer> {
       String name =
           percentile == 100 ? "longest" : "p" + Double.toString(percentile).replace(".0", "");
       table.decimal(name + " undisturbed, ms", undisturbed.getValueAtPercentile(percentile) / 1e3);
-      table.decimal(name + " during the migration, ms", moving.getValueAtPercentile(percentile) / 1e3);
+      table.decimal(
+          name + " during the migration, ms", moving.getValueAtPercentile(percentile) / 1e3);
     }
   }
 

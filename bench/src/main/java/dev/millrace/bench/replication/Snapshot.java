@@ -35,10 +35,7 @@ final class Snapshot implements Callable<Integer> {
       defaultValue = "15")
   private double warmSeconds;
 
-  @Option(
-      names = "--save-seconds",
-      description = "Timeout for a snapshot.",
-      defaultValue = "600")
+  @Option(names = "--save-seconds", description = "Timeout for a snapshot.", defaultValue = "600")
   private double saveSeconds;
 
   @Mixin private final LoadedDataset dataset = new LoadedDataset();
@@ -59,7 +56,8 @@ final class Snapshot implements Callable<Integer> {
         table.markdown(
             String.format(
                 Locale.ROOT,
-                "BGSAVE of %,d keys of %d bytes under %,.0f writes/s, after %.0f s" + " undisturbed. Latency is measured from each write's scheduled time.",
+                "BGSAVE of %,d keys of %d bytes under %,.0f writes/s, after %.0f s"
+                    + " undisturbed. Latency is measured from each write's scheduled time.",
                 dataset.keys(),
                 dataset.valueBytes(),
                 dataset.rate(),

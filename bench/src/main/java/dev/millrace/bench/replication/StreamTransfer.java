@@ -39,7 +39,8 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Compare reading a replication stream by PSYNC with a bare sendfile of its segment files.")
+    description =
+        "Compare reading a replication stream by PSYNC with a bare sendfile of its segment files.")
 final class StreamTransfer implements Callable<Integer> {
   private static final int READ_BYTES = 1 << 20;
   private static final int KEYS = 1000;
@@ -104,8 +105,7 @@ final class StreamTransfer implements Callable<Integer> {
       table.decimal("bare sendfile", megabytesPerSecond(bytes, median(bareNanos)));
       table.decimal("PSYNC", megabytesPerSecond(bytes, median(psyncNanos)));
       table.decimal(
-          "first PSYNC, which verifies the segment checksums",
-          megabytesPerSecond(bytes, first));
+          "first PSYNC, which verifies the segment checksums", megabytesPerSecond(bytes, first));
       Arrays.sort(ratios);
       contest.print(
           table.markdown(

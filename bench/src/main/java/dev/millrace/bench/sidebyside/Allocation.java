@@ -38,15 +38,24 @@ public final class Allocation implements Callable<Integer> {
   private static final Pattern THREAD =
       Pattern.compile("^\"([^\"]+)\".* allocated=([0-9.]+)([KMG]?)", Pattern.MULTILINE);
 
-  @Option(names = "--tests", split = ",", description = "The workloads to run.", defaultValue = "set,get")
+  @Option(
+      names = "--tests",
+      split = ",",
+      description = "The workloads to run.",
+      defaultValue = "set,get")
   private List<String> tests;
 
-  @Option(names = "--pipelines", split = ",", description = "Pipeline depths.", defaultValue = "1,16,64")
+  @Option(
+      names = "--pipelines",
+      split = ",",
+      description = "Pipeline depths.",
+      defaultValue = "1,16,64")
   private List<Integer> pipelines;
 
   @Option(
       names = "--requests",
-      description = "Requests per workload at pipeline 1; up to eight times as many with deeper pipelines.",
+      description =
+          "Requests per workload at pipeline 1; up to eight times as many with deeper pipelines.",
       defaultValue = "400000")
   private long requests;
 

@@ -115,7 +115,10 @@ public final class CollectionMemory implements Callable<Integer> {
       defaultValue = "1000000")
   private long collections;
 
-  @Option(names = "--members", description = "Number of members in each large collection.", defaultValue = "5000000")
+  @Option(
+      names = "--members",
+      description = "Number of members in each large collection.",
+      defaultValue = "5000000")
   private long members;
 
   @Option(

@@ -34,7 +34,11 @@ final class Report {
 
   /** A run that is over only once the replicas have all of it. */
   void addLevel(Load load, Work work, Contender contender, Sample sample) {
-    add(samples, new Run(load.title() + ", until the replicas have caught up", work), contender, sample);
+    add(
+        samples,
+        new Run(load.title() + ", until the replicas have caught up", work),
+        contender,
+        sample);
   }
 
   void addAtRate(Work work, double perSecond, Contender contender, Sample sample) {

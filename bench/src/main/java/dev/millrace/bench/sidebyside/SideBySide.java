@@ -60,7 +60,8 @@ public final class SideBySide implements Callable<Integer> {
   @Option(
       names = "--starts",
       description =
-          "How many times all servers are started and warmed up, each time for a share of" + " the rounds, because JVM speed varies from start to start.",
+          "How many times all servers are started and warmed up, each time for a share of"
+              + " the rounds, because JVM speed varies from start to start.",
       defaultValue = "1")
   private int starts;
 
@@ -68,7 +69,8 @@ public final class SideBySide implements Callable<Integer> {
       names = "--tests",
       split = ",",
       description =
-          "set, get, incr, mset, lpush, rpop, hset, sadd, zadd, xadd; with --load own also" + " mset100, mget100 (100 keys each) and cache (four GETs per SET with an expiry).",
+          "set, get, incr, mset, lpush, rpop, hset, sadd, zadd, xadd; with --load own also"
+              + " mset100, mget100 (100 keys each) and cache (four GETs per SET with an expiry).",
       defaultValue = "set,get")
   private List<String> tests;
 
@@ -81,14 +83,21 @@ public final class SideBySide implements Callable<Integer> {
 
   @Option(
       names = "--requests",
-      description = "Requests per run at pipeline 1; up to eight times as many with deeper pipelines.",
+      description =
+          "Requests per run at pipeline 1; up to eight times as many with deeper pipelines.",
       defaultValue = "200000")
   private long requests;
 
-  @Option(names = "--connections", description = "Number of concurrent clients.", defaultValue = "50")
+  @Option(
+      names = "--connections",
+      description = "Number of concurrent clients.",
+      defaultValue = "50")
   private int connections;
 
-  @Option(names = "--keys", description = "Number of distinct keys, chosen at random.", defaultValue = "100000")
+  @Option(
+      names = "--keys",
+      description = "Number of distinct keys, chosen at random.",
+      defaultValue = "100000")
   private long keys;
 
   @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "64")
@@ -106,7 +115,8 @@ public final class SideBySide implements Callable<Integer> {
   @Option(
       names = "--replicas",
       description =
-          "Number of stock replicas attached to each server. Also reports the throughput" + " measured until the replicas have caught up.",
+          "Number of stock replicas attached to each server. Also reports the throughput"
+              + " measured until the replicas have caught up.",
       defaultValue = "0")
   private int replicas;
 
@@ -118,13 +128,16 @@ public final class SideBySide implements Callable<Integer> {
       defaultValue = OWN)
   private List<String> loads;
 
-  @Option(names = "--tls", description = "Connect clients over TLS. Requires --load redis-benchmark.")
+  @Option(
+      names = "--tls",
+      description = "Connect clients over TLS. Requires --load redis-benchmark.")
   private boolean tls;
 
   @Option(
       names = "--constant-rate",
       description =
-          "Also measure latency at this fraction of the first other server's throughput," + " from each request's scheduled time; 0 disables it.",
+          "Also measure latency at this fraction of the first other server's throughput,"
+              + " from each request's scheduled time; 0 disables it.",
       defaultValue = "0")
   private double constantRate;
 
@@ -160,12 +173,11 @@ public final class SideBySide implements Callable<Integer> {
 
   @Option(
       names = "--also",
-      description = "An additional server, TITLE=PATH, that accepts redis-server's directives. Repeatable.")
+      description =
+          "An additional server, TITLE=PATH, that accepts redis-server's directives. Repeatable.")
   private List<String> also = List.of();
 
-  @Option(
-      names = "--clusters",
-      description = "Also run each server as a single-node cluster.")
+  @Option(names = "--clusters", description = "Also run each server as a single-node cluster.")
   private boolean clusters;
 
   @Option(
@@ -207,7 +219,8 @@ public final class SideBySide implements Callable<Integer> {
     }
     if (tls && (loads.contains(OWN) || constantRate > 0 || clusters)) {
       throw refused(
-          "--tls requires --load redis-benchmark, and cannot be combined with" + " --constant-rate or --clusters");
+          "--tls requires --load redis-benchmark, and cannot be combined with"
+              + " --constant-rate or --clusters");
     }
     List<Contender> servers = tls ? TlsServers.of(servers()) : servers();
     List<Contender> contenders = withResponder(withClusters(servers));
@@ -465,7 +478,8 @@ public final class SideBySide implements Callable<Integer> {
     lines.add("");
     lines.add(
         String.format(
-            "%d rounds (A B A B …); starts: %d, each followed by unmeasured warm-up rounds" + " for the JIT compiler: %d;",
+            "%d rounds (A B A B …); starts: %d, each followed by unmeasured warm-up rounds"
+                + " for the JIT compiler: %d;",
             roundsDone, starts, warmup));
     lines.add(
         String.format(
@@ -481,7 +495,8 @@ public final class SideBySide implements Callable<Integer> {
         "Figures are medians over rounds; ratios are Millrace / the other within a round, then the"
             + " median.");
     lines.add(
-        "Higher is better for requests, lower for CPU time (user and system, all threads)" + " and memory.");
+        "Higher is better for requests, lower for CPU time (user and system, all threads)"
+            + " and memory.");
     lines.add("");
     lines.add(
         String.format(

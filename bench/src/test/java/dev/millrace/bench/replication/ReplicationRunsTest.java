@@ -119,8 +119,7 @@ class ReplicationRunsTest {
         column(run("transfer --gigabytes 0.02 --rounds 2 --millrace aof-segment-size=8mb"), "MB/s");
     assertThat(number(speeds, "bare sendfile")).isPositive();
     assertThat(number(speeds, "PSYNC")).isPositive();
-    assertThat(number(speeds, "first PSYNC, which verifies the segment checksums"))
-        .isPositive();
+    assertThat(number(speeds, "first PSYNC, which verifies the segment checksums")).isPositive();
   }
 
   @Test
@@ -133,7 +132,8 @@ class ReplicationRunsTest {
     for (Map<String, String> each :
         List.of(column(both, MILLRACE), column(both, REDIS), column(killed, "Millrace, killed"))) {
       assertThat(each).containsEntry("the dataset, before and after", "equal");
-      assertThat(number(each, "keys written meanwhile, each with its last acknowledged value")).isPositive();
+      assertThat(number(each, "keys written meanwhile, each with its last acknowledged value"))
+          .isPositive();
       assertThat(number(each, "longest during the migration, ms"))
           .isGreaterThanOrEqualTo(number(each, "p50 during the migration, ms"));
     }

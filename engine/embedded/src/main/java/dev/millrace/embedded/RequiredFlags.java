@@ -27,7 +27,9 @@ final class RequiredFlags {
     all.add("--sun-misc-unsafe-memory-access=allow");
     if (missing) {
       throw new IllegalStateException(
-          "Millrace needs these JVM flags (in Maven, put them in <argLine> of" + " maven-surefire-plugin): " + String.join(" ", all));
+          "Millrace needs these JVM flags (in Maven, put them in <argLine> of"
+              + " maven-surefire-plugin): "
+              + String.join(" ", all));
     }
   }
 }

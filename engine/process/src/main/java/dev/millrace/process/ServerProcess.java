@@ -169,7 +169,11 @@ public class ServerProcess implements AutoCloseable {
     while (!answers() || !process.isAlive()) {
       if (process.waitFor(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
         throw new IOException(
-            name + " did not start; it exited with status " + process.exitValue() + ":\n" + lastLines());
+            name
+                + " did not start; it exited with status "
+                + process.exitValue()
+                + ":\n"
+                + lastLines());
       }
       if (System.nanoTime() > deadline) {
         throw new IOException(name + " does not respond:\n" + lastLines());

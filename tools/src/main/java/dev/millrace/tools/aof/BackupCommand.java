@@ -23,8 +23,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "backup",
     description = {
-      "Back up a server continuously: copy its dataset, then follow its replication stream" + " until stopped, so that the backup lags by about one second. A restarted backup" + " resumes where it stopped. Works with Millrace, Redis and Valkey, and keeps no" + " dataset in memory.",
-      "The backup is a data directory: a server can start from it, and `millrace restore`" + " and `history` can read it."
+      "Back up a server continuously: copy its dataset, then follow its replication stream"
+          + " until stopped, so that the backup lags by about one second. A restarted backup"
+          + " resumes where it stopped. Works with Millrace, Redis and Valkey, and keeps no"
+          + " dataset in memory.",
+      "The backup is a data directory: a server can start from it, and `millrace restore`"
+          + " and `history` can read it."
     },
     mixinStandardHelpOptions = true,
     sortOptions = false)
@@ -35,7 +39,10 @@ public final class BackupCommand implements Callable<Integer> {
 
   private final Screen screen;
 
-  @Parameters(index = "0", paramLabel = "HOST:PORT", description = "The server to back up: a master or a replica.")
+  @Parameters(
+      index = "0",
+      paramLabel = "HOST:PORT",
+      description = "The server to back up: a master or a replica.")
   private String server = "";
 
   @Parameters(
@@ -46,7 +53,8 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Option(
       names = "--once",
-      description = "Exit once the backup has caught up with the offset the server had at the start.")
+      description =
+          "Exit once the backup has caught up with the offset the server had at the start.")
   private boolean once;
 
   @Mixin private final Login login = new Login();
@@ -151,6 +159,9 @@ public final class BackupCommand implements Callable<Integer> {
     LogDirectory log = LogDirectory.find(data.resolve("appendonlydir"));
     Path aside = log.path().resolveSibling(log.path().getFileName() + "-up-to-" + log.end());
     Files.move(log.path(), aside);
-    screen.say("the server refused a partial resync, so a new backup starts; the old one was moved" + " to " + aside);
+    screen.say(
+        "the server refused a partial resync, so a new backup starts; the old one was moved"
+            + " to "
+            + aside);
   }
 }

@@ -37,7 +37,8 @@ final class DumpCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "DIR",
       description =
-          "The server's data directory, its AOF directory (appendonlydir), or one of the" + " cut-*.aof files, which hold discarded writes.")
+          "The server's data directory, its AOF directory (appendonlydir), or one of the"
+              + " cut-*.aof files, which hold discarded writes.")
   private Path directory = Path.of("");
 
   @Option(

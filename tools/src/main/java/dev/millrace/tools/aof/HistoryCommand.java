@@ -24,7 +24,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "history",
     description = {
-      "List the commands in an AOF that changed a key, each with its replication offset, the" + " time by which it was written, and its database. Commands appear as they were" + " replicated: an expiry as DEL, a script as the commands it ran.",
+      "List the commands in an AOF that changed a key, each with its replication offset, the"
+          + " time by which it was written, and its database. Commands appear as they were"
+          + " replicated: an expiry as DEL, a script as the commands it ran.",
       "Pass an offset to `millrace restore --to` to get the key as it was before that command."
     },
     mixinStandardHelpOptions = true)

@@ -96,7 +96,8 @@ final class InspectCommand implements Callable<Integer> {
 
   private void printNotes(LogDirectory.Notes notes) {
     if (!notes.complaint().isEmpty()) {
-      out.println("Ledger    " + notes.complaint() + ": timestamps, checksums and history are unavailable");
+      out.println(
+          "Ledger    " + notes.complaint() + ": timestamps, checksums and history are unavailable");
       return;
     }
     ReplicationHistory history = null;
@@ -200,8 +201,7 @@ final class InspectCommand implements Callable<Integer> {
           end == null
               ? ""
               : "; %s after %d bytes and %d ms"
-                  .formatted(
-                      end.complete() ? "done" : "aborted", end.bytes(), end.micros() / 1000);
+                  .formatted(end.complete() ? "done" : "aborted", end.bytes(), end.micros() / 1000);
       out.println("  " + Moment.of(resync.millis()) + "  " + resync.decision() + became);
     }
   }

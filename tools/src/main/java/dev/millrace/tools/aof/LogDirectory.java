@@ -53,7 +53,10 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
     found.sort(null);
     if (found.isEmpty()) {
       throw new IOException(
-          given + " contains no AOF: no segment file such as " + new SegmentName(0) + " in it or in a direct subdirectory");
+          given
+              + " contains no AOF: no segment file such as "
+              + new SegmentName(0)
+              + " in it or in a direct subdirectory");
     }
     if (found.size() > 1) {
       throw new IOException(given + " contains several AOFs; specify one of them: " + found);

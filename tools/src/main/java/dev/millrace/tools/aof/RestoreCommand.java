@@ -37,7 +37,9 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "restore",
     description = {
-      "Point-in-time recovery: restore the dataset as of any moment since the AOF's oldest" + " base. Restores everything into a new data directory, or selected keys into a running" + " server, whose other keys are left unchanged."
+      "Point-in-time recovery: restore the dataset as of any moment since the AOF's oldest"
+          + " base. Restores everything into a new data directory, or selected keys into a running"
+          + " server, whose other keys are left unchanged."
     },
     mixinStandardHelpOptions = true,
     sortOptions = false)
@@ -64,8 +66,10 @@ public final class RestoreCommand implements Callable<Integer> {
       names = "--to",
       paramLabel = "MOMENT",
       description = {
-        "A replication offset, as `millrace history` prints it (the command that starts" + " there is excluded),",
-        "or a local time such as \"2026-01-31 18:30:00\" (the restore ends up to one second" + " earlier, or more for older times). Default: the end of the AOF."
+        "A replication offset, as `millrace history` prints it (the command that starts"
+            + " there is excluded),",
+        "or a local time such as \"2026-01-31 18:30:00\" (the restore ends up to one second"
+            + " earlier, or more for older times). Default: the end of the AOF."
       })
   private @Nullable String moment;
 
@@ -127,7 +131,9 @@ public final class RestoreCommand implements Callable<Integer> {
     try {
       return log.writtenBy(Moment.lastMillisOf(moment));
     } catch (DateTimeException e) {
-      throw misunderstood("--to must be a replication offset or a time such as \"2026-01-31 18:30:00\", not " + moment);
+      throw misunderstood(
+          "--to must be a replication offset or a time such as \"2026-01-31 18:30:00\", not "
+              + moment);
     }
   }
 

@@ -28,7 +28,8 @@ import picocli.CommandLine.Spec;
     name = "truncate",
     description = {
       "Permanently discard the AOF from OFFSET on, or everything written after TIME.",
-      "A server can then start from what remains. Stop the server first. If in doubt, copy" + " the directory before truncating."
+      "A server can then start from what remains. Stop the server first. If in doubt, copy"
+          + " the directory before truncating."
     },
     mixinStandardHelpOptions = true)
 final class TruncateCommand implements Callable<Integer> {
@@ -87,7 +88,10 @@ final class TruncateCommand implements Callable<Integer> {
     try {
       return Moment.lastMillisOf(text);
     } catch (DateTimeException e) {
-      throw misunderstood("--time must be a time such as \"2026-01-31 18:30:00\" or Unix time in seconds," + " not " + text);
+      throw misunderstood(
+          "--time must be a time such as \"2026-01-31 18:30:00\" or Unix time in seconds,"
+              + " not "
+              + text);
     }
   }
 
@@ -108,7 +112,11 @@ final class TruncateCommand implements Callable<Integer> {
             System::currentTimeMillis,
             offset);
     out.println(
-        "The AOF now ends at replication offset " + end + "; " + (before - end) + " bytes were discarded.");
+        "The AOF now ends at replication offset "
+            + end
+            + "; "
+            + (before - end)
+            + " bytes were discarded.");
     if (end < offset) {
       out.println("(" + end + " is the end of the last complete command before " + offset + ")");
     }

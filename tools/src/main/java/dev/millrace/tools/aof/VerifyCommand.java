@@ -49,7 +49,10 @@ final class VerifyCommand implements Callable<Integer> {
     List<BaseInfo> bases = inspector.bases();
     out.println("Log  " + log.path());
     if (!notes.complaint().isEmpty()) {
-      out.println("     " + notes.complaint() + ": checking only that commands are complete, not checksums");
+      out.println(
+          "     "
+              + notes.complaint()
+              + ": checking only that commands are complete, not checksums");
     }
     List<Finding> findings = new ArrayList<>(inspector.verify());
     for (BaseInfo base : bases) {
@@ -66,7 +69,14 @@ final class VerifyCommand implements Callable<Integer> {
     }
     long bytes = segments.stream().mapToLong(s -> s.segment().range().lengthBytes()).sum();
     out.println(
-        "Intact: " + bases.size() + (bases.size() == 1 ? " base, " : " bases, ") + segments.size() + (segments.size() == 1 ? " segment, " : " segments, ") + bytes + " bytes of stream" + (findings.isEmpty() ? "." : "; the next start truncates the torn tail."));
+        "Intact: "
+            + bases.size()
+            + (bases.size() == 1 ? " base, " : " bases, ")
+            + segments.size()
+            + (segments.size() == 1 ? " segment, " : " segments, ")
+            + bytes
+            + " bytes of stream"
+            + (findings.isEmpty() ? "." : "; the next start truncates the torn tail."));
     return CommandLine.ExitCode.OK;
   }
 
@@ -97,11 +107,16 @@ final class VerifyCommand implements Callable<Integer> {
     if (firstNeeded != null) {
       long end = segments.isEmpty() ? 0 : segments.getLast().segment().range().end();
       out.println(
-          "To discard the AOF from there on (" + Math.max(0, end - firstNeeded.offset()) + " bytes), stop the server and run:");
+          "To discard the AOF from there on ("
+              + Math.max(0, end - firstNeeded.offset())
+              + " bytes), stop the server and run:");
       out.println("  millrace aof truncate " + log.path() + " " + firstNeeded.offset());
     } else if (first != null) {
       out.println(
-          "The corruption is before the base at " + base + ": the server starts without that part and never serves it; a replica that needs" + " it gets a full sync.");
+          "The corruption is before the base at "
+              + base
+              + ": the server starts without that part and never serves it; a replica that needs"
+              + " it gets a full sync.");
     }
     if (damage.stream().anyMatch(f -> SegmentName.parse(f.file()).isEmpty())) {
       out.println("A corrupt base or manifest can only be restored from a backup.");

@@ -25,7 +25,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "compare",
     description = {
-      "Check that a master and its replica hold the same data at one replication offset, or" + " name a key that differs. Two Millrace servers keep serving meanwhile. A stock server" + " is compared by DEBUG DIGEST, which requires that writes are paused."
+      "Check that a master and its replica hold the same data at one replication offset, or"
+          + " name a key that differs. Two Millrace servers keep serving meanwhile. A stock server"
+          + " is compared by DEBUG DIGEST, which requires that writes are paused."
     },
     mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
@@ -83,7 +85,8 @@ public final class CompareCommand implements Callable<Integer> {
         out.printf("the keys of part %d became equal by offset %d%n", part, some.one.offset());
       } else {
         out.printf(
-            "at offset %d the first differing key in part %d is %s: %s on the first server," + " %s on the second%n",
+            "at offset %d the first differing key in part %d is %s: %s on the first server,"
+                + " %s on the second%n",
             some.one.offset(), part, key, told(some.one, key), told(some.other, key));
       }
       return DIFFERENT;
@@ -96,7 +99,8 @@ public final class CompareCommand implements Callable<Integer> {
       out.printf("equal at offset %d: DEBUG DIGEST %s%n", found.offset(), found.one());
     } else {
       out.printf(
-          "different at offset %d: DEBUG DIGEST %s on the first server, %s on the second." + " Finding the keys that differ requires two Millrace servers%n",
+          "different at offset %d: DEBUG DIGEST %s on the first server, %s on the second."
+              + " Finding the keys that differ requires two Millrace servers%n",
           found.offset(), found.one(), found.other());
     }
     return equal ? CommandLine.ExitCode.OK : DIFFERENT;
@@ -126,7 +130,8 @@ public final class CompareCommand implements Callable<Integer> {
   private static Pair ask(RespConnection one, RespConnection other, String... detail)
       throws IOException, InterruptedException {
     long lead = 0;
-    IOException last = new IOException("could not get a digest from both servers at the same offset");
+    IOException last =
+        new IOException("could not get a digest from both servers at the same offset");
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
       long offset = Math.max(offset(one), offset(other)) + lead;
       send(one, offset, detail);

@@ -76,7 +76,8 @@ final class StockComparison {
       server.value();
     } catch (IOException e) {
       throw new IOException(
-          "a server other than Millrace can be compared only by DEBUG DIGEST, and " + e.getMessage(),
+          "a server other than Millrace can be compared only by DEBUG DIGEST, and "
+              + e.getMessage(),
           e);
     }
   }

@@ -128,7 +128,8 @@ final class ClusterDemo {
     screen.say(
         format(
             ROOT,
-            "3. %d clients deposit into random accounts and wait for a replica's" + " acknowledgement (%d s).",
+            "3. %d clients deposit into random accounts and wait for a replica's"
+                + " acknowledgement (%d s).",
             CLIENTS,
             calmSeconds));
     // What only the first writes pay for is not what is measured.
@@ -142,8 +143,7 @@ final class ClusterDemo {
     DemoCluster.Node target = cluster.master(1);
     String last = Integer.toString(slots - 1);
     screen.say(
-        format(
-            ROOT, "4. Migrate %d slots to another master, by sending it this command:", slots));
+        format(ROOT, "4. Migrate %d slots to another master, by sending it this command:", slots));
     screen.say("   CLUSTER MIGRATION IMPORT 0 " + last);
     begin("during slot migration");
     long began = System.nanoTime();
@@ -162,7 +162,8 @@ final class ClusterDemo {
           screen.say(
               format(
                   ROOT,
-                  "   Migrated in %.1f s. Writes to these slots paused for %s ms; other" + " writes did not pause.",
+                  "   Migrated in %.1f s. Writes to these slots paused for %s ms; other"
+                      + " writes did not pause.",
                   secondsSince(began),
                   field(fields, "write_pause_ms")));
         }

@@ -19,7 +19,8 @@ import picocli.CommandLine.ParameterException;
     name = "cluster-demo",
     description = {
       "Show a six-node cluster serving clients through a slot migration and a failover.",
-      "Clients write continuously and count the acknowledged writes; at the end none may be" + " missing. Everything runs in a temporary directory."
+      "Clients write continuously and count the acknowledged writes; at the end none may be"
+          + " missing. Everything runs in a temporary directory."
     },
     mixinStandardHelpOptions = true)
 public final class ClusterDemoCommand implements Callable<Integer> {
@@ -42,7 +43,8 @@ public final class ClusterDemoCommand implements Callable<Integer> {
   @Option(
       names = "--calm-seconds",
       paramLabel = "N",
-      description = "How long to measure the clients before the migration (default: ${DEFAULT-VALUE}).")
+      description =
+          "How long to measure the clients before the migration (default: ${DEFAULT-VALUE}).")
   private int calmSeconds = 4;
 
   @Mixin private DemoPlace place = new DemoPlace();

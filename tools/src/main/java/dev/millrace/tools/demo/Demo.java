@@ -258,7 +258,9 @@ final class Demo {
     awaitLevel(toMaster, toReplica, began + PATIENCE_NANOS);
     screen.say(
         format(
-            ROOT, "   The replica was empty, so it needed one initial full sync: %.1f s.", secondsSince(began)));
+            ROOT,
+            "   The replica was empty, so it needed one initial full sync: %.1f s.",
+            secondsSince(began)));
   }
 
   private static void awaitLevel(RespConnection toMaster, RespConnection toReplica, long deadline)
@@ -322,7 +324,8 @@ final class Demo {
     screen.say(
         format(
             ROOT,
-            "5. A client sends %d writes/s (baseline measured for %d s); then the replica" + " reconnects.",
+            "5. A client sends %d writes/s (baseline measured for %d s); then the replica"
+                + " reconnects.",
             sizes.writesPerSecond(),
             sizes.calmSeconds()));
     try (WriteLoad load =

@@ -21,7 +21,9 @@ import picocli.CommandLine.ParameterException;
     name = "demo",
     description = {
       "Show a replica catching up from the AOF on disk.",
-      "The replica, a stock redis-server, is disconnected while far more is written than the" + " in-memory backlog holds. It reconnects and needs no full sync. Everything runs in a" + " temporary directory."
+      "The replica, a stock redis-server, is disconnected while far more is written than the"
+          + " in-memory backlog holds. It reconnects and needs no full sync. Everything runs in a"
+          + " temporary directory."
     },
     mixinStandardHelpOptions = true)
 public final class DemoCommand implements Callable<Integer> {
@@ -57,14 +59,17 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--calm-seconds",
       paramLabel = "N",
-      description = "How long to measure the writer before the replica reconnects (default:" + " ${DEFAULT-VALUE}).")
+      description =
+          "How long to measure the writer before the replica reconnects (default:"
+              + " ${DEFAULT-VALUE}).")
   private int calmSeconds = 4;
 
   @Option(
       names = "--transfer-rate-mb",
       paramLabel = "MB",
       description =
-          "repl-transfer-max-rate of the master, in 2^20 bytes per second; 0 means unlimited" + " (default: ${DEFAULT-VALUE}).")
+          "repl-transfer-max-rate of the master, in 2^20 bytes per second; 0 means unlimited"
+              + " (default: ${DEFAULT-VALUE}).")
   private int transferMegabytes = 32;
 
   @Mixin private DemoPlace place = new DemoPlace();

@@ -9,7 +9,8 @@ final class DemoPlace {
   @Option(
       names = "--dir",
       paramLabel = "DIR",
-      description = "Where to create the temporary directory (default: the system's temporary directory).")
+      description =
+          "Where to create the temporary directory (default: the system's temporary directory).")
   private Path parent = Path.of(System.getProperty("java.io.tmpdir", "/tmp"));
 
   @Option(names = "--keep", description = "Keep the files, for use with `aof inspect`.")
@@ -29,7 +30,12 @@ final class DemoPlace {
     long room = parent.toFile().getUsableSpace();
     if (room < neededBytes) {
       throw new IOException(
-          parent + " has " + room / 1_000_000 + " MB free, but the demo needs " + neededBytes / 1_000_000 + " MB: choose another directory with --dir, or smaller sizes");
+          parent
+              + " has "
+              + room / 1_000_000
+              + " MB free, but the demo needs "
+              + neededBytes / 1_000_000
+              + " MB: choose another directory with --dir, or smaller sizes");
     }
     return new DemoDirectory(parent, keep);
   }

@@ -114,11 +114,19 @@ public final class BloomCommands implements CommandGroup {
                 item.after("ITEMS").multiple())
             .handledBy(this::insert));
     table.add(
-        read("bf.exists", 3, "Checks whether an item may exist in a Bloom filter.", "O(K) in the number of hashes.")
+        read(
+                "bf.exists",
+                3,
+                "Checks whether an item may exist in a Bloom filter.",
+                "O(K) in the number of hashes.")
             .arguments(Argument.key("key"), item)
             .handledBy(call -> exists(call, false)));
     table.add(
-        read("bf.mexists", -3, "Checks whether each of several items may exist in a Bloom filter.", "O(K*N)")
+        read(
+                "bf.mexists",
+                -3,
+                "Checks whether each of several items may exist in a Bloom filter.",
+                "O(K*N)")
             .arguments(Argument.key("key"), item.multiple())
             .handledBy(call -> exists(call, true)));
     table.add(

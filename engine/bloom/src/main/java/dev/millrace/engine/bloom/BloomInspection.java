@@ -47,7 +47,8 @@ final class BloomInspection implements CommandGroup {
   public void declare(CommandTable table) {
     Argument iterator = Argument.of("iterator", "integer");
     table.add(
-        BloomCommands.read("bf.info", -2, "Returns information about a Bloom filter's size.", "O(1)")
+        BloomCommands.read(
+                "bf.info", -2, "Returns information about a Bloom filter's size.", "O(1)")
             .arguments(
                 Argument.key("key"),
                 Argument.oneOf(
@@ -60,15 +61,24 @@ final class BloomInspection implements CommandGroup {
                     .optional())
             .handledBy(this::info));
     table.add(
-        BloomCommands.read("bf.debug", 2, "Returns debug information about each sub-filter.", "O(N) in the number of sub-filters.")
+        BloomCommands.read(
+                "bf.debug",
+                2,
+                "Returns debug information about each sub-filter.",
+                "O(N) in the number of sub-filters.")
             .arguments(Argument.key("key"))
             .handledBy(this::debug));
     table.add(
-        BloomCommands.read("bf.scandump", 3, "Returns one chunk of an incremental dump of a Bloom filter.", "O(N)")
+        BloomCommands.read(
+                "bf.scandump",
+                3,
+                "Returns one chunk of an incremental dump of a Bloom filter.",
+                "O(N)")
             .arguments(Argument.key("key"), iterator)
             .handledBy(this::scanDump));
     table.add(
-        BloomCommands.write("bf.loadchunk", 4, "Restores one chunk returned by BF.SCANDUMP.", "O(N)")
+        BloomCommands.write(
+                "bf.loadchunk", 4, "Restores one chunk returned by BF.SCANDUMP.", "O(N)")
             .arguments(Argument.key("key"), iterator, Argument.of("data", "string"))
             .handledBy(this::loadChunk));
   }

@@ -191,7 +191,12 @@ final class ChangeStream implements AutoCloseable {
     long held = log.held().start();
     if (first > 1 && first < held) {
       throw new RefusedException(
-          "the AOF starts at offset " + held + ", and " + who + " is before that: the changes in between are lost to this reader. Read from 0 to" + " continue at the oldest retained change");
+          "the AOF starts at offset "
+              + held
+              + ", and "
+              + who
+              + " is before that: the changes in between are lost to this reader. Read from 0 to"
+              + " continue at the oldest retained change");
     }
     boolean _ = layout.layFrom(first, Long.MAX_VALUE, count);
   }
@@ -203,7 +208,9 @@ final class ChangeStream implements AutoCloseable {
     if (Words.text(id).equals(">")) {
       if (groups.pending(group) >= PENDING_MAX) {
         throw new RefusedException(
-            "the group has " + PENDING_MAX + " unacknowledged changes: XACK them, or read with NOACK");
+            "the group has "
+                + PENDING_MAX
+                + " unacknowledged changes: XACK them, or read with NOACK");
       }
       layFrom(groups.last(group) + 1, about.count(), "the group's last delivered ID");
       return words;
@@ -230,7 +237,10 @@ final class ChangeStream implements AutoCloseable {
   private static void requireAll(Words about, boolean all) throws RefusedException {
     if (!all) {
       throw new RefusedException(
-          "this range exceeds the limit of " + Layout.ENTRIES_MAX + " changes or 16 MB per reply: " + (about.count() == 0 ? "use COUNT" : "use a lower COUNT"));
+          "this range exceeds the limit of "
+              + Layout.ENTRIES_MAX
+              + " changes or 16 MB per reply: "
+              + (about.count() == 0 ? "use COUNT" : "use a lower COUNT"));
     }
   }
 

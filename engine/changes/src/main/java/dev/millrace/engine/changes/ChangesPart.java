@@ -35,8 +35,7 @@ public final class ChangesPart implements ServerPart {
       return;
     }
     if (!config.persistence.appendonly.value()) {
-      throw new IOException(
-          "change-stream-key requires the AOF: set appendonly yes");
+      throw new IOException("change-stream-key requires the AOF: set appendonly yes");
     }
     interceptor = new Interceptor(key.bytes());
   }

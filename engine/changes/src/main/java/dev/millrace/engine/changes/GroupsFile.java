@@ -40,7 +40,8 @@ final class GroupsFile {
     int lineEnd = Words.text(content).indexOf('\n');
     String line = lineEnd < 0 ? "" : Words.text(Arrays.copyOf(content, lineEnd));
     if (!line.startsWith(HEADER)) {
-      throw new IOException(file + " is not a consumer group file in a format this version supports");
+      throw new IOException(
+          file + " is not a consumer group file in a format this version supports");
     }
     String problem = stream.restore(Arrays.copyOfRange(content, lineEnd + 1, content.length));
     if (!problem.isEmpty()) {

@@ -114,7 +114,9 @@ final class Interceptor {
 
   private void refuseToCount(Call call) {
     throw new CommandError(
-        "ERR " + shown() + " is generated from the AOF on demand, so its length is unknown; see INFO changes");
+        "ERR "
+            + shown()
+            + " is generated from the AOF on demand, so its length is unknown; see INFO changes");
   }
 
   private void ask(Call call) {

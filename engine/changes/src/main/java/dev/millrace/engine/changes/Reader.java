@@ -206,10 +206,15 @@ final class Reader implements AutoCloseable {
     }
     if (id != null && !isKnown(log.history(), id)) {
       // What they have read is no place in this stream: twice is better than not at all.
-      LOG.info("The replication history has changed: the change stream's consumer groups of" + " history {} restart from the beginning", id);
+      LOG.info(
+          "The replication history has changed: the change stream's consumer groups of"
+              + " history {} restart from the beginning",
+          id);
       boolean _ = stream.groups().setBackTo(0);
     } else if (stream.groups().setBackTo(log.writtenOffset())) {
-      LOG.warn("Consumer groups had read changes that the AOF has since lost; they continue from" + " the end of the AOF");
+      LOG.warn(
+          "Consumer groups had read changes that the AOF has since lost; they continue from"
+              + " the end of the AOF");
     }
     session = opened;
     if (!stream.groups().all().isEmpty()) {

@@ -173,8 +173,7 @@ public final class RdbReader implements AutoCloseable {
     }
     if (number < 1 || RdbFormat.isOfValkey(number) != magic.equals(RdbFormat.MAGIC_OF_VALKEY)) {
       throw new RdbFormatException(
-          "unsupported RDB version %d with signature %s".formatted(number, magic),
-          magic.length());
+          "unsupported RDB version %d with signature %s".formatted(number, magic), magic.length());
     }
     version = number;
   }
@@ -219,7 +218,8 @@ public final class RdbReader implements AutoCloseable {
     long index = in.readLength("a database number");
     if (index >= databases) {
       throw new RdbFormatException(
-          "database %d is out of range: %d databases are configured".formatted(index, databases), at);
+          "database %d is out of range: %d databases are configured".formatted(index, databases),
+          at);
     }
     entry.database((int) index);
   }
@@ -270,8 +270,7 @@ public final class RdbReader implements AutoCloseable {
     long stored = in.readLong("the checksum");
     if (checksum && stored != 0 && stored != computed) {
       throw new RdbFormatException(
-          "RDB CRC error: expected checksum %016x, got %016x".formatted(stored, computed),
-          at);
+          "RDB CRC error: expected checksum %016x, got %016x".formatted(stored, computed), at);
     }
   }
 

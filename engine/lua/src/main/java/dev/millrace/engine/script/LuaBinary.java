@@ -117,7 +117,8 @@ final class LuaBinary {
     try {
       return SymbolLookup.libraryLookup(file, Arena.global());
     } catch (IllegalArgumentException e) {
-      throw new IOException("the system does not allow loading code from there (mounted noexec?)", e);
+      throw new IOException(
+          "the system does not allow loading code from there (mounted noexec?)", e);
     }
   }
 }

@@ -57,7 +57,13 @@ public final class Pages {
     long address = MMAP.call(0, rounded, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE, -1, 0);
     if (address < 0) {
       throw new MemoryRefusedError(
-          "cannot allocate " + rounded + " bytes of memory (mmap: " + SystemCall.describe(address) + "; mapped so far: " + mappedBytes() + " bytes)");
+          "cannot allocate "
+              + rounded
+              + " bytes of memory (mmap: "
+              + SystemCall.describe(address)
+              + "; mapped so far: "
+              + mappedBytes()
+              + " bytes)");
     }
     MAPPED_BYTES.add(rounded);
     return address;

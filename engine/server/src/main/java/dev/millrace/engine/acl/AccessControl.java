@@ -400,7 +400,9 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
       String name = words.get(1);
       if (hasBlanks(name)) {
         throw new AclException(
-            "Spaces not allowed in ACL usernames. Pass the name, here '" + name.strip().split("\\s")[0] + "', and each rule as separate arguments, not as one quoted string");
+            "Spaces not allowed in ACL usernames. Pass the name, here '"
+                + name.strip().split("\\s")[0]
+                + "', and each rule as separate arguments, not as one quoted string");
       }
       if (!seen.add(name)) {
         throw new AclException(

@@ -59,8 +59,7 @@ public final class ClusterCommands implements CommandGroup {
     table.add(
         connection("readonly", LOADING, STALE, FAST)
             .summary("Lets a connection read from a replica of a cluster."));
-    table.add(
-        connection("readwrite", LOADING, STALE, FAST).summary("Reverts READONLY."));
+    table.add(connection("readwrite", LOADING, STALE, FAST).summary("Reverts READONLY."));
     table.add(
         connection("asking", FAST)
             .summary("Allows the next command on a slot that is being imported."));
@@ -136,14 +135,15 @@ public final class ClusterCommands implements CommandGroup {
                 Argument.of("start-slot", "integer"),
                 Argument.of("end-slot", "integer"))
             .multiple();
-    to.subcommand(change("addslots", "3.0.0", -3).summary("Assigns slots to this node.").arguments(slots));
     to.subcommand(
-        change("addslotsrange", "7.0.0", -4).summary("Assigns slot ranges to this node.").arguments(ranges));
+        change("addslots", "3.0.0", -3).summary("Assigns slots to this node.").arguments(slots));
+    to.subcommand(
+        change("addslotsrange", "7.0.0", -4)
+            .summary("Assigns slot ranges to this node.")
+            .arguments(ranges));
     to.subcommand(change("delslots", "3.0.0", -3).summary("Unassigns slots.").arguments(slots));
     to.subcommand(
-        change("delslotsrange", "7.0.0", -4)
-            .summary("Unassigns slot ranges.")
-            .arguments(ranges));
+        change("delslotsrange", "7.0.0", -4).summary("Unassigns slot ranges.").arguments(ranges));
     to.subcommand(change("flushslots", "3.0.0", 2).summary("Unassigns all of this node's slots."));
     to.subcommand(
         change("setslot", "3.0.0", -4)
@@ -188,7 +188,10 @@ public final class ClusterCommands implements CommandGroup {
 
   private void declareNodes(Command.Builder to) {
     Argument node = Argument.of("node-id", "string");
-    to.subcommand(change("forget", "3.0.0", 3).summary("Removes a node from this node's table.").arguments(node));
+    to.subcommand(
+        change("forget", "3.0.0", 3)
+            .summary("Removes a node from this node's table.")
+            .arguments(node));
     to.subcommand(
         change("replicate", "3.0.0", 3)
             .summary("Makes this node a replica of another.")

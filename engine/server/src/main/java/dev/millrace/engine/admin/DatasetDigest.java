@@ -102,7 +102,8 @@ final class DatasetDigest {
 
   private void collection(byte[] digest, long entry, StoredTypes types) {
     if (!payload.encode(entry, types, false)) {
-      throw new IllegalStateException("cannot compute the digest of a collection larger than 2 GiB");
+      throw new IllegalStateException(
+          "cannot compute the digest of a collection larger than 2 GiB");
     }
     payload.decode(payload.address(), payload.length());
     try {

@@ -109,7 +109,8 @@ public final class LatencyCommands implements CommandGroup {
     if (monitor.events().isEmpty()) {
       text.append(
           monitor.isOff()
-              ? "Latency monitoring is disabled. Enable it with CONFIG SET" + " latency-monitor-threshold <milliseconds>.\n"
+              ? "Latency monitoring is disabled. Enable it with CONFIG SET"
+                  + " latency-monitor-threshold <milliseconds>.\n"
               : "No event has reached the threshold.\n");
     }
     monitor

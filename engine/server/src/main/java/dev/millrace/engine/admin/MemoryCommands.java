@@ -47,7 +47,8 @@ public final class MemoryCommands implements CommandGroup {
                             "STATS",
                             "    A breakdown of memory usage.",
                             "USAGE <key> [SAMPLES <count>]",
-                            "    The memory used by a key, in bytes. For a large collection," + " only that many",
+                            "    The memory used by a key, in bytes. For a large collection,"
+                                + " only that many",
                             "    elements are sampled.")))
             .subcommand(MonitorDeclarations.memoryMallocStats().handledBy(this::mallocStats))
             .subcommand(MonitorDeclarations.memoryDoctor().handledBy(this::doctor))
@@ -169,7 +170,12 @@ public final class MemoryCommands implements CommandGroup {
       text = "The dataset is too small for a diagnosis.\n";
     } else if (fragmentation() > FRAGMENTATION_WORTH_A_WORD) {
       text =
-          "The allocator holds " + InfoWriter.human(memory.reservedBytes()) + " for " + InfoWriter.human(memory.datasetBytes()) + " of data: slabs are partly empty after deletions. MEMORY PURGE releases the empty" + " ones.\n";
+          "The allocator holds "
+              + InfoWriter.human(memory.reservedBytes())
+              + " for "
+              + InfoWriter.human(memory.datasetBytes())
+              + " of data: slabs are partly empty after deletions. MEMORY PURGE releases the empty"
+              + " ones.\n";
     } else {
       text = "No memory problems detected.\n";
     }
@@ -178,7 +184,13 @@ public final class MemoryCommands implements CommandGroup {
 
   private void mallocStats(Call call) {
     String text =
-        "slab allocator: " + memory.datasetBytes() + " bytes allocated, " + memory.reservedBytes() + " bytes mapped\nJava heap: " + memory.heapBytes() + " bytes used\n";
+        "slab allocator: "
+            + memory.datasetBytes()
+            + " bytes allocated, "
+            + memory.reservedBytes()
+            + " bytes mapped\nJava heap: "
+            + memory.heapBytes()
+            + " bytes used\n";
     call.reply().verbatim("txt", text.getBytes(StandardCharsets.US_ASCII));
   }
 }

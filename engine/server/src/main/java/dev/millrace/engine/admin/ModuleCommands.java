@@ -78,7 +78,8 @@ public final class ModuleCommands implements CommandGroup {
                         HelpText.of(
                             "MODULE",
                             "LIST",
-                            "    Lists the loaded modules: always none, because modules are" + " not supported.",
+                            "    Lists the loaded modules: always none, because modules are"
+                                + " not supported.",
                             "LOAD <path> [<arg> ...]",
                             "    Refused.",
                             "LOADEX <path> [[CONFIG NAME VALUE] [CONFIG NAME VALUE]] [ARGS ...]",

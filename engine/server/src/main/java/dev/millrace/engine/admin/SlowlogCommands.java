@@ -45,7 +45,8 @@ public final class SlowlogCommands implements CommandGroup {
                             "SLOWLOG",
                             "GET [<count>]",
                             "    The newest entries: 10 by default, all with -1. Each has its",
-                            "    ID, Unix time, duration in microseconds, arguments, client" + " address and",
+                            "    ID, Unix time, duration in microseconds, arguments, client"
+                                + " address and",
                             "    client name.",
                             "LEN",
                             "    The number of entries.",

@@ -128,7 +128,8 @@ final class ValueDigest {
         case 1, 2 -> sha1.mix(digest, Decimal.bytes(from.number()));
         case 4 -> sha1.mix(digest, Decimal.bytes(from.eightBytes()));
         case 5 -> mix(digest, from);
-        default -> throw new IOException("cannot compute the digest of a module field of kind " + kind);
+        default ->
+            throw new IOException("cannot compute the digest of a module field of kind " + kind);
       }
     }
   }

@@ -150,7 +150,8 @@ public final class KeyFinder {
           keys.add(new Key(first + 1 + i * Math.max(1, spec.step()), flags));
         }
       }
-      case UNKNOWN -> throw new IllegalArgumentException("the key positions of this command are unknown");
+      case UNKNOWN ->
+          throw new IllegalArgumentException("the key positions of this command are unknown");
     }
   }
 

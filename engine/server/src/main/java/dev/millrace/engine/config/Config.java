@@ -167,11 +167,15 @@ public final class Config {
   public List<String> remarks() {
     List<String> all = new ArrayList<>(remarks);
     if (!withoutEffect.isEmpty()) {
-      all.add("Ignoring directives that have no effect in Millrace: " + String.join(", ", withoutEffect));
+      all.add(
+          "Ignoring directives that have no effect in Millrace: "
+              + String.join(", ", withoutEffect));
     }
     if (persistence.aofTimestampEnabled.value()) {
       all.add(
-          "aof-timestamp-enabled adds no annotations to the AOF, because its ledger already" + " records timestamps. For point-in-time recovery, run millrace aof truncate DIR" + " --time TIME");
+          "aof-timestamp-enabled adds no annotations to the AOF, because its ledger already"
+              + " records timestamps. For point-in-time recovery, run millrace aof truncate DIR"
+              + " --time TIME");
     }
     return all;
   }

@@ -169,8 +169,7 @@ public final class ConfigLoader {
         }
         include(arguments.get(0), depth);
       }
-      case "loadmodule" ->
-          throw new ConfigException("Modules are not supported");
+      case "loadmodule" -> throw new ConfigException("Modules are not supported");
       case "sentinel" -> throw new ConfigException("sentinel directive while not in sentinel mode");
       case "user" -> {
         if (words.size() < 2) {

@@ -46,15 +46,18 @@ public final class ConsensusSettings {
   @Nullable String lead(
       ReplicationSettings replication, PersistenceSettings persistence, ClusterSettings cluster) {
     if (!persistence.appendonly.value()) {
-      return "consensus-voters requires appendonly yes: a write is acknowledged only once it is" + " on disk";
+      return "consensus-voters requires appendonly yes: a write is acknowledged only once it is"
+          + " on disk";
     }
     if (!persistence.appendfsync.isNamed()) {
       persistence.appendfsync.value(PersistenceSettings.AppendFsync.ALWAYS);
     } else if (persistence.appendfsync.value() != PersistenceSettings.AppendFsync.ALWAYS) {
-      return "consensus-voters requires appendfsync always: a write is acknowledged only once" + " it is on disk";
+      return "consensus-voters requires appendfsync always: a write is acknowledged only once"
+          + " it is on disk";
     }
     if (replication.replApplyDelay.value() != 0 || replication.replSyncLess.value()) {
-      return "consensus-voters cannot be combined with repl-apply-delay or repl-sync-less:" + " every node needs the complete, current dataset";
+      return "consensus-voters cannot be combined with repl-apply-delay or repl-sync-less:"
+          + " every node needs the complete, current dataset";
     }
     replication.replApplyDelay.markImmutable();
     replication.replSyncLess.markImmutable();

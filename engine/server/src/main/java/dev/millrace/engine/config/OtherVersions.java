@@ -116,7 +116,10 @@ final class OtherVersions {
     String off = ONLY_OFF.get(name);
     if (off != null && !(arguments.size() == 1 && arguments.getFirst().equalsIgnoreCase(off))) {
       throw new ConfigException(
-          "Millrace does not support this directive, and ignoring it would change the" + " behavior. Set it to " + (off.isEmpty() ? "\"\"" : off) + ", or remove the line");
+          "Millrace does not support this directive, and ignoring it would change the"
+              + " behavior. Set it to "
+              + (off.isEmpty() ? "\"\"" : off)
+              + ", or remove the line");
     }
     return WITHOUT_MEANING.contains(name);
   }

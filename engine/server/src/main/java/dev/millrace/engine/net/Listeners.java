@@ -43,7 +43,8 @@ final class Listeners {
         listen(server, name, tcp.isEmpty() ? port : port());
       }
       if (tcp.isEmpty() && !addresses.isEmpty()) {
-        throw new BindException("none of the bind addresses " + addresses + " is available on this host");
+        throw new BindException(
+            "none of the bind addresses " + addresses + " is available on this host");
       }
       started = true;
     } finally {

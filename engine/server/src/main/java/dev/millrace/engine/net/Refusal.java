@@ -21,7 +21,9 @@ final class Refusal extends ChannelInboundHandlerAdapter {
   /** From another machine, in protected mode. */
   static final Refusal PROTECTED =
       new Refusal(
-          "-DENIED protected mode: the default user has no password, so only local clients" + " are accepted. Set requirepass (or set a password with ACL SETUSER default), or" + " run CONFIG SET protected-mode no if the network is trusted.\r\n");
+          "-DENIED protected mode: the default user has no password, so only local clients"
+              + " are accepted. Set requirepass (or set a password with ACL SETUSER default), or"
+              + " run CONFIG SET protected-mode no if the network is trusted.\r\n");
 
   private final byte[] answer;
 

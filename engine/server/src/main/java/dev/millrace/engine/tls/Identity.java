@@ -36,7 +36,8 @@ final class Identity extends X509ExtendedKeyManager {
     List<X509Certificate> chain = CertificateFiles.read(certificate);
     PrivateKey key = PrivateKeyFile.read(keyFile, password);
     if (!belongTogether(chain.getFirst(), key)) {
-      throw new ConfigException("the private key in " + keyFile + " does not match the certificate in " + certificate);
+      throw new ConfigException(
+          "the private key in " + keyFile + " does not match the certificate in " + certificate);
     }
     return new Identity(chain.toArray(new X509Certificate[0]), key);
   }

@@ -111,7 +111,8 @@ public final class Tls implements SocketLayer {
           || settings.replication.value()
           || settings.cluster.value()) {
         throw new ConfigException(
-            "tls-ca-cert-file or tls-ca-cert-dir is required to verify peer certificates," + " unless tls-auth-clients, tls-replication and tls-cluster are all no");
+            "tls-ca-cert-file or tls-ca-cert-dir is required to verify peer certificates,"
+                + " unless tls-auth-clients, tls-replication and tls-cluster are all no");
       }
       return new TrustManager[0];
     }

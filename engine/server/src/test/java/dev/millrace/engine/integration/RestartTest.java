@@ -198,7 +198,8 @@ class RestartTest {
 
       assertThat(server.digest()).isEqualTo(digest);
       assertThat(server.log())
-          .contains("truncated a torn tail of " + torn.length() + " bytes from " + last.getFileName());
+          .contains(
+              "truncated a torn tail of " + torn.length() + " bytes from " + last.getFileName());
       server.client().text("SET", "half", "whole");
       String grown = server.digest();
       server.stop();

@@ -266,7 +266,12 @@ class TlsTest {
       Files.writeString(certificates.keyFile("server"), client.getPrivateKeyPEM());
       assertThat(server.client().wire("CONFIG", "SET", "tls-key-file", key))
           .isEqualTo(
-              "-ERR CONFIG SET failed (possibly related to argument 'tls-key-file') - Unable" + " to update TLS configuration: the private key in " + key + " does not match the certificate in " + file + "\r\n");
+              "-ERR CONFIG SET failed (possibly related to argument 'tls-key-file') - Unable"
+                  + " to update TLS configuration: the private key in "
+                  + key
+                  + " does not match the certificate in "
+                  + file
+                  + "\r\n");
       certificates.write("server", certificates.issue("latest", 10));
       assertThat(server.client().wire("CONFIG", "SET", "tls-ca-cert-file", "/nowhere"))
           .endsWith(

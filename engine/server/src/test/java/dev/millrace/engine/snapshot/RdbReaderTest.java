@@ -138,7 +138,8 @@ class RdbReaderTest {
     assertRefused("REDIS0080".getBytes(StandardCharsets.US_ASCII), 5, "RDB version 80");
     assertRefused("VALKEY011".getBytes(StandardCharsets.US_ASCII), 6, "RDB version 11");
     assertRefused("REDIS0000".getBytes(StandardCharsets.US_ASCII), 5, "RDB version 0");
-    assertRefused("REDIS".getBytes(StandardCharsets.US_ASCII), 5, "unexpected end of data in the header");
+    assertRefused(
+        "REDIS".getBytes(StandardCharsets.US_ASCII), 5, "unexpected end of data in the header");
     assertRefused(new Rdb(10).octets(254, 16).bytes(), 9, "database 16 is out of range: 16");
     assertRefused(new Rdb(10).octets(8, 0).bytes(), 9, "unknown value type or opcode 8");
     assertRefused(new Rdb(10).octets(0, 0x85).bytes(), 10, "invalid length byte 0x85 in a key");

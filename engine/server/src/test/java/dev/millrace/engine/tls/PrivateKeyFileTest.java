@@ -55,11 +55,11 @@ class PrivateKeyFileTest {
     Path encrypted = key("rsa-pkcs8-encrypted");
     assertRefused(encrypted, "", " is encrypted, but no passphrase is configured for it");
     assertRefused(encrypted, "wrong", " cannot be decrypted: check its passphrase");
-    assertRefused(
-        key("ec-sec1-aes128"), "wrong", " cannot be decrypted: check its passphrase");
+    assertRefused(key("ec-sec1-aes128"), "wrong", " cannot be decrypted: check its passphrase");
     assertRefused(directory.resolve("none"), "", ": No such file or directory");
     assertRefused(write(directory, "hello"), "", " contains no private key");
-    assertRefused(write(directory, "-----BEGIN PRIVATE KEY-----\nAAAA\n"), "", " is truncated inside its");
+    assertRefused(
+        write(directory, "-----BEGIN PRIVATE KEY-----\nAAAA\n"), "", " is truncated inside its");
     assertRefused(
         write(directory, "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n"),
         "",

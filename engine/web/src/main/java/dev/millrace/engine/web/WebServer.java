@@ -70,7 +70,8 @@ final class WebServer implements AutoCloseable {
     try {
       http = HttpServer.create(place, WAITING_MAX);
     } catch (IOException e) {
-      throw new IOException("cannot listen on http-port " + port + " at " + address + ": " + e.getMessage(), e);
+      throw new IOException(
+          "cannot listen on http-port " + port + " at " + address + ": " + e.getMessage(), e);
     }
     http.createContext("/", this::answer);
     http.setExecutor(threads);

@@ -74,7 +74,11 @@ final class ObjectCommands implements CommandGroup {
             .subcommand(
                 about("encoding", "2.2.3", "Returns the encoding of a value.", this::encoding))
             .subcommand(
-                about("idletime", "2.2.3", "Returns the time since a key was last accessed.", this::idleTime))
+                about(
+                    "idletime",
+                    "2.2.3",
+                    "Returns the time since a key was last accessed.",
+                    this::idleTime))
             .subcommand(
                 Command.named("help")
                     .since("6.2.0")
@@ -84,7 +88,8 @@ final class ObjectCommands implements CommandGroup {
                     .summary("Lists the subcommands.")
                     .complexity("O(1)")
                     .handledBy(this::help))
-            .subcommand(about("freq", "4.0.0", "Returns the access frequency of a key.", this::frequency))
+            .subcommand(
+                about("freq", "4.0.0", "Returns the access frequency of a key.", this::frequency))
             .subcommand(
                 about("refcount", "2.2.3", "Counts the references to a value.", this::references)));
   }

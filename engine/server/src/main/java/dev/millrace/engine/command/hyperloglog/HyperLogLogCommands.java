@@ -70,7 +70,8 @@ public final class HyperLogLogCommands implements CommandGroup {
                     List.of("RW", "access"),
                     "RW because it may change the internal representation of the key, and propagate"
                         + " to replicas"))
-            .complexity("O(1) for one key; O(N) in the number of keys otherwise, with a large constant.")
+            .complexity(
+                "O(1) for one key; O(N) in the number of keys otherwise, with a large constant.")
             .arguments(Argument.key("key").multiple())
             .handledBy(this::count));
     table.add(

@@ -61,7 +61,8 @@ final class EditCommands implements CommandGroup {
         edit("ltrim", "1.0.0", "Trims a list to a range of indexes.")
             .arity(4)
             .keys(1, 1, 1, "RW", "delete")
-            .complexity("O(N) in the number of nodes to seek through; removed elements are freed later.")
+            .complexity(
+                "O(N) in the number of nodes to seek through; removed elements are freed later.")
             .arguments(Argument.of("start", "integer"), Argument.of("stop", "integer"))
             .handledBy(this::trim));
   }

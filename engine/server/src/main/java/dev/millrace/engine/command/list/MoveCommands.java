@@ -70,7 +70,8 @@ final class MoveCommands implements CommandGroup {
         move(
                 "brpoplpush",
                 "2.2.0",
-                "Moves the last element of a list to the head of another; blocks until one" + " is available.")
+                "Moves the last element of a list to the head of another; blocks until one"
+                    + " is available.")
             .flags(NOSCRIPT, BLOCKING)
             .arity(4)
             .arguments(timeout)

@@ -28,10 +28,7 @@ final class PushCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        push(
-                "lpush",
-                "1.0.0",
-                "Pushes elements to the head of a list, creating it if needed.")
+        push("lpush", "1.0.0", "Pushes elements to the head of a list, creating it if needed.")
             .handledBy(call -> push(call, true, false)));
     table.add(
         push("rpush", "1.0.0", "Pushes elements to the tail of a list, creating it if needed.")

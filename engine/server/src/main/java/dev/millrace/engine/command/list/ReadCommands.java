@@ -61,7 +61,8 @@ final class ReadCommands implements CommandGroup {
         reading("lrange", "1.0.0", "Returns the elements of a list from one index to another.")
             .keys(1, 1, 1, "RO", "access")
             .arity(4)
-            .complexity("O(S+N): nodes between the first and the nearer end, and elements returned.")
+            .complexity(
+                "O(S+N): nodes between the first and the nearer end, and elements returned.")
             .arguments(Argument.of("start", "integer"), Argument.of("stop", "integer"))
             .handledBy(this::range));
     table.add(

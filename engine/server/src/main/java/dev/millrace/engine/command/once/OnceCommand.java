@@ -194,7 +194,8 @@ public final class OnceCommand implements AutoCloseable {
     }
     if (evicts.getAsBoolean()) {
       throw new CommandError(
-          "ERR MILLRACE ONCE requires maxmemory-policy noeviction, so that deduplication" + " records are never evicted");
+          "ERR MILLRACE ONCE requires maxmemory-policy noeviction, so that deduplication"
+              + " records are never evicted");
     }
     return command;
   }
@@ -237,7 +238,13 @@ public final class OnceCommand implements AutoCloseable {
     long last = noted == null ? 0 : Long.parseLong(text(noted));
     if (sequence <= last - KEPT) {
       throw new CommandError(
-          "ERR sequence number " + sequence + " is too old: this session is at " + last + ", and only the last " + KEPT + " are recorded");
+          "ERR sequence number "
+              + sequence
+              + " is too old: this session is at "
+              + last
+              + ", and only the last "
+              + KEPT
+              + " are recorded");
     }
     ScriptRunner running = runner.get();
     int effects = running.effects();
@@ -267,10 +274,13 @@ public final class OnceCommand implements AutoCloseable {
     int protocol = known[known.length - 1] - '0';
     byte[] answer = Arrays.copyOf(known, known.length - 1);
     if (answer.length == TOO_LONG.length) {
-      throw new CommandError("ERR the command was already executed, but its reply was too long to record");
+      throw new CommandError(
+          "ERR the command was already executed, but its reply was too long to record");
     }
     if (protocol != reply.protocol()) {
-      throw new CommandError("ERR the command was already executed, and its reply is available only in RESP" + protocol);
+      throw new CommandError(
+          "ERR the command was already executed, and its reply is available only in RESP"
+              + protocol);
     }
     reply.raw(answer);
   }

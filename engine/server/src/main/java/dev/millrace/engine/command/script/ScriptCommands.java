@@ -48,12 +48,7 @@ public final class ScriptCommands implements CommandGroup {
             .handledBy(lua.guarded(call -> scripts.eval(call, true))));
     table.add(
         ScriptDeclarations.runner(
-                "evalsha_ro",
-                "7.0.0",
-                "sha1",
-                true,
-                false,
-                "Runs a cached read-only Lua script.")
+                "evalsha_ro", "7.0.0", "sha1", true, false, "Runs a cached read-only Lua script.")
             .preparedBy(lua)
             .judgedBy(scripts::kindOfSha)
             .handledBy(lua.guarded(call -> scripts.evalSha(call, true))));

@@ -40,7 +40,8 @@ final class MemberCommands implements CommandGroup {
             .arguments(key, member.multiple())
             .handledBy(this::add));
     table.add(
-        SetCommands.onSet("srem", "Removes members from a set; deletes the set if it becomes empty.")
+        SetCommands.onSet(
+                "srem", "Removes members from a set; deletes the set if it becomes empty.")
             .since("1.0.0")
             .arity(-3)
             .flags(WRITE, FAST)

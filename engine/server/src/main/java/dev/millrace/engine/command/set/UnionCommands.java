@@ -48,8 +48,7 @@ final class UnionCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        replying("sunion", "Returns the union of sets.")
-            .handledBy(call -> reply(call, false)));
+        replying("sunion", "Returns the union of sets.").handledBy(call -> reply(call, false)));
     table.add(
         storing("sunionstore", "Stores the union of sets in a key.")
             .handledBy(call -> store(call, false)));
@@ -57,7 +56,9 @@ final class UnionCommands implements CommandGroup {
         replying("sdiff", "Returns the difference between the first set and the others.")
             .handledBy(call -> reply(call, true)));
     table.add(
-        storing("sdiffstore", "Stores the difference between the first set and the others in a key.")
+        storing(
+                "sdiffstore",
+                "Stores the difference between the first set and the others in a key.")
             .handledBy(call -> store(call, true)));
   }
 

@@ -172,8 +172,7 @@ final class MemberDeclarations {
         .categories("sortedset")
         .tips("nondeterministic_output")
         .keys(1, 1, 1, "RO", "access")
-        .summary(
-            "Iterates over the members and scores of a sorted set with a cursor.")
+        .summary("Iterates over the members and scores of a sorted set with a cursor.")
         .complexity("O(1) per call, O(N) in the size of the sorted set for a whole iteration.")
         .arguments(
             Argument.key("key"),

@@ -102,7 +102,10 @@ final class ClaimCommands implements CommandGroup {
                 Argument.of("id", "string").after("LASTID").optional())
             .handledBy(this::claim));
     table.add(
-        claim("xautoclaim", "Claims entries that have been pending for a minimum idle time.", "delete")
+        claim(
+                "xautoclaim",
+                "Claims entries that have been pending for a minimum idle time.",
+                "delete")
             .since("6.2.0")
             .complexity("O(1) for a small COUNT.")
             .arguments(

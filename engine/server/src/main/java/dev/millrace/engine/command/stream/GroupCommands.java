@@ -107,7 +107,8 @@ final class GroupCommands implements CommandGroup {
             .subcommand(
                 sub("destroy", "Destroys a consumer group.", "delete")
                     .arity(4)
-                    .complexity("O(N) in the number of pending entries, which are freed incrementally.")
+                    .complexity(
+                        "O(N) in the number of pending entries, which are freed incrementally.")
                     .arguments(Argument.key("key"), Argument.of("groupname", "string"))
                     .handledBy(this::destroy))
             .subcommand(

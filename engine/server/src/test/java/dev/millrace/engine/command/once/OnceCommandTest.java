@@ -77,10 +77,12 @@ class OnceCommandTest {
 
   @Test
   void shouldRefuseWhatItCannotDoOnce() {
-    assertThat(once(1, "GET", "n")).startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
+    assertThat(once(1, "GET", "n"))
+        .startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
     assertThat(once(1, "BLPOP", "n", 0))
         .startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
-    assertThat(once(1, "FLUSHALL", "ASYNC")).startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
+    assertThat(once(1, "FLUSHALL", "ASYNC"))
+        .startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
     assertThat(once(1, "NONE", "n")).startsWith("-ERR unknown command 'NONE'");
     Object[] withinItself = new Object[400_000];
     for (int i = 0; i < withinItself.length; i += 4) {
@@ -88,7 +90,8 @@ class OnceCommandTest {
     }
     client.text("ACL", "SETUSER", "app", "on", "nopass", "~app:*", "+@all");
     client.text("AUTH", "app", "");
-    assertThat(once(1, withinItself)).startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
+    assertThat(once(1, withinItself))
+        .startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
     client.text("AUTH", "default", "");
     client.text("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "allkeys-lru");
     assertThat(once(1, "INCR", "n")).startsWith("-ERR MILLRACE ONCE requires maxmemory-policy");
