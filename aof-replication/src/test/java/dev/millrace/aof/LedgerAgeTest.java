@@ -12,6 +12,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,6 +52,7 @@ class LedgerAgeTest {
   }
 
   @Test
+  @Tag("long")
   void shouldKnowNoMoreAfterAYearOfOneWriteASecondThanAfterADay() {
     QuietServer server = new QuietServer();
     LedgerDigest digest = new LedgerDigest();

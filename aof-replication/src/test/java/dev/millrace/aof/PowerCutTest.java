@@ -19,7 +19,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * starts again from what is left: it must start unaided, keep all that was durable, and invent
  * nothing.
  */
-@Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
 class PowerCutTest {
   private static final int CUTS_PER_OPERATION = 8;
@@ -29,8 +28,19 @@ class PowerCutTest {
   private record State(MemoryStore store, MemoryLedger ledger, long durable, String when) {}
 
   @ParameterizedTest
-  @ValueSource(longs = {0, 1, 2, 3})
+  @ValueSource(longs = 0)
   void shouldKeepWhatWasDurableAndInventNothingWhereverThePowerIsCut(long seed) throws IOException {
+    cutPowerEverywhere(seed);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  @Tag("long")
+  void shouldKeepWhatWasDurableWithTheRemainingSeeds(long seed) throws IOException {
+    cutPowerEverywhere(seed);
+  }
+
+  private void cutPowerEverywhere(long seed) throws IOException {
     List<State> states = statesOf(seed);
     assertThat(states).hasSizeGreaterThan(500);
     for (State state : states) {

@@ -20,10 +20,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The log on a real directory with its ledger in Chronicle Queue, and a stock Redis opening it. */
+@Tag("server")
 class RealDiskTest {
   @TempDir private Path parent = Path.of("");
   private final TestStream stream = new TestStream(11);

@@ -18,6 +18,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -113,6 +114,7 @@ class SendfileTest {
   }
 
   @Test
+  @Tag("long")
   void shouldReturnWhatWasSentWhenTheReceiverStalls() throws IOException {
     int socket = descriptorOf(sender);
     long before = System.nanoTime();

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +53,7 @@ class AdaptiveWaitStrategyTest {
   }
 
   @Test
+  @Tag("long")
   void shouldEndAtTheDeadlineWhenNothingComes() {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy();
     long start = System.nanoTime();
@@ -63,6 +65,7 @@ class AdaptiveWaitStrategyTest {
   }
 
   @Test
+  @Tag("long")
   void shouldWakeAWaiterLongBeforeItsDeadline() throws Exception {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy();
     RingBuffer<StreamEvent> ring = RingBuffer.createMultiProducer(StreamEvent::new, 8, waiting);

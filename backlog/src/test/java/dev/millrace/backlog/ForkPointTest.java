@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -117,7 +118,18 @@ class ForkPointTest {
   @ParameterizedTest
   @ValueSource(ints = {60, 600})
   void l5_theForkShouldBeTheEndOfWhatTwoServersShareWhateverHappenedToThem(int steps) {
-    for (long seed = 0; seed < STEPS / steps; seed++) {
+    simulate(steps, 0, STEPS / steps / 4);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {60, 600})
+  @Tag("long")
+  void l5_theForkShouldBeTheEndOfWhatTwoServersShareWithTheRemainingSeeds(int steps) {
+    simulate(steps, STEPS / steps / 4, STEPS / steps);
+  }
+
+  private void simulate(int steps, long firstSeed, long endSeed) {
+    for (long seed = firstSeed; seed < endSeed; seed++) {
       SplittableRandom random = new SplittableRandom(seed);
       List<Node> nodes = new ArrayList<>();
       for (int i = 0; i < 5; i++) {

@@ -9,6 +9,7 @@ import com.lmax.disruptor.RingBuffer;
 import com.lmax.disruptor.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -22,6 +23,7 @@ class PaceTest {
   private final Pace pace = new Pace(ring.newBarrier());
 
   @Test
+  @Tag("long")
   void shouldNapUnseenBySignalsThenSleepUntilWoken() throws Exception {
     pace.napNanos(SECOND / 5);
     AtomicLong tookNanos = new AtomicLong();

@@ -25,6 +25,7 @@ import picocli.CommandLine;
  * mostly wait. Their figures mean nothing.
  */
 @Tag("server")
+@Tag("long")
 class ReplicationRunsTest {
   private static final String MILLRACE = "Millrace";
   private static final String REDIS = "Redis";

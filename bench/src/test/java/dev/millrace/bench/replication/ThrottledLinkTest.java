@@ -6,9 +6,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the link between a master and its slow replica carries. */
+@Tag("long")
 class ThrottledLinkTest {
   private static final int BYTES = 500_000;
 

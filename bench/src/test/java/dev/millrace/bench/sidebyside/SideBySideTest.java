@@ -20,6 +20,7 @@ import picocli.CommandLine;
 
 /** The comparison, as small as it can be. Its figures mean nothing. */
 @Tag("server")
+@Tag("long")
 class SideBySideTest {
   private static final String SMALL =
       "--warmup 0 --tests set --pipelines 1 --requests 500 --keys 10 --connections 2"

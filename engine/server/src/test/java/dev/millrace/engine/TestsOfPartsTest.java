@@ -13,6 +13,7 @@ import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.Program;
 import dev.millrace.engine.testing.RealRedis;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -51,8 +52,7 @@ class TestsOfPartsTest {
   }
 
   private static boolean isTagged(JavaClass test) {
-    return test.tryGetAnnotationOfType(Tag.class)
-        .filter(tag -> tag.value().equals(TAG))
-        .isPresent();
+    return Arrays.stream(test.reflect().getDeclaredAnnotationsByType(Tag.class))
+        .anyMatch(tag -> tag.value().equals(TAG));
   }
 }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The cluster's demo itself, small. */
 @Timeout(240)
 @Tag("server")
+@Tag("long")
 class ClusterDemoCommandTest {
   @BeforeAll
   static void startServersSoon(@TempDir Path directory) throws IOException {

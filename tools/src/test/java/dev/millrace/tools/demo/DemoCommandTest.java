@@ -21,6 +21,7 @@ import picocli.CommandLine;
 /** The demo itself, small, with the redis-server of this machine. */
 @Timeout(150)
 @Tag("server")
+@Tag("long")
 class DemoCommandTest {
   @BeforeAll
   static void startServersSoon(@TempDir Path directory) throws IOException {

@@ -167,6 +167,7 @@ class ChangeStreamTest {
 
   /** Entries as ours has them are put into a stream there, and the same is said to both. */
   @Test
+  @Tag("long")
   void shouldAnswerWhateverIsAskedAsAStreamOfRedisDoes() {
     long seed = Long.getLong("millrace.seed", System.nanoTime());
     SplittableRandom random = new SplittableRandom(seed);
@@ -258,6 +259,7 @@ class ChangeStreamTest {
   }
 
   @Test
+  @Tag("long")
   void shouldGiveAGroupEveryChangeWhenTheServerIsKilled() {
     try (LiveServer mortal = LiveServer.start(SHOWN)) {
       client = mortal.client();

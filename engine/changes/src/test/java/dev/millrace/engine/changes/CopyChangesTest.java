@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The example in docs/examples, while both sides are killed. */
 @Timeout(120)
 @Tag("server")
+@Tag("long")
 class CopyChangesTest {
   private static final String PYTHON = "/usr/bin/python3";
   private static final int WRITES = 3000;

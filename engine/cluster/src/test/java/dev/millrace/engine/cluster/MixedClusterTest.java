@@ -43,6 +43,7 @@ import redis.clients.jedis.exceptions.JedisException;
  */
 @Timeout(300)
 @Tag("server")
+@Tag("long")
 class MixedClusterTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int WRITES = 200;

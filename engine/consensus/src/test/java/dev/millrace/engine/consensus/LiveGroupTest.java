@@ -39,6 +39,7 @@ class LiveGroupTest {
   private static final int CLIENTS = 4;
 
   @Test
+  @Tag("long")
   void shouldBeAsOneServerWhateverFails() throws Exception {
     long seed = Long.getLong("consensus.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
@@ -158,6 +159,7 @@ class LiveGroupTest {
   }
 
   @Test
+  @Tag("long")
   void shouldCountOnceWhatIsAskedForAgainAndAgain() throws Exception {
     try (LiveGroup group = new LiveGroup(2)) {
       int _ = group.awaitLeader(1);

@@ -19,6 +19,7 @@ import redis.clients.jedis.params.SetParams;
 /** What clients have taken a lock for stays theirs when the server that gave it dies. */
 @Timeout(120)
 @Tag("server")
+@Tag("long")
 class LocksTest {
   private static final int TRIES = 200;
 

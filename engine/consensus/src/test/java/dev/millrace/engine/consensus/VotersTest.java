@@ -67,6 +67,7 @@ class VotersTest {
   }
 
   @Test
+  @Tag("long")
   void shouldAgreeWithoutOneOfThemAndTakeAnotherInItsPlace() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));

@@ -16,7 +16,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Listpacks against a list of strings, and against the format's own examples. */
-@Tag("long")
 class ListpackTest {
   private static final String[] NUMBERS = {
     "0",
@@ -189,8 +188,19 @@ class ListpackTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @ValueSource(longs = 1)
   void shouldSeeDamageOrStaySafeToWalk(long seed) {
+    walkCorruptListpacks(seed);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3})
+  @Tag("long")
+  void shouldSeeDamageOrStaySafeToWalkWithTheRemainingSeeds(long seed) {
+    walkCorruptListpacks(seed);
+  }
+
+  private void walkCorruptListpacks(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int refused = 0;
     for (int round = 0; round < 3000; round++) {

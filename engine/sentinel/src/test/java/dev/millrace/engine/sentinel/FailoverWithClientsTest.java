@@ -44,6 +44,7 @@ import redis.clients.jedis.exceptions.JedisException;
  */
 @Timeout(240)
 @Tag("server")
+@Tag("long")
 class FailoverWithClientsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final int WRITES = 100;

@@ -318,6 +318,7 @@ class AdminServerTest {
   }
 
   @Test
+  @Tag("long")
   void shouldTellWhenExpiryTookLong() throws Exception {
     one.text("CONFIG", "SET", "latency-monitor-threshold", "1");
     one.text("EVAL", "for i = 1, 20000 do redis.call('set', 'key:' .. i, i, 'px', 50) end", "0");

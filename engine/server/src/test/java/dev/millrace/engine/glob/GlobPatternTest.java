@@ -99,6 +99,7 @@ class GlobPatternTest {
   }
 
   @Test
+  @Tag("long")
   void shouldTakeTimeThatGrowsWithTheProductOfTheLengthsOnly() {
     String pattern = "a*".repeat(300) + "b";
     String string = "a".repeat(3_000);

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Timeout;
  * one that failed again.
  */
 @Tag("server")
+@Tag("long")
 class CrashTest {
   private static final int CYCLES = Integer.getInteger("millrace.crashCycles", 10);
   private static final long SEED = Long.getLong("millrace.seed", System.nanoTime());

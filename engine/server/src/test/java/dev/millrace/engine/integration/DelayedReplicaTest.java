@@ -29,6 +29,7 @@ class DelayedReplicaTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("long")
   void shouldJournalAtOnceAndApplyWhenItsDelayIsOver() {
     try (RealRedis master = RealRedis.start("--enable-debug-command", "yes");
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", "3")) {
@@ -91,6 +92,7 @@ class DelayedReplicaTest {
   }
 
   @Test
+  @Tag("long")
   void shouldBeToldATimeToEndAtAndToGoOnAgain() throws InterruptedException {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", LONG)) {
@@ -156,6 +158,7 @@ class DelayedReplicaTest {
   }
 
   @Test
+  @Tag("long")
   void shouldKeepItsDelayAndItsEndOverARestart() throws InterruptedException {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", "4")) {
@@ -230,6 +233,7 @@ class DelayedReplicaTest {
   }
 
   @Test
+  @Tag("long")
   void l1_shouldHoldItsMastersBytesAndShowTheSameDigestAtAnOffset() throws IOException {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", "2")) {
@@ -260,6 +264,7 @@ class DelayedReplicaTest {
   }
 
   @Test
+  @Tag("long")
   void shouldEndEqualWhateverItIsToldAndHoweverItIsStopped() {
     long seed = Long.getLong("millrace.seed", 20261124);
     int rounds = Integer.getInteger("millrace.rounds", 6);

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * -Dmillrace.differential.commands=N}, others by {@code -Dmillrace.differential.seed=N}.
  */
 @Tag("server")
+@Tag("long")
 class DifferentialTest {
   private static final long COMMANDS = Long.getLong("millrace.differential.commands", 500_000);
   static final long SEED = Long.getLong("millrace.differential.seed", 20_260_611);

@@ -296,6 +296,7 @@ class FullCopyTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("long")
   void l5_aReplicaPromotedAfterAHalfLoadedDatasetShouldBeginItsLogAnew(boolean clean) {
     try (ScriptedMaster master =
             ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, damaged("a flipped byte")));

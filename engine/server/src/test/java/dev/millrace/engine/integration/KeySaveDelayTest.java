@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Timeout;
 /** {@code rdb-key-save-delay}: snapshots take their time, and nobody else does. */
 @Timeout(60)
 @Tag("server")
+@Tag("long")
 class KeySaveDelayTest {
   @Test
   void shouldSlowSnapshotsAndFullSyncsDownButNotCommands() {

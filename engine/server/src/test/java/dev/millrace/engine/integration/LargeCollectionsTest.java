@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Timeout(900)
 @Tag("server")
+@Tag("long")
 class LargeCollectionsTest {
   private static final long ELEMENTS = Long.getLong("millrace.largeCollection", 100_000);
   private static final int BATCH = 500;

@@ -164,6 +164,7 @@ class LogResyncTest {
   }
 
   @Test
+  @Tag("long")
   void l7_aSlowReplicaShouldReadFilesAndNeitherBeDroppedNorCostMemory() throws Exception {
     long burst = 96 * MEGABYTE;
     int valueBytes = 32 * 1024;

@@ -46,6 +46,7 @@ class LostMasterTest {
   }
 
   @Test
+  @Tag("long")
   void itsReplicaShouldFollowItIntoEmptinessAsInRedis() {
     loseData();
 
@@ -71,6 +72,7 @@ class LostMasterTest {
   }
 
   @Test
+  @Tag("long")
   void itsReplicaShouldNotWaitForASentinelThatIsGoneOrTakesTooLong() {
     try (RespClient sentinel = RespClient.connect(replica.port())) {
       sentinel.text("MILLRACE", "GUARD", "1500");

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Timeout;
 /** Replicas get what comes in masses a little later; who waits for them is not to feel that. */
 @Timeout(120)
 @Tag("server")
+@Tag("long")
 class PromptWaitTest {
   private static final int WAITS = 400;
 

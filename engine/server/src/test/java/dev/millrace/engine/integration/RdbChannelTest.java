@@ -50,6 +50,7 @@ class RdbChannelTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
+  @Tag("long")
   void twoMillracesShouldSyncByTwoConnectionsWhileWritersGoOn(String appendonly) {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica =

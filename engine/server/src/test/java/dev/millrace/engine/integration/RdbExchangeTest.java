@@ -60,6 +60,7 @@ class RdbExchangeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
+  @Tag("long")
   void redisShouldLoadWhatMillraceSaves(String compression) {
     String digest;
     List<String> encodings;

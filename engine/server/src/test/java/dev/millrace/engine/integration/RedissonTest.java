@@ -38,6 +38,7 @@ import org.redisson.config.Config;
  */
 @Timeout(180)
 @Tag("server")
+@Tag("long")
 class RedissonTest {
   private static final int SERVERS = 5;
   private static final int THREADS = 4;

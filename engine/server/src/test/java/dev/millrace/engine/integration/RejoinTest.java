@@ -63,6 +63,7 @@ class RejoinTest {
 
   @ParameterizedTest
   @CsvSource({"redis,killed", "redis,told", "millrace,killed", "millrace,told"})
+  @Tag("long")
   void l5_anOldMasterAheadOfItsSuccessorShouldContinueFromWhereTheyParted(String kind, String how)
       throws Exception {
     try (LiveServer old = LiveServer.start("--appendonly", "yes");
@@ -251,6 +252,7 @@ class RejoinTest {
 
   @ParameterizedTest
   @CsvSource({"disabled,LOADING", "swapdb,'4'"})
+  @Tag("long")
   void onTheWayBackClientsShouldReadWhatTheDirectivesSay(String load, String read) {
     try (InProcessServer old =
             InProcessServer.start(
@@ -270,6 +272,7 @@ class RejoinTest {
   }
 
   @Test
+  @Tag("long")
   void onTheWayBackItShouldObeyWhoeverMakesItAMasterAgain() {
     try (LiveServer old = LiveServer.start("--appendonly", "yes");
         SlowLink link = SlowLink.to(old.port(), FAST);

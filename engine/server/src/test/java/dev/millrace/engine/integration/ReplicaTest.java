@@ -114,6 +114,7 @@ class ReplicaTest {
   }
 
   @Test
+  @Tag("long")
   void shouldDeleteByItselfOnlyWhatItsOwnClientsLetExpire() {
     try (RealRedis master = RealRedis.start(DEBUG);
         InProcessServer replica = InProcessServer.start("--replica-read-only", "no")) {
@@ -219,6 +220,7 @@ class ReplicaTest {
   }
 
   @Test
+  @Tag("long")
   void shouldTakeALongCommandInTheTimeOfItsLength() {
     try (RealRedis master = RealRedis.start(DEBUG);
         InProcessServer replica = InProcessServer.start()) {
@@ -279,6 +281,7 @@ class ReplicaTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("long")
   void shouldGoOnByPsyncHoweverOftenItRestartsWhileItsMasterIsOutOfReach(boolean clean) {
     try (RealRedis master = RealRedis.start(DEBUG);
         LiveServer replica = LiveServer.start("--replicaof", "127.0.0.1 " + master.port())) {

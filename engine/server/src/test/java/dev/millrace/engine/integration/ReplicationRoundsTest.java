@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(value = 12, unit = TimeUnit.HOURS)
 @Tag("server")
+@Tag("long")
 class ReplicationRoundsTest {
   private static final int ROUNDS = Integer.getInteger("millrace.rounds", 5);
   private static final long SEED = Long.getLong("millrace.rounds.seed", 20_261_124);

@@ -128,6 +128,7 @@ class ReplicationTest {
   }
 
   @Test
+  @Tag("long")
   void whoTakesTheDatasetAloneShouldNotShareOneThatWasCutBefore() throws Exception {
     // Chunk by chunk, the snapshot takes seconds.
     try (InProcessServer master =

@@ -130,6 +130,7 @@ class RestartTest {
   }
 
   @Test
+  @Tag("long")
   void aSaveThatFailsShouldStopWritesUntilOneSucceeds(@TempDir Path directory) throws Exception {
     try (LiveServer server =
         LiveServer.startIn(

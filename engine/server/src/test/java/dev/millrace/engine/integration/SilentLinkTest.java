@@ -44,6 +44,7 @@ class SilentLinkTest {
   };
 
   @Test
+  @Tag("long")
   void aMasterShouldGiveUpAReplicaItHearsNothingFromAndContinueItLater() throws Exception {
     try (LiveServer master = LiveServer.start(TIMEOUT);
         SlowLink link = SlowLink.to(master.port(), FAST);
@@ -78,6 +79,7 @@ class SilentLinkTest {
   }
 
   @Test
+  @Tag("long")
   void aReplicaShouldGiveUpAMasterItHearsNothingFromAndContinueLater() throws Exception {
     try (RealRedis master =
             RealRedis.start("--enable-debug-command", "yes", "--repl-timeout", "4");
@@ -111,6 +113,7 @@ class SilentLinkTest {
   }
 
   @Test
+  @Tag("long")
   void aReplicaThatLoadsForLongerThanTheTimeoutShouldBeKept(@TempDir Path directory)
       throws Exception {
     try (InProcessServer master = InProcessServer.start(directory, "--repl-timeout", "1");
@@ -125,6 +128,7 @@ class SilentLinkTest {
   }
 
   @Test
+  @Tag("long")
   void aReplicaThatTakesNothingShouldBeKeptForAsLongAsItSaysThatItIsThere(@TempDir Path directory)
       throws Exception {
     try (InProcessServer master = InProcessServer.start(directory, "--rdbcompression", "no");
@@ -143,6 +147,7 @@ class SilentLinkTest {
   }
 
   @Test
+  @Tag("long")
   void aReplicaOfTwoConnectionsShouldSayByTheFirstThatItIsThere(@TempDir Path directory)
       throws Exception {
     try (InProcessServer master = InProcessServer.start(directory, "--rdbcompression", "no");
@@ -171,6 +176,7 @@ class SilentLinkTest {
   }
 
   @Test
+  @Tag("long")
   void aReplicaShouldBePatientWithItsMasterForAsLongAsIsSetByNow(@TempDir Path directory) {
     try (ScriptedMaster master = ScriptedMaster.start(ScriptedMaster.Link::stay);
         InProcessServer replica = InProcessServer.start(directory)) {

@@ -90,6 +90,7 @@ class SplitBrainTest {
   }
 
   @Test
+  @Tag("long")
   void aMasterThatWasPausedWhileAnotherWasMadeShouldRefuseWritesOnceItSeesItsReplicaGone()
       throws Exception {
     try (LiveServer old =

@@ -61,6 +61,7 @@ class StockClientsTest {
   }
 
   @Test
+  @Tag("long")
   void jedisShouldWork() {
     JedisClientConfig config = DefaultJedisClientConfig.builder().build();
     try (Jedis jedis = new Jedis("127.0.0.1", server.port(), config)) {
@@ -89,6 +90,7 @@ class StockClientsTest {
   }
 
   @Test
+  @Tag("long")
   void lettuceShouldWork() throws Exception {
     RedisURI uri = RedisURI.create("127.0.0.1", server.port());
     RedisClient client = RedisClient.create(uri);
@@ -138,6 +140,7 @@ class StockClientsTest {
   }
 
   @Test
+  @Tag("long")
   void redisBenchmarkShouldWork() {
     String tool = Program.require("redis-benchmark").toString();
     String port = Integer.toString(server.port());
@@ -161,6 +164,7 @@ class StockClientsTest {
   }
 
   @Test
+  @Tag("long")
   void redisPyShouldWork() throws Exception {
     // Debian's own Python sees Debian's own python3-redis, whatever else is first on the path.
     String python = "/usr/bin/python3";
@@ -170,11 +174,13 @@ class StockClientsTest {
   }
 
   @Test
+  @Tag("long")
   void ioredisShouldWork() throws Exception {
     assertThat(node("ioredis", IOREDIS)).contains("is content");
   }
 
   @Test
+  @Tag("long")
   void bullMqShouldWork() throws Exception {
     assertThat(node("bullmq", BULLMQ, IOREDIS)).contains("is content");
   }

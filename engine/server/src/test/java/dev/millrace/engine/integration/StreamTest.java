@@ -70,6 +70,7 @@ class StreamTest {
   }
 
   @Test
+  @Tag("long")
   void l2_eachSegmentShouldBeginWhereTheOneBeforeEndsAndWithSelect() throws IOException {
     try (InProcessServer master = InProcessServer.start(SMALL);
         RawReplica _ = RawReplica.psync(master.port())) {

@@ -118,6 +118,7 @@ class TlsReplicationTest {
   }
 
   @Test
+  @Tag("long")
   void shouldNotWaitForAMasterThatHangsNorMigrateInPlainText() throws Exception {
     int port = ServerProcess.freePort();
     String[] cluster = {

@@ -76,6 +76,7 @@ class TlsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"auto", "epoll", "nio"})
+  @Tag("long")
   void shouldServeStockClientsAsOverTcp(String transport) throws Exception {
     try (InProcessServer server = serve("--port", "0", "--io-transport", transport)) {
       assertThat(server.port()).isEqualTo(port);
@@ -123,6 +124,7 @@ class TlsTest {
   }
 
   @Test
+  @Tag("long")
   void shouldServeLettuceWithThousandsOfCommandsUnderWay() throws Exception {
     certificates.write("client", client);
     SslOptions identity =
@@ -306,6 +308,7 @@ class TlsTest {
   }
 
   @Test
+  @Tag("long")
   void l7_hundredsOfStalledHandshakesShouldKeepNobodyOutAndHoldLittle() throws Exception {
     byte[] hello = clientHello();
     List<byte[]> beginnings =

@@ -89,6 +89,7 @@ class TransferFaultsTest {
   }
 
   @Test
+  @Tag("long")
   void aMasterKilledWhileItSendsSegmentsShouldGoOnAfterItsRestart() throws Exception {
     SplittableRandom random = new SplittableRandom(SEED);
     try (LiveServer master = LiveServer.start(SMALL);
@@ -142,6 +143,7 @@ class TransferFaultsTest {
   }
 
   @Test
+  @Tag("long")
   void aSegmentCutShortWhileItIsSentShouldEndTheTransferAtOnceAndNotSpin() throws Exception {
     // One segment larger than what the sockets hold, so that the sender is in its midst.
     try (LiveServer master =

@@ -40,6 +40,7 @@ import redis.clients.jedis.resps.StreamEntry;
 @Timeout(120)
 @SuppressWarnings({"deprecation", "unchecked"}) // old calls are what old programs make
 @Tag("server")
+@Tag("long")
 class TypesByStockClientsTest {
   @TempDir Path directory;
   private InProcessServer server;

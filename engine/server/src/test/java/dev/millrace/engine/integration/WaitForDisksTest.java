@@ -38,6 +38,7 @@ class WaitForDisksTest {
   }
 
   @Test
+  @Tag("long")
   void itShouldNotCountReplicasThatKeepNoLogOrDoNotSaySo() {
     try (InProcessServer master = InProcessServer.start("--appendonly", "yes");
         LiveServer forgetful = follow(master, "--appendonly", "no");

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(value = 12, unit = TimeUnit.HOURS)
 @Tag("server")
+@Tag("long")
 class YearOfUseTest {
   private static final int DAYS = Integer.getInteger("millrace.days", 6);
   private static final int SECONDS = 86_400;

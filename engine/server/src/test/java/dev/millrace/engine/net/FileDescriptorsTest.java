@@ -12,12 +12,14 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A server process whose file descriptors run out. */
 @Timeout(60)
+@Tag("long")
 class FileDescriptorsTest {
   private static final String PING = "PING\r\n";
   // Some two hundred for the jars of the test class path, which the process opens as it needs them.

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -163,6 +164,7 @@ class RequestDecoderTest {
   }
 
   @Test
+  @Tag("long")
   void shouldReadALineThatComesByteByByteOnce() {
     byte[] line = bytes("x".repeat(60_000) + "\r\n");
     RequestDecoder decoder = decoder();

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * end, the file has them as they were at the cut.
  */
 @Timeout(120)
-@Tag("long")
 class LargeValuesSnapshotTest {
   private static final int ELEMENTS = 12_000;
   private static final int BATCH = 400;
@@ -140,6 +139,7 @@ class LargeValuesSnapshotTest {
   }
 
   @RepeatedTest(3)
+  @Tag("long")
   void shouldHaveLargeValuesThatAreDeletedMeanwhile(RepetitionInfo repetition) throws Exception {
     long seed =
         Long.getLong("millrace.seed", System.nanoTime()) + repetition.getCurrentRepetition();

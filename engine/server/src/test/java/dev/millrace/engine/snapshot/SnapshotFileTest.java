@@ -95,6 +95,7 @@ class SnapshotFileTest {
   }
 
   @Test
+  @Tag("long")
   void shouldWriteNoFasterThanItMay() throws Exception {
     SnapshotChannel channel = start(SnapshotStore.FILES, atMost(1 << 20));
     byte[] value = Bytes.noise(new SplittableRandom(106), 10_000);
@@ -110,6 +111,7 @@ class SnapshotFileTest {
   }
 
   @Test
+  @Tag("long")
   void l7_theRateShouldYieldToWhatCommandsPutThereBeforeTheirChanges() throws Exception {
     SnapshotChannel channel = start(SnapshotStore.FILES, atMost(64 << 10));
     byte[] value = Bytes.noise(new SplittableRandom(107), 10_000);

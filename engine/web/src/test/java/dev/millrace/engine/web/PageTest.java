@@ -20,12 +20,12 @@ import org.junit.jupiter.api.io.TempDir;
  * The page in a real browser. Its pictures are those of the manual:
  *
  * <pre>
- * mvn -pl engine/web -am verify -Dtest=PageTest -Dsurefire.failIfNoSpecifiedTests=false \
- *     -Dmillrace.pictures=$PWD/docs/pictures
+ * config/run-test PageTest -Plong -Dmillrace.pictures=$PWD/docs/pictures
  * </pre>
  */
 @Timeout(120)
 @Tag("server")
+@Tag("long")
 class PageTest {
   private static final int KEYS = 3000;
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 /** One of both masters ends in the midst of a move. */
 @Timeout(180)
 @Tag("server")
+@Tag("long")
 class SlotMoveFailuresTest {
   private static final int LAST = 8000;
 

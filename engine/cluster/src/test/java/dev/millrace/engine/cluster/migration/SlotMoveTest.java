@@ -36,6 +36,7 @@ class SlotMoveTest {
   }
 
   @Test
+  @Tag("long")
   void shouldSpareTheMasterTheReadingWhenAReplicaIsToDoIt() {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
       cluster.run("SET", "string:1", "before");

@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -12,15 +13,26 @@ import org.junit.jupiter.params.provider.EnumSource;
  * by each of the rules.
  */
 class MemberSimulationTest {
-  /** A thousand failures; for more of them {@code -Dconsensus.simulations=…}. */
+  /** A thousand failures in both tiers together; for more, {@code -Dconsensus.simulations=…}. */
   private static final int SIMULATIONS = Integer.getInteger("consensus.simulations", 170);
 
+  private static final int LEADER_SIMULATIONS = SIMULATIONS / 8;
   private static final int FAILURES = 6;
   private static final int TRIES = 1_000;
 
   @Test
-  void shouldBeAsOneServerThroughAThousandFailures() {
-    for (long seed = 0; seed < SIMULATIONS; seed++) {
+  void shouldBeAsOneServerThroughRandomFailures() {
+    simulateRandomFailures(0, SIMULATIONS / 4);
+  }
+
+  @Test
+  @Tag("long")
+  void shouldBeAsOneServerThroughRandomFailuresWithTheRemainingSeeds() {
+    simulateRandomFailures(SIMULATIONS / 4, SIMULATIONS);
+  }
+
+  private static void simulateRandomFailures(long firstSeed, long endSeed) {
+    for (long seed = firstSeed; seed < endSeed; seed++) {
       Simulation simulation = new Simulation(seed, Rules.ALL).run(FAILURES);
       requireOneServer(simulation);
       assertThat(simulation.servesIfItCan()).as(() -> "serves:\n" + simulation.story()).isTrue();
@@ -29,7 +41,17 @@ class MemberSimulationTest {
 
   @Test
   void shouldBeAsOneServerWhenLeadersAreCutOffOrMoreThanOneIsLost() {
-    for (long seed = 0; seed < SIMULATIONS / 8; seed++) {
+    simulateLostLeaders(0, LEADER_SIMULATIONS / 4);
+  }
+
+  @Test
+  @Tag("long")
+  void shouldBeAsOneServerWhenLeadersAreLostWithTheRemainingSeeds() {
+    simulateLostLeaders(LEADER_SIMULATIONS / 4, LEADER_SIMULATIONS);
+  }
+
+  private static void simulateLostLeaders(long firstSeed, long endSeed) {
+    for (long seed = firstSeed; seed < endSeed; seed++) {
       requireOneServer(new Simulation(seed, Rules.ALL).runCuttingLeadersOff(6));
       requireOneServer(new Simulation(seed, Rules.ALL).runLosingLeadersInPairs(4));
       requireOneServer(new Simulation(seed, Rules.ALL).runCuttingPower(3));
@@ -43,6 +65,7 @@ class MemberSimulationTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "ALL")
+  @Tag("long")
   void shouldTellClientsWhatIsNotSoWithoutARule(Rules without) {
     assertThat(LongStream.range(0, TRIES).anyMatch(seed -> !without.run(seed).isLinearizable()))
         .as("a violation without %s", without)

@@ -295,6 +295,7 @@ class WaitingBesideRedisTest {
   }
 
   @Test
+  @Tag("long")
   void shouldWaitAtLeastAsLongAsItWasTold() {
     long begun = System.nanoTime();
     talk.ours(1).call("BLPOP", "a", "0.0501");

@@ -121,6 +121,7 @@ class OnceCommandTest {
   }
 
   @Test
+  @Tag("long")
   void shouldCountEveryIncrementOnceThroughCrashesAndLostAnswers() {
     SplittableRandom random = new SplittableRandom(20261222);
     int wanted = 600;

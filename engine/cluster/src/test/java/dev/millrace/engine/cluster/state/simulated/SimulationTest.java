@@ -1,26 +1,42 @@
 package dev.millrace.engine.cluster.state.simulated;
 
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
 /**
  * Nodes, their disks, a network and users in which anything may fail, in virtual time.
  *
- * <p>The build runs sixty seeds. This runs many, or with {@code -Dcluster.seed=42} the one that a
- * failure has named; {@code -Dcluster.story=1000} shows more of what happened before it:
+ * <p>The two tiers together run 60 seeds. {@code -Dcluster.seed=42} runs only the seed that a
+ * failure has named, and {@code -Dcluster.story=1000} shows more of the events before it. To run
+ * more seeds:
  *
  * <pre>
- * mvn -pl engine/cluster -am verify -Dtest=SimulationTest \
- *     -Dsurefire.failIfNoSpecifiedTests=false -Dcluster.seeds=10000
+ * config/run-test SimulationTest -Dcluster.seeds=10000
  * </pre>
  */
 class SimulationTest {
+  private static final long SEEDS = Long.getLong("cluster.seeds", 60);
+
   @Test
   void shouldKeepTheirPromisesWhateverFails() {
+    seeds(1, SEEDS / 4).forEach(SimulationTest::simulate);
+  }
+
+  @Test
+  @Tag("long")
+  @DisabledIfSystemProperty(named = "cluster.seed", matches = ".+")
+  void shouldKeepTheirPromisesWithTheRemainingSeeds() {
+    seeds(SEEDS / 4 + 1, SEEDS).forEach(SimulationTest::simulate);
+  }
+
+  private static LongStream seeds(long first, long last) {
     Long only = Long.getLong("cluster.seed");
-    long first = only == null ? 1 : only;
-    long last = only == null ? Long.getLong("cluster.seeds", 60) : only;
-    for (long seed = first; seed <= last; seed++) {
-      new Simulation(seed, Mistake.NONE).run(Trouble.of(seed));
-    }
+    return only == null ? LongStream.rangeClosed(first, last) : LongStream.of(only);
+  }
+
+  private static void simulate(long seed) {
+    new Simulation(seed, Mistake.NONE).run(Trouble.of(seed));
   }
 }

@@ -3,10 +3,12 @@ package dev.millrace.engine.sentinel.watch.simulated;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** That no promise is broken says something only if a broken one is noticed. */
+@Tag("long")
 class PlantedMistakesTest {
   private static final int FEW_SEEDS = 200;
 

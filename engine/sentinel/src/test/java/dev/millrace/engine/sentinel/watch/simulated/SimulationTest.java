@@ -1,26 +1,42 @@
 package dev.millrace.engine.sentinel.watch.simulated;
 
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
 /**
  * Sentinels, servers and a network in which anything may fail, in virtual time.
  *
- * <p>The build runs a hundred seeds. This runs many, or with {@code -Dsentinel.seed=42} the one
- * that a failure has named; {@code -Dsentinel.story=1000} shows more of what happened before it:
+ * <p>The two tiers together run 100 seeds. {@code -Dsentinel.seed=42} runs only the seed that a
+ * failure has named, and {@code -Dsentinel.story=1000} shows more of the events before it. To run
+ * more seeds:
  *
  * <pre>
- * mvn -pl engine/sentinel -am verify -Dtest=SimulationTest \
- *     -Dsurefire.failIfNoSpecifiedTests=false -Dsentinel.seeds=10000
+ * config/run-test SimulationTest -Dsentinel.seeds=10000
  * </pre>
  */
 class SimulationTest {
+  private static final long SEEDS = Long.getLong("sentinel.seeds", 100);
+
   @Test
   void shouldKeepTheirPromisesWhateverFails() {
+    seeds(1, SEEDS / 4).forEach(SimulationTest::simulate);
+  }
+
+  @Test
+  @Tag("long")
+  @DisabledIfSystemProperty(named = "sentinel.seed", matches = ".+")
+  void shouldKeepTheirPromisesWithTheRemainingSeeds() {
+    seeds(SEEDS / 4 + 1, SEEDS).forEach(SimulationTest::simulate);
+  }
+
+  private static LongStream seeds(long first, long last) {
     Long only = Long.getLong("sentinel.seed");
-    long first = only == null ? 1 : only;
-    long last = only == null ? Long.getLong("sentinel.seeds", 100) : only;
-    for (long seed = first; seed <= last; seed++) {
-      new Simulation(seed, Mistake.NONE).run();
-    }
+    return only == null ? LongStream.rangeClosed(first, last) : LongStream.of(only);
+  }
+
+  private static void simulate(long seed) {
+    new Simulation(seed, Mistake.NONE).run();
   }
 }
