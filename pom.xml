@@ -41,10 +41,15 @@
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
     <skipTests>false</skipTests>
-    <!-- Of one module; Maven builds three at once (.mvn/maven.config). -->
+    <!-- Each module's build directory. Only checked builds write to target itself: see the profile "unchecked". -->
+    <millrace.build.directory>target</millrace.build.directory>
+    <!-- The JUnit tags that run after packaging: in the default tier, the tests that start servers. -->
+    <millrace.integration.tags>server &amp; !long</millrace.integration.tags>
+    <millrace.tier>default</millrace.tier>
+    <!-- Per module; Maven builds three modules at once (.mvn/maven.config). -->
     <millrace.test.forks>2</millrace.test.forks>
-    <!-- True where engine/long-tests runs them. -->
-    <millrace.long.tests.elsewhere>false</millrace.long.tests.elsewhere>
+    <!-- The module that this one waits for in the long tier: see the profile "long". -->
+    <millrace.previous.module>millrace</millrace.previous.module>
 
     <disruptor.version>4.0.0</disruptor.version>
     <jctools.version>4.0.7</jctools.version>
@@ -317,6 +322,7 @@
   </dependencies>
 
   <build>
+    <directory>${project.basedir}/${millrace.build.directory}</directory>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -340,9 +346,37 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Installs the programs that tests compare with: once, before any other module is built, and only if those tests will run. -->
+            <id>test-programs</id>
+            <inherited>false</inherited>
+            <phase>pre-integration-test</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>bash</executable>
+              <arguments>
+                <argument>config/test-programs</argument>
+                <argument>${millrace.tier}</argument>
+              </arguments>
+              <skip>${skipTests}</skip>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
     <pluginManagement>
       <plugins>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>exec-maven-plugin</artifactId>
+          <version>3.6.2</version>
+        </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-toolchains-plugin</artifactId>
@@ -424,6 +458,9 @@
           <version>3.6.1</version>
           <configuration>
             <argLine>${millrace.test.jvm}</argLine>
+            <systemPropertyVariables>
+              <millrace.build.directory>${millrace.build.directory}</millrace.build.directory>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
             <forkCount>2</forkCount>
@@ -432,22 +469,21 @@
           </configuration>
           <executions>
             <execution>
-              <!-- mvn test: what is quick. -->
+              <!-- mvn test: the tests of the default tier that start no server. -->
               <id>default-test</id>
               <configuration>
                 <excludedGroups>server | long</excludedGroups>
               </configuration>
             </execution>
             <execution>
-              <!-- mvn verify: also what starts servers, ours and others, or takes long. -->
-              <id>long-test</id>
+              <!-- mvn verify: also the tests that start servers, which start faster from packaged jars. -->
+              <id>integration-test</id>
               <phase>integration-test</phase>
               <goals>
                 <goal>test</goal>
               </goals>
               <configuration>
-                <skip>${millrace.long.tests.elsewhere}</skip>
-                <groups>server | long</groups>
+                <groups>${millrace.integration.tags}</groups>
                 <forkCount>${millrace.test.forks}</forkCount>
               </configuration>
             </execution>
@@ -515,7 +551,76 @@
       </build>
     </profile>
     <profile>
-      <!-- What tells good source from bad. A user's build only builds: the launcher says -Dunchecked. -->
+      <!-- A class named by -Dtest runs with its tests of both tiers, unless -Plong narrows that. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <millrace.integration.tags>server | long</millrace.integration.tags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The long tier: the tests tagged "long" and no others, one at a time, because some have timing verdicts. -->
+      <id>long</id>
+      <properties>
+        <millrace.integration.tags>long</millrace.integration.tags>
+        <millrace.tier>long</millrace.tier>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+              <execution>
+                <id>integration-test</id>
+                <configuration>
+                  <forkCount>1</forkCount>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!--
+              A profile cannot cancel the -T3 of .mvn/maven.config, but it can leave Maven only one module to build at a time: each
+              module waits for the previous one. A dependency of a plugin that never runs orders modules and changes no class path.
+            -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-site-plugin</artifactId>
+            <version>3.3</version>
+            <dependencies>
+              <dependency>
+                <groupId>dev.millrace</groupId>
+                <artifactId>${millrace.previous.module}</artifactId>
+                <version>${project.version}</version>
+              </dependency>
+            </dependencies>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Error Prone and NullAway see only what is compiled, so a checked build must never find unchecked classes up to date. -->
+      <id>unchecked</id>
+      <activation>
+        <property>
+          <name>unchecked</name>
+        </property>
+      </activation>
+      <properties>
+        <!-- ArchUnit recognises test classes by the path target/test-classes. -->
+        <millrace.build.directory>target/unchecked/target</millrace.build.directory>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Checkstyle, Error Prone and NullAway. A user's build needs none of them: the launcher passes -Dunchecked. -->
       <id>checked</id>
       <activation>
         <property>
@@ -533,29 +638,6 @@
                 <goals>
                   <goal>check</goal>
                 </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <!-- The programs that tests compare with, once for all modules, before anything is built. -->
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <version>3.6.2</version>
-            <inherited>false</inherited>
-            <executions>
-              <execution>
-                <id>test-programs</id>
-                <phase>validate</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>bash</executable>
-                  <arguments>
-                    <argument>config/test-programs</argument>
-                  </arguments>
-                  <skip>${skipTests}</skip>
-                </configuration>
               </execution>
             </executions>
           </plugin>
@@ -607,10 +689,13 @@
       </build>
     </profile>
     <profile>
-      <!-- google-java-format runs inside Maven's own JVM and needs 25 there; .ci/run starts mvn on 25. -->
+      <!-- google-java-format runs inside Maven's own JVM and needs JDK 25 there. -->
       <id>format</id>
       <activation>
         <jdk>[25,)</jdk>
+        <property>
+          <name>!unchecked</name>
+        </property>
       </activation>
       <build>
         <plugins>
@@ -623,6 +708,52 @@
                 <goals>
                   <goal>check</goal>
                 </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Where Maven runs on an older JDK, the first module starts a second Maven on JDK 25, which checks the format of all. -->
+      <id>format-on-another-jdk</id>
+      <activation>
+        <jdk>(,25)</jdk>
+        <property>
+          <name>!unchecked</name>
+        </property>
+      </activation>
+      <properties>
+        <spotless.check.skip>false</spotless.check.skip>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>validate</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>bash</executable>
+                  <arguments>
+                    <argument>${maven.multiModuleProjectDirectory}/config/format</argument>
+                    <argument>check</argument>
+                    <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
+                  </arguments>
+                  <environmentVariables>
+                    <OUTER_MAVEN>${maven.home}/bin/mvn</OUTER_MAVEN>
+                    <OUTER_OFFLINE>${session.offline}</OUTER_OFFLINE>
+                    <OUTER_SETTINGS>${session.request.userSettingsFile.path}</OUTER_SETTINGS>
+                    <OUTER_MODULE>${project.artifactId}</OUTER_MODULE>
+                    <OUTER_FIRST_MODULE>${session.topLevelProject.artifactId}</OUTER_FIRST_MODULE>
+                  </environmentVariables>
+                  <skip>${spotless.check.skip}</skip>
+                </configuration>
               </execution>
             </executions>
           </plugin>

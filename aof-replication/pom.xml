@@ -13,10 +13,6 @@
   <artifactId>millrace-aof-replication</artifactId>
   <name>Millrace: the replication stream on disk</name>
 
-  <properties>
-    <millrace.long.tests.elsewhere>true</millrace.long.tests.elsewhere>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>
@@ -44,16 +40,16 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Its long tests run in engine/long-tests. -->
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
-        </executions>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <environmentVariables>
+            <!-- PowerCutTest opens thousands of logs, each with an off-heap buffer. Returning each to the kernel would take half of its time. -->
+            <MALLOC_MMAP_THRESHOLD_>1000000000</MALLOC_MMAP_THRESHOLD_>
+            <MALLOC_TRIM_THRESHOLD_>1000000000</MALLOC_TRIM_THRESHOLD_>
+            <MALLOC_TOP_PAD_>67108864</MALLOC_TOP_PAD_>
+          </environmentVariables>
+        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -13,10 +13,6 @@
   <artifactId>millrace-backlog</artifactId>
   <name>Millrace: the replication stream in memory</name>
 
-  <properties>
-    <millrace.long.tests.elsewhere>true</millrace.long.tests.elsewhere>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>com.lmax</groupId>
@@ -47,18 +43,6 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- Its long tests run in engine/long-tests. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
           </execution>
         </executions>
       </plugin>

@@ -1,15 +1,18 @@
-# Sourced by the scripts beside it: finds a JDK 25 as ./millrace does, and builds.
+# Sourced by the scripts in this directory: finds a JDK 25 as ./millrace does, and builds the benchmarks.
 
 home=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd)
-lib=$home/bench/target/lib
-built=$home/bench/target/.built
+# The launcher's build directory: this build is unchecked too, and both need the same classes.
+build_directory=target/launcher
+output=$home/bench/$build_directory
+lib=$output/lib
+built=$output/.built
 
 say() { printf '%s\n' "$*" >&2; }
 
 # shellcheck source=config/jdk.sh
 . "$home/config/jdk.sh"
 if ! find_jdk; then
-  say "bench: no JDK 25 in JAVA_HOME, on the PATH or in the usual folders; see the README."
+  say "bench: no JDK 25 in JAVA_HOME, on the PATH or in the usual directories; see the README."
   exit 1
 fi
 
@@ -22,8 +25,8 @@ build_when_needed() {
   say "bench: building …"
   log=$(mktemp)
   if ! (cd "$home" && JAVA_HOME=$jdk mvn -B -ntp -pl bench -am -Dmaven.test.skip=true -Dunchecked \
-    -Dspotless.check.skip=true package) >"$log" 2>&1 </dev/null; then
-    say "bench: the build failed (the whole output is in $log):"
+    "-Dmillrace.build.directory=$build_directory" package) >"$log" 2>&1 </dev/null; then
+    say "bench: the build failed (the full output is in $log):"
     grep -E 'ERROR' "$log" | head -n 20 >&2
     exit 1
   fi

@@ -13,6 +13,10 @@
   <artifactId>millrace-bench</artifactId>
   <name>Millrace: benchmarks</name>
 
+  <properties>
+    <millrace.previous.module>millrace-packages</millrace.previous.module>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>
@@ -78,7 +82,7 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- target/lib is what bench/micro and bench/side-by-side put on the class path. -->
+        <!-- The scripts in this directory put lib/ on the class path. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>

@@ -1,6 +1,6 @@
-# Sourced by ./millrace, the scripts of bench/ and .ci/run.
+# Sourced by ./millrace and the other scripts that need a JDK 25.
 
-# A JDK says its version in a file; to start it for that takes a good part of a start.
+# Reads the JDK's release file if it can, because running `java -version` would slow down every start.
 is_jdk25() {
   local release
   [ -n "$1" ] && [ -x "$1/bin/java" ] || return 1
@@ -12,11 +12,11 @@ is_jdk25() {
   fi
 }
 
-# find_jdk [HOME]: sets $jdk to a JDK 25; this one comes before those on the path and in the usual folders.
+# find_jdk [HOME]: sets $jdk to a JDK 25. Tries JAVA_HOME, the argument, the PATH and the usual directories.
 find_jdk() {
   for jdk in "${JAVA_HOME:-}" "${1:-}" on-the-path /usr/lib/jvm/*25* /opt/*jdk*25* \
     "${HOME:-/nowhere}"/{.sdkman/candidates/java,.jdks}/*25* /Library/Java/JavaVirtualMachines/*25*/Contents/Home; do
-    # Looked up only now, for that starts a process.
+    # Resolved only when needed, because it starts a process.
     if [ "$jdk" = on-the-path ]; then
       jdk=$(readlink -f "$(command -v java)" 2>/dev/null || true)
       jdk=${jdk%/bin/java}

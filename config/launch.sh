@@ -1,16 +1,16 @@
-# Sourced by ./millrace and by the program that is installed, whose shell may be a small one.
+# Sourced by ./millrace and by the installed launcher, whose shell may be a minimal POSIX one.
 
-# The JVM reads arguments and names of files by the locale, and in many containers that has no letters but
-# those of ASCII. Where this one is missing, it is as it was.
+# The JVM decodes arguments and file names by the locale, which in many containers is ASCII only. If this
+# locale is missing, nothing changes.
 { export LC_ALL=C.UTF-8; } 2>/dev/null
 
-# launch COMMAND …: becomes that command of Millrace.
-#   $java   the program of that name      $flags  the folder of the *.flags
-#   $lib    the folder of the jar         $cache  what the JVM has kept of the server's classes, if it is there
+# launch COMMAND …: replaces the shell with that Millrace command.
+#   $java   the java executable           $flags  the directory of the *.flags files
+#   $lib    the directory of the jar      $cache  the server's AOT cache, used if it exists
 launch() {
   command=${1:-}
   for last in "$@"; do :; done
-  # `server … --voter` is one as well.
+  # `server … --voter` also starts a voter.
   [ "${last:-}" != --voter ] || command=voter
   case $command in
     server | sentinel | voter)
@@ -21,12 +21,12 @@ launch() {
           -cp "$lib/*" dev.millrace.engine.server.MillraceServer "$@"
         [ ! -t 1 ] || set -- -Dmillrace.terminal=true "$@"
       elif [ "$command" = voter ]; then
-        # What only voters need is in a folder of its own: a server reads the names in all its jars.
+        # Jars that only voters need have their own directory, because a JVM indexes every jar on its class path.
         # shellcheck disable=SC2086
         set -- -Xms16m -Xmx128m ${MILLRACE_JAVA_OPTS:-} \
           -cp "$lib/*:$lib/voter/*" dev.millrace.engine.server.MillraceServer "$@" --voter
       else
-        # It keeps no data, and often shares a small machine with a server.
+        # A Sentinel holds no data, and often shares a small machine with a server.
         # shellcheck disable=SC2086
         set -- -Xms16m -Xmx128m ${MILLRACE_JAVA_OPTS:-} \
           -cp "$lib/*" dev.millrace.engine.server.MillraceServer "$@" --sentinel

@@ -1,6 +1,6 @@
-# Sourced by ./millrace and by what makes the packages.
+# The training run that creates the AOT cache. Sourced by ./millrace and tools/packages/build.
 
-# Lines of commands, as RESP.
+# Encodes one command per line as RESP.
 encode() {
   awk '{
     count = 0; rest = $0; encoded = ""
@@ -13,8 +13,8 @@ encode() {
   }' "$@"
 }
 
-# rehearse LINES PORT DIRECTORY: has a server do a bit of everything, with a replica attached, and another
-# that comes back for what is only on disk any more.
+# rehearse LINES PORT DIRECTORY: sends a server a mix of commands with a replica attached, then requests
+# a partial resync from an offset that is only on disk.
 rehearse() {
   local lines=$1 round reader id offset
   {
@@ -42,7 +42,7 @@ rehearse() {
   kill %% 2>/dev/null || true
 }
 
-# ask_to_follow PORT FROM: as a replica, with the answer to come from descriptor 4.
+# ask_to_follow PORT FROM: sends PSYNC as a replica would; the reply arrives on descriptor 4.
 ask_to_follow() {
   exec 4<>"/dev/tcp/127.0.0.1/$1" || return 1
   printf 'REPLCONF capa eof capa psync2\r\n' >&4
@@ -50,10 +50,10 @@ ask_to_follow() {
   printf 'PSYNC %s\r\n' "$2" >&4
 }
 
-# make_cache LINES JAVA FLAGS LIB CACHE: has the server started once and made to work, for the JVM to keep the
-# classes it has loaded and linked: later starts take a third of the time, and the first snapshot, the first
-# replica and the first resync from disk find their classes ready. Without it they work as well. What the JVM
-# has learned of methods is not kept: it has the compilers busy at the very start.
+# make_cache LINES JAVA FLAGS LIB CACHE: runs a server once under load, so that the JVM writes the classes it
+# has loaded and linked to the AOT cache. Later starts take a third of the time, and the first snapshot, the
+# first replica and the first resync from disk find their classes ready. The cache is optional. Method profiles
+# are left out, because they would keep the JIT compiler busy during startup.
 make_cache() {
   local scratch port server tries=0
   scratch=$(mktemp -d)

@@ -20,7 +20,6 @@
     <module>lua</module>
     <module>process</module>
     <module>server</module>
-    <module>long-tests</module>
     <module>bloom</module>
     <module>sentinel</module>
     <module>cluster</module>

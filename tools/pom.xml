@@ -13,6 +13,10 @@
   <artifactId>millrace-tools</artifactId>
   <name>Millrace: the millrace command line</name>
 
+  <properties>
+    <millrace.previous.module>millrace-embedded</millrace.previous.module>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>
@@ -93,8 +97,8 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- target/lib/millrace.jar is what the launcher starts: a JVM that has kept its classes reads
-             every jar's manifest again, and with one instead of 38 a start takes 30 ms less. -->
+        <!-- lib/millrace.jar is what the launcher starts. Even with an AOT cache the JVM reads every
+             jar's manifest, so one jar instead of 38 saves 30 ms per start. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
         <executions>

@@ -13,6 +13,10 @@
   <artifactId>millrace-changes</artifactId>
   <name>Millrace: the changes as a stream</name>
 
+  <properties>
+    <millrace.previous.module>millrace-web</millrace.previous.module>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

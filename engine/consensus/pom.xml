@@ -13,6 +13,10 @@
   <artifactId>millrace-consensus</artifactId>
   <name>Millrace: voters and the leader they name</name>
 
+  <properties>
+    <millrace.previous.module>millrace-changes</millrace.previous.module>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

@@ -13,6 +13,10 @@
   <artifactId>millrace-embedded</artifactId>
   <name>Millrace: in a Java program</name>
 
+  <properties>
+    <millrace.previous.module>millrace-consensus</millrace.previous.module>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

@@ -13,6 +13,10 @@
   <artifactId>millrace-lua</artifactId>
   <name>Millrace: Lua 5.1</name>
 
+  <properties>
+    <millrace.previous.module>millrace-dataset</millrace.previous.module>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

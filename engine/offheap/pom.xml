@@ -21,7 +21,7 @@
     <maven.compiler.release/>
     <maven.compiler.source>25</maven.compiler.source>
     <maven.compiler.target>25</maven.compiler.target>
-    <millrace.long.tests.elsewhere>true</millrace.long.tests.elsewhere>
+    <millrace.previous.module>millrace-aof-replication</millrace.previous.module>
   </properties>
 
   <dependencies>
@@ -42,18 +42,6 @@
             <arg>-XDignore.symbol.file</arg>
           </compilerArgs>
         </configuration>
-      </plugin>
-      <plugin>
-        <!-- Its long tests run in engine/long-tests. -->
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

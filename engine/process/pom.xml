@@ -12,4 +12,8 @@
 
   <artifactId>millrace-process</artifactId>
   <name>Millrace: servers as processes</name>
+
+  <properties>
+    <millrace.previous.module>millrace-lua</millrace.previous.module>
+  </properties>
 </project>

@@ -13,6 +13,10 @@
   <artifactId>millrace-sentinel</artifactId>
   <name>Millrace: Sentinel</name>
 
+  <properties>
+    <millrace.previous.module>millrace-bloom</millrace.previous.module>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

@@ -13,6 +13,10 @@
   <artifactId>millrace-web</artifactId>
   <name>Millrace: metrics and a page</name>
 
+  <properties>
+    <millrace.previous.module>millrace-cluster</millrace.previous.module>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

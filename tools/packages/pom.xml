@@ -18,6 +18,8 @@
     <!-- Archives to be installed on machines, and no library for other builds. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
+    <!-- The default tier does not test the packages, so it does not build them; the profiles below do. -->
+    <millrace.packages.skip>true</millrace.packages.skip>
   </properties>
 
   <dependencies>
@@ -33,7 +35,6 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.6.2</version>
         <executions>
           <execution>
             <id>packages</id>
@@ -46,7 +47,9 @@
               <arguments>
                 <argument>build</argument>
                 <argument>${project.version}</argument>
+                <argument>${millrace.build.directory}</argument>
               </arguments>
+              <skip>${millrace.packages.skip}</skip>
             </configuration>
           </execution>
         </executions>
@@ -55,6 +58,24 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- mvn package -DskipTests -->
+      <id>packages</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+        </property>
+      </activation>
+      <properties>
+        <millrace.packages.skip>false</millrace.packages.skip>
+      </properties>
+    </profile>
+    <profile>
+      <id>long</id>
+      <properties>
+        <millrace.packages.skip>false</millrace.packages.skip>
+      </properties>
+    </profile>
     <profile>
       <!-- A build that skips the tests has no jar of them. -->
       <id>with-tests</id>

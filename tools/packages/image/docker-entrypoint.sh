@@ -1,6 +1,6 @@
 #!/bin/sh
-# Takes what the official redis image takes: options alone or a configuration file are for the server, a
-# command is run. Started as root it gives the data to the user millrace, and goes on as him.
+# Accepts the same arguments as the official redis image: options or a configuration file go to the server, and
+# anything else is run as a command. Started as root, it hands the data to the user millrace and switches to that user.
 set -e
 
 case ${1:-} in

@@ -2,6 +2,7 @@ package dev.millrace.packages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.testing.BuildDirectory;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
@@ -24,9 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** What people install, installed and used. */
 @Timeout(120)
 @Tag("server")
+@Tag("long")
 class PackagesTest {
   private static final Pattern FORMER_NAMES = Pattern.compile("slave|ziplist|lua-time-limit");
-  private static final Path MADE = Path.of("target").toAbsolutePath();
+  private static final Path MADE = BuildDirectory.PATH.toAbsolutePath();
 
   @TempDir private Path directory;
   private final int port = ServerProcess.freePort();

@@ -27,8 +27,8 @@ import java.util.stream.Stream;
  * What the server's own module has kept serves those that build on it, too.
  */
 final class KeptClasses {
-  private static final Path CLASSES = Path.of("target", "classes");
-  private static final Path TEST_CLASSES = Path.of("target", "test-classes");
+  private static final Path CLASSES = BuildDirectory.PATH.resolve("classes");
+  private static final Path TEST_CLASSES = BuildDirectory.PATH.resolve("test-classes");
   private static final String JAR = ".*\\d(-SNAPSHOT)?[.]jar";
 
   /** A module without these brings a server nothing. */
