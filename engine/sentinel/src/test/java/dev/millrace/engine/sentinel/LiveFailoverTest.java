@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 /** The smallest real failover: one Sentinel, one master and one replica, each a process. */
 @Timeout(180)
 @Tag("server")
-class SentinelFailoverTest {
+class LiveFailoverTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @Test
