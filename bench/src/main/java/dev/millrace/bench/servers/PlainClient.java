@@ -143,7 +143,7 @@ public final class PlainClient implements AutoCloseable {
       case Reply.Status status -> status.text();
       case Reply.Number number -> Long.toString(number.value());
       case Reply.Text bulk -> bulk.text();
-      case Reply.Failure failure -> throw new IOException("the server said: -" + failure.text());
+      case Reply.Failure failure -> throw new IOException("the server replied: -" + failure.text());
       case Reply.Nothing _ -> throw new IOException("the server sent a null reply");
       default -> throw new IOException("the server sent an unexpected reply: " + reply);
     };

@@ -50,7 +50,7 @@ final class InspectCommand implements Callable<Integer> {
     LogDirectory.Notes notes = log.notes();
     LogInspector inspector = log.inspector(notes);
     List<LogInspector.SegmentReport> segments = inspector.segments();
-    out.println("Log       " + log.path());
+    out.println("AOF       " + log.path());
     printStream(segments);
     out.println("Manifest  " + manifest(log, inspector));
     printNotes(notes);
@@ -180,7 +180,7 @@ final class InspectCommand implements Callable<Integer> {
       return;
     }
     out.println();
-    Columns table = new Columns("GIVEN UP", ">FROM", ">TO", ">BYTES");
+    Columns table = new Columns("DISCARDED", ">FROM", ">TO", ">BYTES");
     for (CutName cut : cuts) {
       table.add(cut, cut.from(), cut.to(), cut.to() - cut.from());
     }

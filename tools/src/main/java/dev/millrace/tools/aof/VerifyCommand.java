@@ -47,7 +47,7 @@ final class VerifyCommand implements Callable<Integer> {
     LogInspector inspector = log.inspector(notes);
     List<SegmentReport> segments = inspector.segments();
     List<BaseInfo> bases = inspector.bases();
-    out.println("Log  " + log.path());
+    out.println("AOF  " + log.path());
     if (!notes.complaint().isEmpty()) {
       out.println(
           "     "
@@ -60,7 +60,7 @@ final class VerifyCommand implements Callable<Integer> {
     }
     findings.sort(Comparator.comparingLong(Finding::offset));
     for (Finding finding : findings) {
-      out.println((finding.torn() ? "NOTE     " : "DAMAGED  ") + place(finding));
+      out.println((finding.torn() ? "NOTE     " : "CORRUPT  ") + place(finding));
     }
     List<Finding> damage = findings.stream().filter(f -> !f.torn()).toList();
     if (!damage.isEmpty()) {

@@ -138,7 +138,7 @@ public final class RespConnection implements AutoCloseable {
   public void expectOk() throws IOException {
     String reply = reply();
     if (!reply.equals("OK")) {
-      throw new IOException("the server answered " + reply + " to a write");
+      throw new IOException("the server replied " + reply + " to a write");
     }
   }
 

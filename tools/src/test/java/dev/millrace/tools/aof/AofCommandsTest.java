@@ -156,7 +156,7 @@ class AofCommandsTest {
     long named = Long.parseLong(first.group(1));
     assertThat(named).isBetween(startOf(damaged), startOf(damaged) + position);
     assertThat(run.lines())
-        .anyMatch(line -> line.startsWith("DAMAGED") && line.contains(damaged))
+        .anyMatch(line -> line.startsWith("CORRUPT") && line.contains(damaged))
         .anyMatch(line -> line.endsWith("millrace aof truncate " + log + " " + named));
     assertThatThrownBy(() -> new LiveServer(data).close())
         .isInstanceOfSatisfying(
@@ -202,7 +202,7 @@ class AofCommandsTest {
     flip(base(), 1000);
     CommandLineRun withLedger = CommandLineRun.of("aof", "verify", data);
     assertThat(withLedger.status()).isEqualTo(1);
-    assertThat(withLedger.out()).contains("DAMAGED  " + base()).contains("restored from a backup");
+    assertThat(withLedger.out()).contains("CORRUPT  " + base()).contains("restored from a backup");
 
     try (Stream<Path> ledger = Files.walk(log.resolve("ledger"))) {
       for (Path file : ledger.toList().reversed()) {
@@ -211,7 +211,7 @@ class AofCommandsTest {
     }
     CommandLineRun without = CommandLineRun.of("aof", "verify", data);
     assertThat(without.status()).isEqualTo(1);
-    assertThat(without.out()).contains("the ledger is missing").contains("DAMAGED  " + base());
+    assertThat(without.out()).contains("the ledger is missing").contains("CORRUPT  " + base());
     flip(base(), 1000);
     assertThat(CommandLineRun.of("aof", "verify", data).status()).isZero();
   }
