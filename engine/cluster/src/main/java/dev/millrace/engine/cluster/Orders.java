@@ -37,14 +37,15 @@ final class Orders {
   /** The work of a subcommand that changes something; null for what is none. */
   @Nullable CommandHandler to(String order) {
     return switch (order) {
-      case "addslots" -> does(call -> changes.addSlots(slots(call)));
-      case "delslots" -> does(call -> changes.deleteSlots(slots(call)));
-      case "addslotsrange" -> does(call -> changes.addSlots(SlotArguments.ranges(call, 2)));
-      case "delslotsrange" -> does(call -> changes.deleteSlots(SlotArguments.ranges(call, 2)));
-      case "flushslots" -> does(call -> changes.flushSlots());
+      case "addslots" -> does(call -> changes.slots().addSlots(slots(call)));
+      case "delslots" -> does(call -> changes.slots().deleteSlots(slots(call)));
+      case "addslotsrange" -> does(call -> changes.slots().addSlots(SlotArguments.ranges(call, 2)));
+      case "delslotsrange" ->
+          does(call -> changes.slots().deleteSlots(SlotArguments.ranges(call, 2)));
+      case "flushslots" -> does(call -> changes.slots().flushSlots());
       case "setslot" -> does(this::setSlot);
       case "bumpepoch" -> this::bumpEpoch;
-      case "set-config-epoch" -> does(call -> changes.setEpoch(call.longArgument(2)));
+      case "set-config-epoch" -> does(call -> changes.slots().setEpoch(call.longArgument(2)));
       case "meet" -> does(this::meet);
       case "forget" -> does(call -> changes.forget(call.text(2)));
       case "replicate" -> does(call -> changes.replicate(call.text(2)));
@@ -93,13 +94,13 @@ final class Orders {
   }
 
   private void setSlot(Call call) {
-    changes.requireMaster();
+    changes.slots().requireMaster();
     int slot = SlotArguments.slot(call, 2);
     switch (word(call, 3) + " " + call.argc()) {
-      case "migrating 5" -> changes.moveSlot(slot, call.text(4));
-      case "importing 5" -> changes.takeSlot(slot, call.text(4));
-      case "node 5" -> changes.giveSlot(slot, call.text(4));
-      case "stable 4" -> changes.keepSlot(slot);
+      case "migrating 5" -> changes.slots().moveSlot(slot, call.text(4));
+      case "importing 5" -> changes.slots().takeSlot(slot, call.text(4));
+      case "node 5" -> changes.slots().giveSlot(slot, call.text(4));
+      case "stable 4" -> changes.slots().keepSlot(slot);
       default ->
           throw new CommandError(
               "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
@@ -107,7 +108,7 @@ final class Orders {
   }
 
   private void bumpEpoch(Call call) {
-    boolean bumped = changes.bumpEpoch();
+    boolean bumped = changes.slots().bumpEpoch();
     long epoch = cluster.nodes().self().configEpoch();
     answer(call, reply -> reply.simple((bumped ? "BUMPED " : "STILL ") + epoch));
   }

@@ -254,6 +254,7 @@ final class TargetNode {
       CompletableFuture<Void> heard = new CompletableFuture<>();
       cluster
           .changes()
+          .slots()
           .takeOver(
               slots,
               source,

@@ -3,14 +3,16 @@ package dev.millrace.engine.cluster.state;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.command.CommandError;
-import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What users change by CLUSTER. Each refuses by a {@link CommandError} in Redis's words. */
+/**
+ * The CLUSTER subcommands that change which nodes are known and which role this one has. Each
+ * refuses with a {@link CommandError} in Redis's words.
+ */
 public final class Changes {
   private static final Logger LOG = LoggerFactory.getLogger(Changes.class);
 
@@ -28,215 +30,40 @@ public final class Changes {
 
   private final World world;
   private final Host host;
-  private final Settings settings;
   private final Knowledge known;
   private final Roles roles;
   private final Handover handover;
   private final Candidacy candidacy;
-  private final Sender sender;
   private final DurableState durable;
-  private final Echoes echoes;
+  private final SlotChanges slots;
 
   Changes(
       World world,
       Host host,
-      Settings settings,
       Knowledge known,
       Roles roles,
       Handover handover,
       Candidacy candidacy,
-      Sender sender,
       DurableState durable,
-      Echoes echoes) {
+      SlotChanges slots) {
     this.world = world;
     this.host = host;
-    this.settings = settings;
     this.known = known;
     this.roles = roles;
     this.handover = handover;
     this.candidacy = candidacy;
-    this.sender = sender;
     this.durable = durable;
-    this.echoes = echoes;
+    this.slots = slots;
+  }
+
+  /** The changes to hash slots and to the config epoch. */
+  public SlotChanges slots() {
+    return slots;
   }
 
   private static CommandError refused(String text) {
     return new CommandError("ERR " + text);
   }
-
-  private Node find(String id, String unknown) {
-    Node node = known.nodes.find(id);
-    if (node == null) {
-      throw refused(unknown + id);
-    }
-    return node;
-  }
-
-  // Slots
-
-  /** Takes slots that nobody has. */
-  public void addSlots(int... slots) {
-    for (int slot : named(slots, false)) {
-      known.slots.take(slot, null);
-      known.slots.give(slot, known.self());
-    }
-    durable.changed();
-  }
-
-  /** Has nobody have slots, as far as this node knows. */
-  public void deleteSlots(int... slots) {
-    for (int slot : named(slots, true)) {
-      known.slots.take(slot, null);
-      known.slots.free(slot);
-    }
-    durable.changed();
-  }
-
-  private int[] named(int[] slots, boolean assigned) {
-    BitSet seen = new BitSet();
-    for (int slot : slots) {
-      if (assigned != (known.slots.owner(slot) != null)) {
-        throw refused("Slot " + slot + " is already " + (assigned ? "unassigned" : "busy"));
-      }
-      if (seen.get(slot)) {
-        throw refused("Slot " + slot + " specified multiple times");
-      }
-      seen.set(slot);
-    }
-    return slots;
-  }
-
-  /** Has none of its slots any more. */
-  public void flushSlots() {
-    if (host.keys() != 0) {
-      throw refused("DB must be empty to perform CLUSTER FLUSHSLOTS.");
-    }
-    known.slots.freeAllOf(known.self());
-    durable.changed();
-  }
-
-  /** Refuses to a replica what is a master's to change. */
-  public void requireMaster() {
-    if (known.self().isReplica()) {
-      throw refused("Please use SETSLOT only with masters.");
-    }
-  }
-
-  /** A slot of ours is on its way to another master (MIGRATING). */
-  public void moveSlot(int slot, String id) {
-    if (known.slots.owner(slot) != known.self()) {
-      throw refused("I'm not the owner of hash slot " + slot);
-    }
-    known.slots.move(slot, master(id, "I don't know about node "));
-    durable.changed();
-  }
-
-  /** Another's slot is on its way to this node (IMPORTING). */
-  public void takeSlot(int slot, String id) {
-    if (known.slots.owner(slot) == known.self()) {
-      throw refused("I'm already the owner of hash slot " + slot);
-    }
-    host.forgetCopies(slot);
-    known.slots.take(slot, master(id, "I don't know about node "));
-    durable.changed();
-  }
-
-  private Node master(String id, String unknown) {
-    Node node = find(id, unknown);
-    if (node.isReplica()) {
-      throw refused("Target node is not a master");
-    }
-    return node;
-  }
-
-  /** A slot stays where it is (STABLE). */
-  public void keepSlot(int slot) {
-    known.slots.take(slot, null);
-    known.slots.move(slot, null);
-    durable.changed();
-  }
-
-  /** A slot is a master's from now on (NODE). */
-  public void giveSlot(int slot, String id) {
-    Node self = known.self();
-    Node owner = master(id, "Unknown node ");
-    boolean wasOurs = known.slots.owner(slot) == self;
-    long keys = host.keys(slot);
-    if (wasOurs && owner != self && keys != 0) {
-      throw refused(
-          "Can't assign hashslot "
-              + slot
-              + " to a different node while I still hold keys for this hash slot.");
-    }
-    if (keys == 0) {
-      known.slots.move(slot, null);
-    }
-    known.slots.give(slot, owner);
-    durable.changed();
-    if (wasOurs && owner != self && !self.hasSlots() && settings.allowReplicaMigration()) {
-      LOG.info("The last slot went to {}: it is followed from now on", owner);
-      roles.follow(owner);
-    }
-    if (owner == self && known.slots.comingFrom(slot) != null) {
-      if (bumpEpoch()) {
-        LOG.info("Slot {} is here: our epoch is {}", slot, self.configEpoch);
-      }
-      known.slots.take(slot, null);
-      sender.tellAll();
-    }
-  }
-
-  /**
-   * Slots of another master have been copied whole: they are this one's from now on, by the next
-   * epoch. All are told once that is on disk.
-   *
-   * @param told run when they are
-   * @param heard run when their old master knows, and has it on disk
-   */
-  public void takeOver(BitSet slots, Node from, Runnable told, Runnable heard) {
-    known.takeNextEpoch();
-    for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-      known.slots.take(slot, null);
-      known.slots.give(slot, known.self());
-    }
-    LOG.info("{} slots are here: our epoch is {}", slots.cardinality(), known.self().configEpoch);
-    durable.promised();
-    sender.tellAll();
-    durable.whenKept(told);
-    // Each packet tells of our slots.
-    echoes.await(from, () -> {}, heard);
-  }
-
-  // Epochs
-
-  /** Takes the next epoch unless ours is the greatest; without votes. */
-  public boolean bumpEpoch() {
-    if (known.hasGreatestEpoch()) {
-      return false;
-    }
-    known.takeNextEpoch();
-    durable.promised();
-    return true;
-  }
-
-  /** Gives a new node its first epoch. */
-  public void setEpoch(long epoch) {
-    if (epoch < 0) {
-      throw refused("Invalid config epoch specified: " + epoch);
-    }
-    if (known.nodes.all().size() > 1) {
-      throw refused(
-          "The user can assign a config epoch only when the node does not know any other node.");
-    }
-    if (known.self().configEpoch != 0) {
-      throw refused("Node config epoch is already non-zero");
-    }
-    known.self().configEpoch = epoch;
-    known.heardOf(epoch);
-    durable.changed();
-  }
-
-  // Nodes
 
   /**
    * Makes itself known to a node.
@@ -267,7 +94,7 @@ public final class Changes {
 
   /** Forgets a node, whatever others say of it in the next minute. */
   public void forget(String id) {
-    Node node = find(id, "Unknown node ");
+    Node node = known.nodes.require(id, "Unknown node ");
     if (node == known.self()) {
       throw refused("I tried hard but I can't forget myself...");
     }
@@ -282,7 +109,7 @@ public final class Changes {
   /** Follows a master from now on. */
   public void replicate(String id) {
     Node self = known.self();
-    Node node = find(id, "Unknown node ");
+    Node node = known.nodes.require(id, "Unknown node ");
     if (node == self) {
       throw refused("Can't replicate myself");
     }
@@ -314,7 +141,7 @@ public final class Changes {
       case AGREED -> handover.begin(master);
       case FORCED -> handover.force();
       case TAKEN -> {
-        bumpEpoch();
+        slots.bumpEpoch();
         roles.replaceMaster();
       }
     }

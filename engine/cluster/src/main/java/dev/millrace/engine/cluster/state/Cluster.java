@@ -52,9 +52,9 @@ public final class Cluster {
     Votes votes = new Votes(world, settings, known, sender, durable);
     Candidacy candidacy =
         new Candidacy(world, host, settings, known, sender, durable, handover, roles);
-    changes =
-        new Changes(
-            world, host, settings, known, roles, handover, candidacy, sender, durable, echoes);
+    SlotChanges slotChanges =
+        new SlotChanges(host, settings, known, roles, sender, durable, echoes);
+    changes = new Changes(world, host, known, roles, handover, candidacy, durable, slotChanges);
     packetHandler =
         new PacketHandler(
             world,
@@ -66,13 +66,10 @@ public final class Cluster {
             durable);
     rounds =
         new Rounds(
-            world,
             settings,
             known,
-            sender,
             durable,
-            traffic,
-            failures,
+            new Heartbeats(world, settings, known, sender, traffic, failures),
             roles,
             handover,
             candidacy,

@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster.state;
 
+import dev.millrace.engine.command.CommandError;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -51,6 +52,19 @@ public final class Nodes {
   /** The node of that ID, or null. */
   public @Nullable Node find(String id) {
     return byId.get(id);
+  }
+
+  /**
+   * The node that a command names.
+   *
+   * @param unknown the text of the error before the ID, if there is no such node
+   */
+  Node require(String id, String unknown) {
+    Node node = find(id);
+    if (node == null) {
+      throw new CommandError("ERR " + unknown + id);
+    }
+    return node;
   }
 
   Node random() {

@@ -2,47 +2,31 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.NodeFlag;
-import dev.millrace.engine.cluster.wire.PacketType;
-import org.jspecify.annotations.Nullable;
 
 /** All that a node does by the clock, ten times a second. */
 final class Rounds {
-  private static final long HANDSHAKE_MILLIS_LEAST = 1_000;
-  private static final int ROUNDS_PER_QUESTION = 10;
-  private static final int CANDIDATES = 5;
-
-  private final World world;
   private final Settings settings;
   private final Knowledge known;
-  private final Sender sender;
   private final DurableState durable;
-  private final Traffic traffic;
-  private final Failures failures;
+  private final Heartbeats heartbeats;
   private final Roles roles;
   private final Handover handover;
   private final Candidacy candidacy;
   private final ReplicaMigration migration;
-  private long rounds;
 
   Rounds(
-      World world,
       Settings settings,
       Knowledge known,
-      Sender sender,
       DurableState durable,
-      Traffic traffic,
-      Failures failures,
+      Heartbeats heartbeats,
       Roles roles,
       Handover handover,
       Candidacy candidacy,
       ReplicaMigration migration) {
-    this.world = world;
     this.settings = settings;
     this.known = known;
-    this.sender = sender;
     this.durable = durable;
-    this.traffic = traffic;
-    this.failures = failures;
+    this.heartbeats = heartbeats;
     this.roles = roles;
     this.handover = handover;
     this.candidacy = candidacy;
@@ -50,17 +34,8 @@ final class Rounds {
   }
 
   void next() {
-    rounds++;
     lookAtSelf();
-    known.nodes.copy().forEach(this::keepConnected);
-    if (rounds % ROUNDS_PER_QUESTION == 0) {
-      askWhoWasSilentLongest();
-    }
-    for (Node node : known.nodes.all()) {
-      if (!node.is(NodeFlag.MYSELF) && node.hasAddress() && node.isKnown()) {
-        lookAt(node);
-      }
-    }
+    heartbeats.next();
     handover.advance();
     if (known.self().master() != null) {
       roles.lookAtMaster();
@@ -82,66 +57,6 @@ final class Rounds {
       self.set(NodeFlag.NO_FAILOVER, refuses);
       self.hostname(settings.announceHostname());
       durable.changed();
-    }
-  }
-
-  private void keepConnected(Node node) {
-    if (node.is(NodeFlag.MYSELF) || !node.hasAddress()) {
-      return;
-    }
-    closeWhenFull(node.to());
-    closeWhenFull(node.from());
-    long handshakeMillis = Math.max(HANDSHAKE_MILLIS_LEAST, settings.nodeTimeout());
-    if (!node.isKnown() && world.now() - node.createdMillis > handshakeMillis) {
-      known.forget(node);
-    } else if (node.to() == null) {
-      node.to(Link.to(node, world));
-    }
-  }
-
-  private void closeWhenFull(@Nullable Link link) {
-    long limit = settings.linkSendbufLimit();
-    if (link != null && limit != 0 && link.unsentBytes() > limit) {
-      traffic.linkOverLimit();
-      link.close();
-    }
-  }
-
-  private void askWhoWasSilentLongest() {
-    Node longest = null;
-    for (int i = 0; i < CANDIDATES; i++) {
-      Node node = known.nodes.random();
-      if (node.to() != null
-          && node.pingSentMillis == 0
-          && node.isKnown()
-          && !node.is(NodeFlag.MYSELF)
-          && (longest == null || node.pongReceivedMillis < longest.pongReceivedMillis)) {
-        longest = node;
-      }
-    }
-    if (longest != null && longest.to() != null) {
-      sender.ask(longest.to(), PacketType.PING);
-    }
-  }
-
-  /** Whether a node is to be asked, the way to it is to be renewed, or it has failed. */
-  private void lookAt(Node node) {
-    long now = world.now();
-    long timeout = settings.nodeTimeout();
-    Link link = node.to();
-    if (node.pingSentMillis == 0) {
-      if (link != null && now - node.pongReceivedMillis > timeout / 2) {
-        sender.ask(link, PacketType.PING);
-      }
-      return;
-    }
-    // Whatever comes shows that it lives, even if there is so much that the answer is late.
-    long silence = now - Math.max(node.pingSentMillis, node.heardMillis);
-    if (link != null && silence > timeout / 2 && now - link.createdMillis() > timeout) {
-      link.close();
-    }
-    if (silence > timeout) {
-      failures.suspect(node);
     }
   }
 }

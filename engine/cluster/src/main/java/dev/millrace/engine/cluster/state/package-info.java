@@ -12,10 +12,11 @@
  *       epochs; {@code NodesText} reads and writes it.
  *   <li>Who has which slot: {@code Claims}. Who follows whom: {@code Roles}, {@code
  *       ReplicaMigration}.
- *   <li>Who is gone: {@code Failures}. Whether the cluster serves: {@code Condition}.
+ *   <li>Who is gone: {@code Heartbeats}, {@code Failures}. Whether the cluster serves: {@code
+ *       Condition}.
  *   <li>How a master is replaced: {@code Candidacy} of a replica, {@code Votes} of the masters,
  *       {@code Handover} when a user wants it.
- *   <li>What users change: {@code Changes}.
+ *   <li>What users change: {@code Changes}, {@code SlotChanges}.
  * </ul>
  *
  * <p>What may not be given twice, a vote or an epoch, is on disk before anybody hears of it: {@code

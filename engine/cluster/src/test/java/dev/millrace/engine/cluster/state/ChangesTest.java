@@ -28,49 +28,49 @@ class ChangesTest {
 
   @Test
   void shouldRefuseSlotsThatAreTakenFreeOrNamedTwice() {
-    refuses("Slot 1 is already busy", () -> changes.addSlots(0, 1));
-    refuses("Slot 0 is already unassigned", () -> changes.deleteSlots(0));
-    refuses("Slot 0 specified multiple times", () -> changes.addSlots(0, 0));
+    refuses("Slot 1 is already busy", () -> changes.slots().addSlots(0, 1));
+    refuses("Slot 0 is already unassigned", () -> changes.slots().deleteSlots(0));
+    refuses("Slot 0 specified multiple times", () -> changes.slots().addSlots(0, 0));
     assertThat(slots.owner(0)).isNull();
   }
 
   @Test
   void shouldRefuseToMoveWhatItDoesNotHaveOrToTakeWhatItHas() {
-    changes.addSlots(0);
-    refuses("I'm not the owner of hash slot 1", () -> changes.moveSlot(1, other.id()));
-    refuses("I'm already the owner of hash slot 0", () -> changes.takeSlot(0, other.id()));
-    refuses("I don't know about node " + NOBODY, () -> changes.moveSlot(0, NOBODY));
-    refuses("I don't know about node " + NOBODY, () -> changes.takeSlot(1, NOBODY));
-    refuses("Unknown node " + NOBODY, () -> changes.giveSlot(0, NOBODY));
-    refuses("Target node is not a master", () -> changes.moveSlot(0, replica.id()));
-    refuses("Target node is not a master", () -> changes.giveSlot(0, replica.id()));
+    changes.slots().addSlots(0);
+    refuses("I'm not the owner of hash slot 1", () -> changes.slots().moveSlot(1, other.id()));
+    refuses("I'm already the owner of hash slot 0", () -> changes.slots().takeSlot(0, other.id()));
+    refuses("I don't know about node " + NOBODY, () -> changes.slots().moveSlot(0, NOBODY));
+    refuses("I don't know about node " + NOBODY, () -> changes.slots().takeSlot(1, NOBODY));
+    refuses("Unknown node " + NOBODY, () -> changes.slots().giveSlot(0, NOBODY));
+    refuses("Target node is not a master", () -> changes.slots().moveSlot(0, replica.id()));
+    refuses("Target node is not a master", () -> changes.slots().giveSlot(0, replica.id()));
   }
 
   @Test
   void shouldRefuseToGiveASlotAwayWhoseKeysItStillHas() {
-    changes.addSlots(0);
+    changes.slots().addSlots(0);
     member.host.slotsWithKeys.set(0);
     refuses(
         "Can't assign hashslot 0 to a different node while I still hold keys for this hash slot.",
-        () -> changes.giveSlot(0, other.id()));
+        () -> changes.slots().giveSlot(0, other.id()));
   }
 
   @Test
   void shouldRefuseToMoveSlotsOnAReplica() {
     changes.replicate(other.id());
-    refuses("Please use SETSLOT only with masters.", changes::requireMaster);
+    refuses("Please use SETSLOT only with masters.", changes.slots()::requireMaster);
   }
 
   @Test
   void shouldRefuseToGiveAllSlotsAwayWhileItHasKeys() {
     member.host.slotsWithKeys.set(0);
-    refuses("DB must be empty to perform CLUSTER FLUSHSLOTS.", changes::flushSlots);
+    refuses("DB must be empty to perform CLUSTER FLUSHSLOTS.", changes.slots()::flushSlots);
   }
 
   @Test
   void shouldTakeTheNextEpochForASlotThatHasArrivedAndTellAll() {
-    changes.takeSlot(1, other.id());
-    changes.giveSlot(1, member.self.id());
+    changes.slots().takeSlot(1, other.id());
+    changes.slots().giveSlot(1, member.self.id());
     assertThat(slots.owner(1)).isEqualTo(member.self);
     assertThat(slots.comingFrom(1)).isNull();
     assertThat(member.self.configEpoch()).isEqualTo(6);
@@ -81,10 +81,10 @@ class ChangesTest {
 
   @Test
   void shouldFollowWhoeverGetsItsLastSlot() {
-    changes.addSlots(0, 2);
-    changes.giveSlot(0, other.id());
+    changes.slots().addSlots(0, 2);
+    changes.slots().giveSlot(0, other.id());
     assertThat(member.self.isMaster()).isTrue();
-    changes.giveSlot(2, other.id());
+    changes.slots().giveSlot(2, other.id());
     assertThat(member.self.master()).isEqualTo(other);
   }
 
@@ -92,20 +92,20 @@ class ChangesTest {
 
   @Test
   void shouldRefuseAnEpochUnlessItIsTheFirstOfAnIsolatedNode() {
-    refuses("Invalid config epoch specified: -1", () -> changes.setEpoch(-1));
+    refuses("Invalid config epoch specified: -1", () -> changes.slots().setEpoch(-1));
     refuses(
         "The user can assign a config epoch only when the node does not know any other node.",
-        () -> changes.setEpoch(7));
+        () -> changes.slots().setEpoch(7));
     Member alone = new Member("a");
-    alone.changes.setEpoch(7);
-    refuses("Node config epoch is already non-zero", () -> alone.changes.setEpoch(8));
+    alone.changes.slots().setEpoch(7);
+    refuses("Node config epoch is already non-zero", () -> alone.changes.slots().setEpoch(8));
     assertThat(alone.known.currentEpoch).isEqualTo(7);
   }
 
   @Test
   void shouldTakeTheNextEpochOnlyWhereItHasNotTheGreatest() {
-    assertThat(changes.bumpEpoch()).isTrue();
-    assertThat(changes.bumpEpoch()).isFalse();
+    assertThat(changes.slots().bumpEpoch()).isTrue();
+    assertThat(changes.slots().bumpEpoch()).isFalse();
     assertThat(member.self.configEpoch()).isEqualTo(6);
   }
 
@@ -134,7 +134,7 @@ class ChangesTest {
     refuses("Unknown node " + NOBODY, () -> changes.replicate(NOBODY));
     refuses("Can't replicate myself", () -> changes.replicate(member.self.id()));
     refuses("I can only replicate a master, not a replica.", () -> changes.replicate(replica.id()));
-    changes.addSlots(0);
+    changes.slots().addSlots(0);
     refuses(
         "To set a master the node must be empty and without assigned slots.",
         () -> changes.replicate(other.id()));
@@ -175,7 +175,7 @@ class ChangesTest {
 
   @Test
   void shouldKnowNobodyAfterAResetAndBeAnotherNodeAfterAHardOne() {
-    changes.addSlots(0);
+    changes.slots().addSlots(0);
     changes.reset(false);
     assertThat(member.known.nodes.all()).containsExactly(member.self);
     assertThat(slots.owner(0)).isNull();

@@ -83,14 +83,14 @@ final class User {
     for (int i = 0; i < masters.size(); i++) {
       int end = Math.min((i + 1) * share, SlotTable.SLOTS);
       int[] slots = IntStream.range(i * share, end).toArray();
-      tell(masters.get(i), "ADDSLOTS", changes -> changes.addSlots(slots));
+      tell(masters.get(i), "ADDSLOTS", changes -> changes.slots().addSlots(slots));
     }
     boolean byHand = random.nextInt(8) == 0;
     SimulatedNode first = network.nodes.getFirst();
     for (SimulatedNode node : network.nodes) {
       if (!byHand) {
         int epoch = network.nodes.indexOf(node) + 1;
-        tell(node, "SET-CONFIG-EPOCH " + epoch, changes -> changes.setEpoch(epoch));
+        tell(node, "SET-CONFIG-EPOCH " + epoch, changes -> changes.slots().setEpoch(epoch));
       }
       if (node != first) {
         meet(node, first);
@@ -181,11 +181,13 @@ final class User {
     String target = to.self().id();
     String order = "SETSLOT " + slot;
     return List.of(
-        next -> tell(to, order + " IMPORTING " + from, it -> it.takeSlot(slot, source), next),
-        next -> tell(from, order + " MIGRATING " + to, it -> it.moveSlot(slot, target), next),
+        next ->
+            tell(to, order + " IMPORTING " + from, it -> it.slots().takeSlot(slot, source), next),
+        next ->
+            tell(from, order + " MIGRATING " + to, it -> it.slots().moveSlot(slot, target), next),
         next -> moveKeys(slot, from, to, next),
-        next -> tell(to, order + " NODE " + to, it -> it.giveSlot(slot, target), next),
-        next -> tell(from, order + " NODE " + to, it -> it.giveSlot(slot, target), next));
+        next -> tell(to, order + " NODE " + to, it -> it.slots().giveSlot(slot, target), next),
+        next -> tell(from, order + " NODE " + to, it -> it.slots().giveSlot(slot, target), next));
   }
 
   private static void moveKeys(int slot, SimulatedNode from, SimulatedNode to, Runnable then) {
@@ -236,7 +238,7 @@ final class User {
       for (int slot = 0; slot < SlotTable.SLOTS; slot++) {
         if (slots.movingTo(slot) != null || slots.comingFrom(slot) != null) {
           int open = slot;
-          tell(node, "SETSLOT " + slot + " STABLE", changes -> changes.keepSlot(open));
+          tell(node, "SETSLOT " + slot + " STABLE", changes -> changes.slots().keepSlot(open));
         }
       }
     }
