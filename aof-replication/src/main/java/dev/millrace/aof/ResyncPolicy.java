@@ -36,15 +36,15 @@ public final class ResyncPolicy {
     if (id == null) {
       return full(asked, Rule.FIRST_SYNC, "it has no history yet", "");
     }
-    long validUpTo = asked.history().validUpTo(id);
+    long validUpTo = asked.sources().history().validUpTo(id);
     if (validUpTo < 0) {
       return full(asked, Rule.UNKNOWN_HISTORY, "that history is not known here", "");
     }
     if (start > validUpTo) {
       return full(asked, Rule.DIVERGED, "the histories parted at " + validUpTo, "");
     }
-    if (start < 0 || start > asked.end()) {
-      return full(asked, Rule.AHEAD, "the stream ends at " + asked.end(), "");
+    if (start < 0 || start > asked.sources().end()) {
+      return full(asked, Rule.AHEAD, "the stream ends at " + asked.sources().end(), "");
     }
     if (!asked.betweenCommands()) {
       return full(asked, Rule.WITHIN_COMMAND, "no command begins there: its stream is another", "");
@@ -53,9 +53,9 @@ public final class ResyncPolicy {
   }
 
   private static ResyncDecision decideByOffset(ResyncRequest asked, long start) {
-    OffsetRange backlog = asked.backlog();
-    OffsetRange log = asked.log();
-    long gapBytes = asked.end() - start;
+    OffsetRange backlog = asked.sources().backlog();
+    OffsetRange log = asked.sources().log();
+    long gapBytes = asked.sources().end() - start;
     if (backlog != null && backlog.serves(start)) {
       return new Answer(asked).as(Outcome.FROM_BACKLOG, Rule.IN_BACKLOG, "it is in memory", "");
     }
@@ -66,7 +66,7 @@ public final class ResyncPolicy {
     if (!log.serves(start)) {
       return full(asked, Rule.BEFORE_LOG, "it is gone from the log", RETENTION_SETTING);
     }
-    long allowedBytes = allowedGap(asked);
+    long allowedBytes = allowedGap(asked.sources());
     if (gapBytes > allowedBytes) {
       String cost = gapBytes + " bytes of log cost more than the allowed " + allowedBytes;
       return full(asked, Rule.GAP_TOO_COSTLY, cost, GAP_SETTING);
@@ -74,16 +74,16 @@ public final class ResyncPolicy {
     return new Answer(asked).as(Outcome.FROM_LOG, Rule.IN_LOG, "it is in the log", BACKLOG_SETTING);
   }
 
-  private static long allowedGap(ResyncRequest asked) {
-    if (asked.maxGapPercent() <= 0 || asked.snapshotBytes() <= 0) {
+  private static long allowedGap(ResyncSources sources) {
+    if (sources.maxGapPercent() <= 0 || sources.snapshotBytes() <= 0) {
       return Long.MAX_VALUE;
     }
     // Divided first: a dataset of petabytes must not overflow into a small number.
-    long whole = asked.snapshotBytes() / 100;
-    long rest = asked.snapshotBytes() % 100;
-    return Math.multiplyHigh(whole, asked.maxGapPercent()) != 0
+    long whole = sources.snapshotBytes() / 100;
+    long rest = sources.snapshotBytes() % 100;
+    return Math.multiplyHigh(whole, sources.maxGapPercent()) != 0
         ? Long.MAX_VALUE
-        : whole * asked.maxGapPercent() + rest * asked.maxGapPercent() / 100;
+        : whole * sources.maxGapPercent() + rest * sources.maxGapPercent() / 100;
   }
 
   private static ResyncDecision full(
@@ -99,8 +99,8 @@ public final class ResyncPolicy {
       long start = id == null ? -1 : asked.askedStart();
       StringBuilder line = new StringBuilder(200);
       line.append(asked.replica()).append(" asked for ").append(askedId).append(" at ");
-      line.append(start).append("; held: memory ").append(describe(asked.backlog()));
-      line.append(", log ").append(describe(asked.log())).append("; ");
+      line.append(start).append("; held: memory ").append(describe(asked.sources().backlog()));
+      line.append(", log ").append(describe(asked.sources().log())).append("; ");
       line.append(
           switch (outcome) {
             case FROM_BACKLOG -> "continued from memory";
@@ -119,8 +119,8 @@ public final class ResyncPolicy {
           start,
           line.toString(),
           setting,
-          asked.backlog(),
-          asked.log());
+          asked.sources().backlog(),
+          asked.sources().log());
     }
 
     private static String describe(@Nullable OffsetRange range) {

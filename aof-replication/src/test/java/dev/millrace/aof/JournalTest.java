@@ -364,7 +364,11 @@ class JournalTest {
     ResyncDecision decision =
         ResyncPolicy.decide(
             new ResyncRequest(
-                "10.0.0.1:6379", null, 0, true, fork, 0, null, new OffsetRange(0, 0), 0, 0));
+                "10.0.0.1:6379",
+                null,
+                0,
+                true,
+                new ResyncSources(fork, 0, null, new OffsetRange(0, 0), 0, 0)));
     control(StreamEvent.Kind.CONTROL, decision);
     stop();
     assertThat(log.history()).isEqualTo(fork);

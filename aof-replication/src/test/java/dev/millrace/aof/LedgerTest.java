@@ -100,7 +100,12 @@ class LedgerTest {
         new LedgerRecord.Resync(
             7,
             ResyncPolicy.decide(
-                new ResyncRequest("[::1]:6379", null, 0, true, history, 0, null, null, 0, 0))));
+                new ResyncRequest(
+                    "[::1]:6379",
+                    null,
+                    0,
+                    true,
+                    new ResyncSources(history, 0, null, null, 0, 0)))));
     records.add(
         new LedgerRecord.Resync(
             8,
@@ -110,12 +115,8 @@ class LedgerTest {
                     history.id(),
                     10,
                     true,
-                    history,
-                    90,
-                    new OffsetRange(50, 90),
-                    new OffsetRange(0, 80),
-                    0,
-                    0))));
+                    new ResyncSources(
+                        history, 90, new OffsetRange(50, 90), new OffsetRange(0, 80), 0, 0)))));
     records.add(new LedgerRecord.ResyncEnded(9, new ResyncEnd("[::1]:6379", 80, 1234, true)));
     for (LedgerRecord record : records) {
       assertThat(decode(LedgerCodec.encode(record))).isEqualTo(record);
@@ -129,9 +130,13 @@ class LedgerTest {
     ReplicationHistory history =
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(1)));
     ResyncDecision one =
-        ResyncPolicy.decide(new ResyncRequest("one", null, 0, true, history, 0, null, null, 0, 0));
+        ResyncPolicy.decide(
+            new ResyncRequest(
+                "one", null, 0, true, new ResyncSources(history, 0, null, null, 0, 0)));
     ResyncDecision two =
-        ResyncPolicy.decide(new ResyncRequest("two", null, 0, true, history, 0, null, null, 0, 0));
+        ResyncPolicy.decide(
+            new ResyncRequest(
+                "two", null, 0, true, new ResyncSources(history, 0, null, null, 0, 0)));
     ResyncEnd lost = new ResyncEnd("one", 10, 20, false);
     ResyncEnd done = new ResyncEnd("one", 30, 40, true);
     assertThat(

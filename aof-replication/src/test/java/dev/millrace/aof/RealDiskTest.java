@@ -77,7 +77,11 @@ class RealDiskTest {
         .record(
             ResyncPolicy.decide(
                 new ResyncRequest(
-                    "10.0.0.7:6379", null, 0, true, log.history(), 0, null, null, 0, 0)));
+                    "10.0.0.7:6379",
+                    null,
+                    0,
+                    true,
+                    new ResyncSources(log.history(), 0, null, null, 0, 0))));
     stop(log, writer);
 
     for (int restart = 0; restart < 3; restart++) {

@@ -32,7 +32,12 @@ class ResyncPolicyTest {
       long snapshot,
       int percent) {
     return ResyncPolicy.decide(
-        new ResyncRequest("r", id, start, true, HISTORY, 1000, BACKLOG, log, snapshot, percent));
+        new ResyncRequest(
+            "r",
+            id,
+            start,
+            true,
+            new ResyncSources(HISTORY, 1000, BACKLOG, log, snapshot, percent)));
   }
 
   private static void expect(ResyncDecision decision, Outcome outcome, Rule rule, String setting) {
@@ -77,7 +82,8 @@ class ResyncPolicyTest {
   void l5_whoStandsWithinACommandIsNeverContinued() {
     for (long start : new long[] {100, 900, 1000}) {
       ResyncRequest asked =
-          new ResyncRequest("r", OURS, start, false, HISTORY, 1000, BACKLOG, LOG, 0, 0);
+          new ResyncRequest(
+              "r", OURS, start, false, new ResyncSources(HISTORY, 1000, BACKLOG, LOG, 0, 0));
       expect(ResyncPolicy.decide(asked), Outcome.FULL, Rule.WITHIN_COMMAND, "");
     }
   }

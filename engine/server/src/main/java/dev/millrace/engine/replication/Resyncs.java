@@ -3,6 +3,7 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.ResyncDecision;
 import dev.millrace.aof.ResyncPolicy;
 import dev.millrace.aof.ResyncRequest;
+import dev.millrace.aof.ResyncSources;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.backlog.StreamEvent;
@@ -238,12 +239,13 @@ final class Resyncs {
             id,
             start,
             betweenCommands,
-            master.history(),
-            stream.offset(),
-            feeds.backlog().held(),
-            feeds.log().isRunning() ? feeds.log().require().held() : null,
-            fullSyncs.datasetBytes(),
-            settings.maxGapPercent()));
+            new ResyncSources(
+                master.history(),
+                stream.offset(),
+                feeds.backlog().held(),
+                feeds.log().isRunning() ? feeds.log().require().held() : null,
+                fullSyncs.datasetBytes(),
+                settings.maxGapPercent())));
   }
 
   private Connection begin(Client client) {

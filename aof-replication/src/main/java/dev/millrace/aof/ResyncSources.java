@@ -1,0 +1,24 @@
+package dev.millrace.aof;
+
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.backlog.ReplicationHistory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a master can bring a replica up to date from, at the moment of a resync decision: the
+ * backlog, the AOF or a snapshot.
+ *
+ * @param history this server's histories
+ * @param end offset where the stream ends now
+ * @param backlog what memory holds; null when there is no backlog
+ * @param log what the disk holds and may serve; null when no log is kept
+ * @param snapshotBytes about how many bytes a full sync would send; 0 when unknown
+ * @param maxGapPercent a gap served from the log may cost this much of a snapshot; 0 for any
+ */
+public record ResyncSources(
+    ReplicationHistory history,
+    long end,
+    @Nullable OffsetRange backlog,
+    @Nullable OffsetRange log,
+    long snapshotBytes,
+    int maxGapPercent) {}
