@@ -1,6 +1,7 @@
 package dev.millrace.tools;
 
 import dev.millrace.aof.FileTrouble;
+import dev.millrace.engine.process.OwnProcess;
 import dev.millrace.engine.server.MillraceServer;
 import dev.millrace.tools.aof.AofCommands;
 import dev.millrace.tools.aof.BackupCommand;
@@ -43,9 +44,9 @@ public final class Millrace {
 
   /** Does what the arguments say, and exits with its code unless that is 0. */
   public static void main(String[] arguments) {
-    System.setProperty(MillraceServer.OWN_PROCESS, "true");
+    System.setProperty(OwnProcess.OWN_PROCESS, "true");
     // A server that is started here says what its loglevel wants.
-    System.setProperty(MillraceServer.QUIET, "true");
+    System.setProperty(OwnProcess.QUIET, "true");
     boolean terminal = Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false);
     // A dump is long: what is printed gathers, and who prints little by little flushes.
     PrintWriter out =

@@ -1,4 +1,29 @@
-/** The server: everything between a client's socket and the replication stream. */
+/**
+ * The server: everything between a client's socket and the replication stream.
+ *
+ * <p>Beside the threads that ARCHITECTURE.md lists, these run when they are needed:
+ *
+ * <ul>
+ *   <li>{@code transfer-look}: checks in the AOF that a command begins where a replica asks to
+ *       resume.
+ *   <li>{@code master-ahead}: receives the stream while a full sync comes over a second connection.
+ *   <li>{@code delayed-read}: reads our own AOF again for a delayed replica.
+ *   <li>{@code rdb-reader}, {@code log-decoder}: read ahead of the executor while it loads, through
+ *       a bounded queue ({@code WorkAhead}).
+ *   <li>{@code log-start}, {@code background}: rare file work, such as starting an AOF or CONFIG
+ *       REWRITE.
+ *   <li>{@code lua-start}: creates the Lua state at the first script, or after two seconds.
+ *   <li>{@code prepared-pages}: maps memory before the allocator needs it (decision 0012).
+ *   <li>{@code network-start}: initializes the classes of the event loops until the port is open.
+ *   <li>{@code tls-handshake}: signs and verifies, and returns a task to the event loop.
+ *   <li>{@code http-*}, {@code to-voters}, {@code changes}: the HTTP port, the connection to a
+ *       voter, and the change stream, each in its plugin.
+ * </ul>
+ *
+ * <p>At most 16 {@code transfer-*} threads run at once. {@code millrace-ledger} loads Chronicle
+ * Queue after the port is open (decision 0017). Threads are woken once for many clients, not for
+ * each (decision 0009).
+ */
 @NullMarked
 package dev.millrace.engine;
 

@@ -1,12 +1,26 @@
 package dev.millrace.engine;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.conditions.ArchConditions.be;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.constructors;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /** The borders of ARCHITECTURE.md, kept by the build. Think hard before editing one. */
 @AnalyzeClasses(
@@ -14,6 +28,21 @@ import com.tngtech.archunit.lang.ArchRule;
     importOptions = ImportOption.DoNotIncludeTests.class)
 class EngineArchitectureTest {
   private static final String E = "dev.millrace.engine.";
+
+  /** In the order of ARCHITECTURE.md. No package that is missing here may use one of them. */
+  private static final List<String> SUBSYSTEMS =
+      List.of(
+          "core",
+          "recovery",
+          "persistence",
+          "replication",
+          "following",
+          "limits",
+          "startup",
+          "process",
+          "part",
+          "offline",
+          "server");
 
   @ArchTest
   static final ArchRule engineKnowsNothingOfWhatStandsAboveIt =
@@ -91,21 +120,91 @@ class EngineArchitectureTest {
   static final ArchRule commandsKnowNotWhoRunsThem =
       noClasses()
           .that()
-          .resideInAnyPackage(
-              E + "command", E + "command.string..", E + "command.generic..", E + "net..")
+          .resideInAnyPackage(E + "command..", E + "net..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(
-              E + "pipeline..", E + "persistence..", E + "replication..", E + "server..");
+          .resideInAPackage(E + "pipeline..");
 
   @ArchTest
-  static final ArchRule onlyTheServerWires =
+  static void eachSubsystemIsUsedOnlyByThoseAfterIt(JavaClasses classes) {
+    for (int i = 0; i < SUBSYSTEMS.size(); i++) {
+      String[] allowed =
+          SUBSYSTEMS.subList(i, SUBSYSTEMS.size()).stream()
+              .map(name -> E + name)
+              .toArray(String[]::new);
       noClasses()
           .that()
-          .resideOutsideOfPackage(E + "server..")
+          .resideOutsideOfPackages(allowed)
           .should()
           .dependOnClassesThat()
-          .resideInAPackage(E + "server..");
+          .resideInAPackage(E + SUBSYSTEMS.get(i))
+          .check(classes);
+    }
+  }
+
+  @ArchTest
+  static void aSubsystemShowsOnlyItsEntryAndWhatOthersNeed(JavaClasses classes) {
+    Map<String, List<String>> shown =
+        Map.of(
+            "following",
+                List.of(
+                    "Following",
+                    "CurrentLink",
+                    "RoleGuard",
+                    "DelayAtStart",
+                    "MasterLink",
+                    "MasterLinkSettings",
+                    "ConfiguredLink",
+                    "MasterConnection",
+                    "MasterHistory",
+                    "LinkEnds",
+                    "DamagedCopyException",
+                    "StreamDecoder",
+                    "StreamIntake"),
+            "limits", List.of("Limits"),
+            "startup", List.of("Startup", "StartLoading"),
+            "process",
+                List.of(
+                    "OwnProcess", "Supervision", "StopSignals", "OomScore", "StandardOutputLog"),
+            "offline", List.of("StreamBackup", "PastKeys", "StreamKeys"),
+            "server", List.of("Server", "MillraceServer", "OrderlyEnd"));
+    shown.forEach((name, expected) ->
+        assertThat(
+                topLevelOf(classes, name)
+                    .filter(one -> one.getModifiers().contains(JavaModifier.PUBLIC))
+                    .map(JavaClass::getSimpleName))
+            .as("the public classes of " + name)
+            .containsExactlyInAnyOrderElementsOf(expected));
+  }
+
+  @ArchTest
+  static void theServerPackageStaysSmall(JavaClasses classes) {
+    assertThat(topLevelOf(classes, "server")).hasSizeBetween(1, 40);
+  }
+
+  private static Stream<JavaClass> topLevelOf(JavaClasses classes, String name) {
+    return classes.getPackage(E + name).getClasses().stream().filter(JavaClass::isTopLevelClass);
+  }
+
+  @ArchTest
+  static final ArchRule onlyEntriesTakeTheWholeCore =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(E + "core", E + "server")
+          .and()
+          .haveNameNotMatching(".*\\.(Storage|MasterSide|Following|Limits|Startup|StartLoading)")
+          .should()
+          .dependOnClassesThat()
+          .haveFullyQualifiedName(E + "core.Core");
+
+  @ArchTest
+  static final ArchRule noConstructorHasTenParameters =
+      constructors()
+          .that()
+          .areDeclaredInClassesThat()
+          .areNotRecords()
+          .should(
+              be(describe("of at most nine parameters", one -> one.getParameters().size() < 10)));
 
   @ArchTest
   static final ArchRule l6_theHotPathOpensNoFiles =
@@ -116,18 +215,20 @@ class EngineArchitectureTest {
               E + "struct..",
               E + "keyspace..",
               E + "value..",
-              E + "command",
-              E + "command.string..",
-              E + "command.generic..",
-              E + "command.transaction..",
+              E + "command..",
               E + "protocol..",
               E + "pipeline..",
               E + "pubsub..",
               E + "tracking..")
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              "java.nio.file..", "java.nio.channels..", "java.util.concurrent.locks..")
+          .dependOnClassesThat(
+              resideInAnyPackage(
+                      "java.nio.file..",
+                      "java.nio.channels..",
+                      "java.net..",
+                      "java.util.concurrent.locks..")
+                  // A path is only a name.
+                  .and(not(equivalentTo(Path.class))))
           .because("the executor never waits: no file, no socket, no lock");
 
   @ArchTest

@@ -1,6 +1,6 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.engine.server.StreamBackup;
+import dev.millrace.engine.offline.StreamBackup;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
 import dev.millrace.tools.terminal.Screen;

@@ -3,7 +3,7 @@ package dev.millrace.tools.aof;
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.OffsetTime;
-import dev.millrace.engine.server.StreamKeys;
+import dev.millrace.engine.offline.StreamKeys;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.foreign.MemorySegment;

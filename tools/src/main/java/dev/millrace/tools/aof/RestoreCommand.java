@@ -2,9 +2,9 @@ package dev.millrace.tools.aof;
 
 import dev.millrace.aof.FileSegmentStore;
 import dev.millrace.aof.LogCopy;
+import dev.millrace.engine.offline.PastKeys;
+import dev.millrace.engine.offline.PastKeys.PastKey;
 import dev.millrace.engine.recovery.UnitScanner;
-import dev.millrace.engine.server.PastKeys;
-import dev.millrace.engine.server.PastKeys.PastKey;
 import dev.millrace.process.ServerProcess;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;

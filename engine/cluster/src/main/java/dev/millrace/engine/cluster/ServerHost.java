@@ -10,7 +10,7 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
-import dev.millrace.engine.replication.MasterLink;
+import dev.millrace.engine.replication.LinkStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
@@ -63,7 +63,7 @@ final class ServerHost implements Host {
 
   @Override
   public long silenceOfMaster() {
-    MasterLink link = server().role().link();
+    LinkStatus link = server().role().link();
     if (link == null) {
       return 0;
     }

@@ -8,7 +8,7 @@ import dev.millrace.engine.consensus.member.Follower;
 import dev.millrace.engine.consensus.member.Host;
 import dev.millrace.engine.consensus.member.NodeIdentity;
 import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.replication.MasterLink;
+import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.Replica;
 import java.util.ArrayList;
 import java.util.List;
@@ -119,7 +119,7 @@ final class ServerHost implements Host {
   }
 
   private void follow(ReplicaOf leader) {
-    MasterLink before = server.role().link();
+    LinkStatus before = server.role().link();
     server.role().follow(leader);
     if (before != null) {
       // It is closed by now: whatever it has told, it has told before.
@@ -127,14 +127,14 @@ final class ServerHost implements Host {
     }
   }
 
-  private long told(MasterLink link) {
+  private long told(LinkStatus link) {
     long nanos = link.toldNanos();
     return nanos == 0 ? 0 : nanos - startNanos;
   }
 
   @Override
   public long lastTold() {
-    MasterLink link = server.role().link();
+    LinkStatus link = server.role().link();
     return link == null ? toldByEarlierLinks : Math.max(toldByEarlierLinks, told(link));
   }
 
@@ -146,7 +146,7 @@ final class ServerHost implements Host {
 
   @Override
   public long silence() {
-    MasterLink link = server.role().link();
+    LinkStatus link = server.role().link();
     return link == null ? -1 : link.silentNanos();
   }
 

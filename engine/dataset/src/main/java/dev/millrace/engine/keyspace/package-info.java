@@ -1,6 +1,16 @@
 /**
  * The data set: databases of entries, their expiry, eviction, lazy freeing, watched keys, and the
  * snapshot of all of them at one cut. Everything here belongs to the executor thread.
+ *
+ * <p>The expiry time is in the key's {@code Entry}. An expired key is found by a command that looks
+ * it up, or between rounds by {@code ActiveExpiry}, in the time that {@code ExpiryTurns} gives it.
+ * A master deletes it and propagates a DEL; a replica only hides it from its clients ({@code
+ * ExpiryMode}) until that DEL arrives.
+ *
+ * <p>{@code SnapshotWalk} emits every entry as it was at the cut, a slice per round and bucket by
+ * bucket, and before a command changes it; large collections go by buckets of their own (decision
+ * 0010). In a cluster, database 0 has a table for each hash slot ({@code SlotTables}, decision
+ * 0022).
  */
 @NullMarked
 package dev.millrace.engine.keyspace;

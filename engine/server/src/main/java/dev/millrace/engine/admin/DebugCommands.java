@@ -19,7 +19,6 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +50,7 @@ public final class DebugCommands implements CommandGroup {
 
   private final Config config;
   private final Clients clients;
-  private final Supplier<DebugActions> actions;
+  private final DebugActions actions;
   private final DumpPayload payload;
   private final DebugProtocol protocol = new DebugProtocol();
   private final DebugReplicate replicate = new DebugReplicate();
@@ -120,7 +119,7 @@ public final class DebugCommands implements CommandGroup {
   public DebugCommands(
       Config config,
       Clients clients,
-      Supplier<DebugActions> actions,
+      DebugActions actions,
       DumpPayload payload,
       CommandHandler rewriteAll,
       @Nullable CommandHandler ofCluster) {
@@ -151,7 +150,7 @@ public final class DebugCommands implements CommandGroup {
       reload(call);
     } else if (word.equals("populate") && argc >= 3 && argc <= 5) {
       populate(call);
-      actions.get().populated();
+      actions.populated();
     } else if (word.equals("replicate") && argc >= 3) {
       replicate.run(call);
     } else if (word.equals("replybuffer") && argc == 4) {
@@ -198,13 +197,13 @@ public final class DebugCommands implements CommandGroup {
       case "help" -> help.run(call);
       case "digest" -> call.reply().simple(digest.of(call.keyspace()));
       case "change-repl-id" -> {
-        actions.get().changeReplicationId();
+        actions.changeReplicationId();
         call.reply().ok();
       }
       case "config-rewrite-force-all" -> rewriteAll.run(call);
       case "loadaof" -> {
         Waiting waiting = Waiting.begin(clients, call);
-        waiting.start(() -> actions.get().loadLog(answerTo(waiting)));
+        waiting.start(() -> actions.loadLog(answerTo(waiting)));
       }
       default -> throw unknown(call);
     }
@@ -221,11 +220,11 @@ public final class DebugCommands implements CommandGroup {
         call.reply().ok();
       }
       case "set-active-expire" -> {
-        actions.get().activeExpiry(!call.text(2).equals("0"));
+        actions.activeExpiry(!call.text(2).equals("0"));
         call.reply().ok();
       }
       case "pause-cron" -> {
-        actions.get().clockwork(call.text(2).equals("0"));
+        actions.clockwork(call.text(2).equals("0"));
         call.reply().ok();
       }
       case "htstats" -> DebugInsides.database(call);
@@ -233,7 +232,7 @@ public final class DebugCommands implements CommandGroup {
       case "listpack" -> DebugInsides.listpack(call);
       case "dict-resizing" -> call.reply().ok();
       case "set-disable-deny-scripts" -> {
-        actions.get().unrestrictedScripts(!call.text(2).equals("0"));
+        actions.unrestrictedScripts(!call.text(2).equals("0"));
         call.reply().ok();
       }
       case "set-skip-checksum-validation" -> {
@@ -307,13 +306,11 @@ public final class DebugCommands implements CommandGroup {
     Waiting waiting = Waiting.begin(clients, call);
     // With MERGE or not, keys that are there already are replaced.
     waiting.start(() ->
-        actions
-            .get()
-            .reload(
-                !options.contains("nosave"),
-                !options.contains("noflush"),
-                options.contains("merge"),
-                answerTo(waiting)));
+        actions.reload(
+            !options.contains("nosave"),
+            !options.contains("noflush"),
+            options.contains("merge"),
+            answerTo(waiting)));
   }
 
   private static Consumer<@Nullable String> answerTo(Waiting waiting) {

@@ -3,18 +3,26 @@ package dev.millrace.engine.admin;
 import dev.millrace.engine.config.MemorySettings;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.MachineMemory;
+import java.util.function.LongSupplier;
 
-/** The memory section of INFO. */
-final class MemoryInfo {
-  private MemoryInfo() {}
+/**
+ * The Memory section of INFO.
+ *
+ * <p>Owned by: executor thread.
+ *
+ * @param busBytes the memory of the cluster bus
+ */
+public record MemoryInfo(
+    MemoryStatus memory,
+    MemoryPeak peak,
+    Keyspace keyspace,
+    MemorySettings settings,
+    LongSupplier busBytes) {
+  public InfoSection section() {
+    return InfoSection.of("Memory", this::write);
+  }
 
-  static void write(
-      InfoWriter out,
-      MemoryStatus memory,
-      MemoryPeak peak,
-      Keyspace keyspace,
-      MemorySettings settings,
-      long nodeConnectionBytes) {
+  private void write(InfoWriter out) {
     long used = peak.usedBytes();
     long peakBytes = peak.peakBytes();
     long resident = memory.residentBytes();
@@ -50,7 +58,7 @@ final class MemoryInfo {
     out.field("mem_total_replication_buffers", memory.streamBytes());
     out.field("mem_clients_slaves", memory.replicaBytes());
     out.field("mem_clients_normal", memory.clientBytes());
-    out.field("mem_cluster_links", nodeConnectionBytes);
+    out.field("mem_cluster_links", busBytes.getAsLong());
     out.field("mem_aof_buffer", 0);
     out.field("mem_java_heap", memory.heapBytes());
     out.field("mem_allocator", "slab");

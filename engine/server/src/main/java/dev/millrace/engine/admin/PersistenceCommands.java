@@ -9,7 +9,6 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.protocol.Request;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,13 +36,12 @@ public final class PersistenceCommands implements CommandGroup {
 
   private static final byte[] NOSAVE = "nosave".getBytes(StandardCharsets.US_ASCII);
 
-  private final Supplier<Persistence> persistence;
-  private final Supplier<Lifecycle> lifecycle;
+  private final Persistence persistence;
+  private final Lifecycle lifecycle;
   private final Clients clients;
 
   /** The commands. What they work on is there by the first of them. */
-  public PersistenceCommands(
-      Supplier<Persistence> persistence, Supplier<Lifecycle> lifecycle, Clients clients) {
+  public PersistenceCommands(Persistence persistence, Lifecycle lifecycle, Clients clients) {
     this.persistence = persistence;
     this.lifecycle = lifecycle;
     this.clients = clients;
@@ -53,7 +51,7 @@ public final class PersistenceCommands implements CommandGroup {
   public void declare(CommandTable table) {
     table.add(
         ServerDeclarations.lastsave()
-            .handledBy(call -> call.reply().integer(persistence.get().lastSaveMillis() / 1000)));
+            .handledBy(call -> call.reply().integer(persistence.lastSaveMillis() / 1000)));
     table.add(ServerDeclarations.save().handledBy(this::save));
     table.add(ServerDeclarations.bgsave().handledBy(this::backgroundSave));
     table.add(ServerDeclarations.bgrewriteaof().handledBy(this::rewriteLog));
@@ -68,7 +66,7 @@ public final class PersistenceCommands implements CommandGroup {
       throw NOT_HERE;
     }
     SaveReply reply = new SaveReply();
-    Persistence.Answer answer = persistence.get().save(true, reply::ended);
+    Persistence.Answer answer = persistence.save(true, reply::ended);
     if (answer == Persistence.Answer.ALREADY) {
       throw SAVING;
     }
@@ -115,7 +113,7 @@ public final class PersistenceCommands implements CommandGroup {
         throw CommandError.SYNTAX;
       }
     }
-    switch (persistence.get().save(schedule, saved -> {})) {
+    switch (persistence.save(schedule, saved -> {})) {
       case STARTED -> call.reply().simple("Background saving started");
       case SCHEDULED -> call.reply().simple("Background saving scheduled");
       case ALREADY -> throw SAVING;
@@ -124,7 +122,7 @@ public final class PersistenceCommands implements CommandGroup {
   }
 
   private void rewriteLog(Call call) {
-    switch (persistence.get().takeBase()) {
+    switch (persistence.takeBase()) {
       case STARTED -> call.reply().simple("Background append only file rewriting started");
       case SCHEDULED, BUSY ->
           call.reply().simple("Background append only file rewriting scheduled");
@@ -161,7 +159,7 @@ public final class PersistenceCommands implements CommandGroup {
       if (call.argc() > 2) {
         throw CommandError.SYNTAX;
       }
-      if (!lifecycle.get().abortShutdown()) {
+      if (!lifecycle.abortShutdown()) {
         throw NOT_SHUTTING_DOWN;
       }
       call.reply().ok();
@@ -171,11 +169,9 @@ public final class PersistenceCommands implements CommandGroup {
       throw SHUTDOWN_FAILED;
     }
     Waiting waiting = Waiting.begin(clients, call);
-    lifecycle
-        .get()
-        .shutdown(
-            new Lifecycle.Shutdown(save, now, force),
-            why -> waiting.end(client -> client.reply().error(SHUTDOWN_FAILED.reply())));
+    lifecycle.shutdown(
+        new Lifecycle.Shutdown(save, now, force),
+        why -> waiting.end(client -> client.reply().error(SHUTDOWN_FAILED.reply())));
   }
 
   private static Boolean onlyOnce(@Nullable Boolean before, boolean save) {

@@ -1,11 +1,27 @@
 package dev.millrace.engine.admin;
 
-/** The persistence section of INFO. */
-final class PersistenceInfo {
-  private PersistenceInfo() {}
+import dev.millrace.engine.keyspace.Keyspace;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
-  static void write(
-      InfoWriter out, PersistenceStatus status, LoadingStatus loading, long keys, long nowMillis) {
+/**
+ * The Persistence section of INFO.
+ *
+ * <p>Owned by: executor thread.
+ */
+public record PersistenceInfo(
+    PersistenceStatus status,
+    Supplier<LoadingStatus> load,
+    Keyspace keyspace,
+    LongSupplier clockMillis) {
+  public InfoSection section() {
+    return InfoSection.of("Persistence", this::write);
+  }
+
+  private void write(InfoWriter out) {
+    LoadingStatus loading = load.get();
+    long keys = keyspace.size();
+    long nowMillis = clockMillis.getAsLong();
     boolean walking = status.isSaving() || status.isTakingBase();
     out.field("loading", loading.blocking());
     out.field("async_loading", loading.async());

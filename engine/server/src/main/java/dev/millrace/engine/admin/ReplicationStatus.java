@@ -4,6 +4,9 @@ import java.util.List;
 
 /** What INFO REPLICATION tells. Asked on the executor thread. */
 public interface ReplicationStatus {
+  /** The field that says how many IDs {@code MILLRACE HISTORY} lists; a stock server lacks it. */
+  String IDS_FIELD = "master_replids_known";
+
   /** Whether this server follows a master. */
   boolean isReplica();
 

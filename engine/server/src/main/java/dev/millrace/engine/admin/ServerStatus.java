@@ -59,9 +59,6 @@ public interface ServerStatus {
   /** How long the last one held the executor up until it had begun, ns. */
   long lastCutNanos();
 
-  /** The dataset that is being loaded, if one is. */
-  LoadingStatus loading();
-
   /** How many connections there are with other nodes of a cluster. */
   default int nodeConnections() {
     return 0;

@@ -7,24 +7,62 @@ import dev.millrace.engine.pubsub.Messaging;
 import dev.millrace.engine.tracking.Tracking;
 import java.util.concurrent.TimeUnit;
 
-/** The stats section of INFO. */
-final class StatsInfo {
+/**
+ * The Stats section of INFO.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class StatsInfo {
   private static final int COMMANDS = 0;
   private static final int INPUT = 1;
   private static final int OUTPUT = 2;
   private static final int REPLICATION_INPUT = 3;
   private static final int REPLICATION_OUTPUT = 4;
 
-  private StatsInfo() {}
+  private final ServerStatus server;
+  private final Statistics statistics;
+  private final Keyspace keyspace;
+  private final Messaging messaging;
+  private final Tracking tracking;
+  private final Rates rates;
 
-  static void write(
-      InfoWriter out,
+  /** The section over these counters. */
+  public StatsInfo(
       ServerStatus server,
       Statistics statistics,
       Keyspace keyspace,
       Messaging messaging,
-      Tracking tracking,
-      Rates rates) {
+      Tracking tracking) {
+    this.server = server;
+    this.statistics = statistics;
+    this.keyspace = keyspace;
+    this.messaging = messaging;
+    this.tracking = tracking;
+    this.rates =
+        new Rates(
+            statistics::commands,
+            server::networkInputBytes,
+            server::networkOutputBytes,
+            server::replicationInputBytes,
+            server::replicationOutputBytes);
+  }
+
+  public InfoSection section() {
+    return InfoSection.of("Stats", this::write);
+  }
+
+  /** The job that samples the instantaneous rates, ten times a second. */
+  public Rates rates() {
+    return rates;
+  }
+
+  /** CONFIG RESETSTAT of the counters of commands and keys. */
+  public void reset() {
+    statistics.reset();
+    keyspace.statistics().reset();
+  }
+
+  private void write(InfoWriter out) {
     KeyspaceStatistics keys = keyspace.statistics();
     out.field("total_connections_received", statistics.connections());
     out.field("total_commands_processed", statistics.commands());

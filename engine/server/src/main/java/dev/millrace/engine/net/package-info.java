@@ -3,6 +3,12 @@
  *
  * <p>One connection has at most one batch with the executor; meanwhile it reads on into another, up
  * to a bound, and then leaves the bytes in the socket.
+ *
+ * <p>An event loop copies what it read into the connection's off-heap buffer, decodes it in place,
+ * looks the commands up and hashes their first keys. On {@code tls-port}, {@code TlsEntrance} comes
+ * before that (decision 0018). When many clients are busy a loop waits a moment for more before it
+ * wakes the executor ({@code Gathering}); for a few quick clients both stay awake ({@code
+ * Polling}).
  */
 @NullMarked
 package dev.millrace.engine.net;

@@ -6,10 +6,12 @@ import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.pipeline.CallObserver;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.recovery.PluginCommands;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +20,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The parts of one server that modules beside it bring. */
-public final class ServerParts {
+public final class ServerParts implements PluginCommands {
   private final List<ServerPart> all;
 
   /** These and no others. */
@@ -99,8 +101,9 @@ public final class ServerParts {
     return table -> with(List.of(), ServerPart::commands).forEach(group -> group.declare(table));
   }
 
-  /** Those of all that change values, over another dataset than the server's. */
-  public CommandGroup commandsOn(SharedParts another) {
+  @Override
+  public CommandGroup commandsOn(Dataset dataset) {
+    SharedParts another = new SharedParts(dataset.types, dataset.scratch);
     return table ->
         all.forEach(part -> part.commandsOn(another).forEach(group -> group.declare(table)));
   }

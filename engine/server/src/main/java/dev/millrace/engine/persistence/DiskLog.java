@@ -23,17 +23,21 @@ import org.jspecify.annotations.Nullable;
 public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   private final Backlog backlog;
   private final DurableListener durableListener;
-  private final FailureListener failureListener;
+  private volatile FailureListener failureListener = (state, why) -> {};
 
   // Published by open(): the log before the journal, so that whoever sees the journal sees the log.
   private volatile @Nullable SegmentedLog log;
   private volatile @Nullable Journal journal;
 
-  public DiskLog(
-      Backlog backlog, DurableListener durableListener, FailureListener failureListener) {
+  /** No AOF yet; {@code durableListener} is notified after each fsync. */
+  public DiskLog(Backlog backlog, DurableListener durableListener) {
     this.backlog = backlog;
     this.durableListener = durableListener;
-    this.failureListener = failureListener;
+  }
+
+  /** Sets what is notified when the state of a journal changes. Before {@link #open}. */
+  public void reportFailuresTo(FailureListener listener) {
+    failureListener = listener;
   }
 
   /**

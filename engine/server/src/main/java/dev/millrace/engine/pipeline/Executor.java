@@ -85,31 +85,27 @@ public final class Executor implements Runnable {
    * The executor.
    *
    * @param keyspace what the commands read, for the look-ahead
-   * @param output how much a client may leave unread
    * @param mayTakeRequests false while something behind the executor is too far behind (L7)
-   * @param network lets the event loops see what was sent, once per round
    */
   public Executor(
       RequestRing ring,
       Dispatcher dispatcher,
       Clients clients,
       ReplicationStream stream,
-      ReplyGate gate,
+      ReplyPath replies,
       Clock clock,
       Keyspace keyspace,
-      OutputBound output,
-      BooleanSupplier mayTakeRequests,
-      Runnable network) {
+      BooleanSupplier mayTakeRequests) {
     this.ring = ring;
     this.dispatcher = dispatcher;
     this.clients = clients;
     this.stream = stream;
-    this.gate = gate;
+    this.gate = replies.gate();
     this.clock = clock;
     this.lookAhead = new LookAhead(keyspace);
-    this.output = output;
+    this.output = replies.bound();
     this.mayTakeRequests = mayTakeRequests;
-    this.network = network;
+    this.network = replies.wakeLoops();
   }
 
   /** Sets the work between rounds. Only before the thread starts. */

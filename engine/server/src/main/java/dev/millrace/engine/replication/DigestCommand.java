@@ -8,7 +8,6 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.persistence.DigestsAtOffset;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.Map;
-import java.util.function.Supplier;
 
 /**
  * {@code MILLRACE DIGEST [AT offset] [PARTS | KEYS part]}: answers when the stream has reached the
@@ -27,16 +26,16 @@ final class DigestCommand {
   private static final CommandError MAY_NOT_WAIT =
       new CommandError("ERR MILLRACE DIGEST has to wait, which this client may not");
 
-  private final Supplier<DigestsAtOffset> digests;
+  private final DigestsAtOffset digests;
   private final Clients clients;
 
-  DigestCommand(Supplier<DigestsAtOffset> digests, Clients clients) {
+  DigestCommand(DigestsAtOffset digests, Clients clients) {
     this.digests = digests;
     this.clients = clients;
   }
 
   void run(Call call) {
-    long now = digests.get().datasetOffset();
+    long now = digests.datasetOffset();
     long offset = now;
     boolean parts = false;
     int part = -1;
@@ -68,7 +67,7 @@ final class DigestCommand {
       throw MAY_NOT_WAIT;
     }
     Waiting waiting = Waiting.begin(clients, call);
-    digests.get().request(offset, part, new Answer(waiting, parts, part));
+    digests.request(offset, part, new Answer(waiting, parts, part));
   }
 
   private record Answer(Waiting waiting, boolean parts, int part)

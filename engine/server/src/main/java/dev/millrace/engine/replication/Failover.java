@@ -4,7 +4,6 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.ReplicaOf;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +45,7 @@ public final class Failover {
   }
 
   private final Replication replication;
-  private final Supplier<Role> role;
+  private final Role role;
   private final Clients clients;
   private final LongSupplier clockMillis;
   private State state = State.NONE;
@@ -56,8 +55,7 @@ public final class Failover {
   private boolean forced;
 
   /** None is in progress. */
-  public Failover(
-      Replication replication, Supplier<Role> role, Clients clients, LongSupplier clockMillis) {
+  public Failover(Replication replication, Role role, Clients clients, LongSupplier clockMillis) {
     this.replication = replication;
     this.role = role;
     this.clients = clients;
@@ -83,7 +81,7 @@ public final class Failover {
     if (isUnderWay()) {
       throw new CommandError("ERR FAILOVER already in progress.");
     }
-    if (role.get().link() != null) {
+    if (role.link() != null) {
       throw new CommandError("ERR FAILOVER is not valid when server is a replica.");
     }
     if (replication.replicas().isEmpty()) {
@@ -127,7 +125,7 @@ public final class Failover {
     boolean following = state == State.IN_PROGRESS;
     end();
     if (following) {
-      role.get().promote();
+      role.promote();
     }
   }
 
@@ -140,7 +138,7 @@ public final class Failover {
   }
 
   /** The target has answered our PSYNC … FAILOVER. */
-  public void answered(boolean accepted) {
+  private void answered(boolean accepted) {
     if (state != State.IN_PROGRESS) {
       return;
     }
@@ -190,7 +188,7 @@ public final class Failover {
     LOG.info("FAILOVER to {} at offset {}", name(to), replication.offset());
     state = State.IN_PROGRESS;
     target = to;
-    role.get().handOver(to);
+    role.handOver(to, this::answered);
   }
 
   private static String name(ReplicaOf replica) {

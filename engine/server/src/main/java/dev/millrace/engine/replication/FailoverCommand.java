@@ -10,7 +10,6 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.ReplicaOf;
 import java.nio.charset.StandardCharsets;
-import java.util.function.Supplier;
 
 /** FAILOVER: reads its arguments; {@link Failover} does the rest. */
 final class FailoverCommand {
@@ -23,7 +22,7 @@ final class FailoverCommand {
 
   private FailoverCommand() {}
 
-  static Command.Builder declaration(Supplier<Failover> failover) {
+  static Command.Builder declaration(Failover failover) {
     return Command.named("failover")
         .group("server")
         .since("6.2.0")
@@ -41,7 +40,7 @@ final class FailoverCommand {
                 .optional(),
             Argument.token("abort", "ABORT").optional(),
             Argument.of("milliseconds", "integer").after("TIMEOUT").optional())
-        .handledBy(call -> run(call, failover.get()));
+        .handledBy(call -> run(call, failover));
   }
 
   private static void run(Call call, Failover failover) {

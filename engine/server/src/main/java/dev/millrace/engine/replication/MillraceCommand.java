@@ -40,17 +40,17 @@ public final class MillraceCommand implements CommandGroup {
   private static final CommandError BAD_COUNT =
       new CommandError("ERR count should be greater than or equal to -1");
 
-  private final Supplier<Replication> replication;
-  private final Supplier<Role> role;
+  private final Replication replication;
+  private final Role role;
   private final DigestCommand digest;
   private final ApplyCommand apply;
   private final OnceCommand once;
 
   /** The commands of parts that exist when the first of them runs. */
   public MillraceCommand(
-      Supplier<Replication> replication,
-      Supplier<Role> role,
-      Supplier<DigestsAtOffset> digests,
+      Replication replication,
+      Role role,
+      DigestsAtOffset digests,
       Clients clients,
       Supplier<@Nullable ApplyControl> delayed,
       OnceCommand once) {
@@ -123,7 +123,7 @@ public final class MillraceCommand implements CommandGroup {
                 subcommand("log", 2)
                     .complexity("O(N) where N is the number of files")
                     .summary("Tells which files hold which part of the stream.")
-                    .handledBy(call -> LogFilesReply.write(call.reply(), replication.get())))
+                    .handledBy(call -> LogFilesReply.write(call.reply(), replication)))
             .subcommand(
                 subcommand("guard", 3)
                     .complexity("O(1)")
@@ -186,16 +186,16 @@ public final class MillraceCommand implements CommandGroup {
     if (millis < 0) {
       throw new CommandError("ERR value is out of range, must be positive");
     }
-    role.get().keepData(call.client(), millis);
+    role.keepData(call.client(), millis);
     call.reply().ok();
   }
 
-  /** What {@link MasterHistory} reads. */
+  /** What {@code MasterHistory} reads. */
   private void history(Call call) {
-    ReplicationHistory history = replication.get().history();
+    ReplicationHistory history = replication.history();
     call.reply().map(1 + history.earlier().size());
     call.reply().bulk(history.id().toString());
-    call.reply().integer(replication.get().offset());
+    call.reply().integer(replication.offset());
     for (ReplicationHistory.Earlier before : history.earlier()) {
       call.reply().bulk(before.id().toString());
       call.reply().integer(before.validUpTo());
@@ -210,7 +210,7 @@ public final class MillraceCommand implements CommandGroup {
     if (wanted < -1) {
       throw BAD_COUNT;
     }
-    ResyncAudit audit = replication.get().audit();
+    ResyncAudit audit = replication.audit();
     long count = wanted == -1 ? audit.size() : Math.min(wanted, audit.size());
     call.reply().array(count);
     Iterator<ResyncAudit.Entry> entries = audit.newestFirst();

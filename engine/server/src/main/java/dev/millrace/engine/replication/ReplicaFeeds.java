@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
  *
  * <p>Immutable; any thread.
  */
-public final class ReplicaFeeds {
+final class ReplicaFeeds {
   private final Backlog backlog;
   private final Feeder feeder;
   private final DiskLog log;
@@ -20,7 +20,7 @@ public final class ReplicaFeeds {
   private final ReplicationCounters counters = new ReplicationCounters();
 
   /** Feeds from a backlog and an AOF that hold the same stream. */
-  public ReplicaFeeds(Backlog backlog, Feeder feeder, DiskLog log, TransferThreads threads) {
+  ReplicaFeeds(Backlog backlog, Feeder feeder, DiskLog log, TransferThreads threads) {
     this.backlog = backlog;
     this.feeder = feeder;
     this.log = log;

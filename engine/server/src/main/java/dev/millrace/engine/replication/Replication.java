@@ -7,7 +7,9 @@ import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.net.Connection;
+import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.KeptLog;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
@@ -39,16 +41,16 @@ public final class Replication implements Periodic {
   private final RdbChannels rdbChannels;
   private final Resyncs resyncs;
 
-  private ReplicationHistory history;
+  private final DatasetPosition position;
   private volatile long agreedOffset = Long.MAX_VALUE;
   private long lastPingMillis;
   private long nextSecondMillis;
 
-  /** A master whose stream is {@code history}'s. */
-  public Replication(
+  /** A master whose replication IDs are those of {@code position}. */
+  Replication(
       ReplicationStream stream,
       ReplicaFeeds feeds,
-      ReplicationHistory history,
+      DatasetPosition position,
       Clients clients,
       FullSyncs fullSyncs,
       RequestRing ring,
@@ -56,7 +58,7 @@ public final class Replication implements Periodic {
       ReplicationTerms settings) {
     this.stream = stream;
     this.feeds = feeds;
-    this.history = history;
+    this.position = position;
     this.clients = clients;
     this.ring = ring;
     this.settings = settings;
@@ -89,12 +91,12 @@ public final class Replication implements Periodic {
   }
 
   public ReplicationHistory history() {
-    return history;
+    return position.history();
   }
 
   /** The stream goes on under another ID (DEBUG CHANGE-REPL-ID). */
   public void history(ReplicationHistory value) {
-    this.history = value;
+    position.history(value);
   }
 
   /** The replication offset now. */

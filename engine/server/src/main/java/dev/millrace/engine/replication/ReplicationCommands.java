@@ -20,7 +20,6 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
-import java.util.function.Supplier;
 
 /**
  * The commands of replication: a replica's handshake and requests, REPLICAOF, ROLE and WAIT.
@@ -52,13 +51,12 @@ public final class ReplicationCommands implements CommandGroup {
   private static final CommandError NO_TIMEOUT =
       new CommandError("ERR timeout is not an integer or out of range");
 
-  private final Supplier<Replication> replication;
-  private final Supplier<Role> role;
-  private final Supplier<Failover> failover;
+  private final Replication replication;
+  private final Role role;
+  private final Failover failover;
 
   /** The commands of parts that exist when the first of them runs. */
-  public ReplicationCommands(
-      Supplier<Replication> replication, Supplier<Role> role, Supplier<Failover> failover) {
+  public ReplicationCommands(Replication replication, Role role, Failover failover) {
     this.replication = replication;
     this.role = role;
     this.failover = failover;
@@ -154,26 +152,26 @@ public final class ReplicationCommands implements CommandGroup {
       takeOver(call);
     }
     refuseWithoutStream();
-    replication.get().resyncs().psync(call.client(), call.text(1), firstByte, call.nowMillis());
+    replication.resyncs().psync(call.client(), call.text(1), firstByte, call.nowMillis());
   }
 
   /** The master we follow hands its part over to us: from here on it follows us. */
   private void takeOver(Call call) {
-    if (role.get().link() == null) {
+    if (role.link() == null) {
       throw new CommandError("ERR PSYNC FAILOVER can't be sent to a master.");
     }
-    if (!call.text(1).equalsIgnoreCase(replication.get().history().id().toString())) {
+    if (!call.text(1).equalsIgnoreCase(replication.history().id().toString())) {
       throw new CommandError("ERR PSYNC FAILOVER replid must match my replid.");
     }
-    role.get().promote();
+    role.promote();
   }
 
   /** While it is not settled whose stream ours is, nobody can follow it. */
   private void refuseWithoutStream() {
-    if (failover.get().isUnderWay()) {
+    if (failover.isUnderWay()) {
       throw new CommandError("NOMASTERLINK Can't SYNC while failing over");
     }
-    MasterLink link = role.get().link();
+    LinkStatus link = role.link();
     if (link != null && !link.isConnected()) {
       throw new CommandError("NOMASTERLINK Can't SYNC while not connected with my master");
     }
@@ -181,7 +179,7 @@ public final class ReplicationCommands implements CommandGroup {
 
   private void sync(Call call) {
     refuseWithoutStream();
-    replication.get().resyncs().sync(call.client(), call.nowMillis());
+    replication.resyncs().sync(call.client(), call.nowMillis());
   }
 
   private void replconf(Call call) {
@@ -191,10 +189,10 @@ public final class ReplicationCommands implements CommandGroup {
     if (call.argc() > 1 && call.is(1, GETACK)) {
       // For a replica to obey; a master has nobody to acknowledge to, nor has one that replays its
       // log, in which every WAIT has left one of these.
-      role.get().acknowledge();
+      role.acknowledge();
       return;
     }
-    Replica replica = replication.get().replicas().of(call.client());
+    Replica replica = replication.replicas().of(call.client());
     for (int i = 1; i < call.argc(); i += 2) {
       if (call.is(i, LISTENING_PORT)) {
         replica.listeningPort((int) call.longArgument(i + 1));
@@ -221,18 +219,16 @@ public final class ReplicationCommands implements CommandGroup {
       } else if (call.is(i, RDB_CHANNEL)) {
         replica.datasetForAnother(call.longArgument(i + 1) != 0);
       } else if (call.is(i, MAIN_CLIENT_ID)) {
-        replication.get().secondConnection(replica, call.longArgument(i + 1));
+        replication.secondConnection(replica, call.longArgument(i + 1));
       } else if (call.is(i, SET_RDB_CLIENT_ID)) {
-        replication.get().secondConnectionIs(replica, call.longArgument(i + 1));
+        replication.secondConnectionIs(replica, call.longArgument(i + 1));
       } else if (call.is(i, RDB_ONLY)) {
         replica.wantsOnlyDataset(call.longArgument(i + 1) != 0);
       } else if (call.is(i, ACK)) {
         // Never answered: the peer does not read replies once it follows the stream.
         boolean saysDurable = i + 3 < call.argc() && call.is(i + 2, FACK);
         long durable = saysDurable ? call.longArgument(i + 3) : -1;
-        replication
-            .get()
-            .acknowledged(replica, call.longArgument(i + 1), durable, call.nowMillis());
+        replication.acknowledged(replica, call.longArgument(i + 1), durable, call.nowMillis());
         return;
       } else if (call.is(i, RDB_FILTER_ONLY)) {
         replica.wantedPart(wantedPart(call.text(i + 1)));
@@ -258,10 +254,10 @@ public final class ReplicationCommands implements CommandGroup {
   }
 
   private void replicaOf(Call call) {
-    if (failover.get().isUnderWay()) {
+    if (failover.isUnderWay()) {
       throw new CommandError("ERR REPLICAOF not allowed while failing over.");
     }
-    Role role = this.role.get();
+    Role role = this.role;
     if (call.is(1, NO) && call.is(2, ONE)) {
       role.promote();
       call.reply().ok();
@@ -282,22 +278,22 @@ public final class ReplicationCommands implements CommandGroup {
 
   private void role(Call call) {
     ReplyWriter reply = call.reply();
-    MasterLink link = role.get().link();
+    LinkStatus link = role.link();
     if (link != null) {
       reply.array(5);
       reply.bulk("slave");
-      reply.bulk(role.get().master().host());
-      reply.integer(role.get().master().port());
-      reply.bulk(link.state().word());
-      reply.integer(link.isConnected() ? replication.get().offset() : -1);
+      reply.bulk(role.master().host());
+      reply.integer(role.master().port());
+      reply.bulk(link.stateWord());
+      reply.integer(link.isConnected() ? replication.offset() : -1);
       return;
     }
     reply.array(3);
     reply.bulk("master");
-    reply.integer(replication.get().offset());
+    reply.integer(replication.offset());
     reply.begin();
     int online = 0;
-    for (Replica replica : replication.get().replicas().attached()) {
+    for (Replica replica : replication.replicas().attached()) {
       if (replica.state() == Replica.State.ONLINE) {
         online++;
         reply.array(3);
@@ -312,14 +308,14 @@ public final class ReplicationCommands implements CommandGroup {
   private void waitForReplicas(Call call) {
     long wanted = call.longArgument(1);
     long timeout = call.longArgument(2, NO_TIMEOUT);
-    if (role.get().link() != null) {
+    if (role.link() != null) {
       throw new CommandError(
           "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if"
               + " a replica is configured to be writable (which is not the default) writes to"
               + " replicas are just local and are not propagated.");
     }
     requireTime(timeout);
-    replication.get().waits().untilApplied(call, wanted, timeout);
+    replication.waits().untilApplied(call, wanted, timeout);
   }
 
   private void waitForDisks(Call call) {
@@ -333,12 +329,12 @@ public final class ReplicationCommands implements CommandGroup {
     }
     long timeout = call.longArgument(3, NO_TIMEOUT);
     requireTime(timeout);
-    if (role.get().link() != null) {
+    if (role.link() != null) {
       throw new CommandError(
           "ERR WAITAOF cannot be used with replica instances. Please also note that writes to"
               + " replicas are just local and are not propagated.");
     }
-    replication.get().waits().untilDurable(call, local == 1, wanted, timeout);
+    replication.waits().untilDurable(call, local == 1, wanted, timeout);
   }
 
   private static void requireTime(long timeout) {

@@ -27,7 +27,7 @@ public final class ReplicationCounters {
     baseBytes.add(bytes);
   }
 
-  void received(long bytes) {
+  public void received(long bytes) {
     receivedBytes.add(bytes);
   }
 

@@ -2,6 +2,7 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +15,7 @@ public interface Role {
   ReplicaOf master();
 
   /** The link to the master; null when this server is a master itself. */
-  @Nullable MasterLink link();
+  @Nullable LinkStatus link();
 
   /**
    * Follows another server from now on: by a partial resync when the histories allow; or, with
@@ -23,10 +24,11 @@ public interface Role {
   void follow(ReplicaOf master);
 
   /**
-   * Follows a replica of ours that is to be the master from its answer on, which {@link
-   * Failover#answered} is told.
+   * Follows one of our replicas and asks it to become the master.
+   *
+   * @param answered called on the executor thread with whether the replica accepted
    */
-  void handOver(ReplicaOf replica);
+  void handOver(ReplicaOf replica, Consumer<Boolean> answered);
 
   /** Becomes a master: the stream goes on under a new ID. */
   void promote();

@@ -3,6 +3,7 @@ package dev.millrace.engine.server;
 import dev.millrace.engine.acl.AccessControl;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.core.Core;
 import dev.millrace.engine.keyspace.Watches;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.RequestBatch;
@@ -35,25 +36,16 @@ final class ClientIntake implements RequestSink {
   private final Consumer<Client> onDisconnect;
 
   ClientIntake(
-      RequestRing ring,
-      Clients clients,
-      Watches watches,
-      ReplyPool replies,
-      Statistics statistics,
-      LongSupplier clockMillis,
-      LongSupplier clientsMax,
-      Outbox outbox,
-      AccessControl access,
-      Consumer<Client> onDisconnect) {
-    this.ring = ring;
-    this.clients = clients;
-    this.watches = watches;
-    this.replies = replies;
-    this.statistics = statistics;
-    this.clockMillis = clockMillis;
+      Core core, ClientServices services, LongSupplier clientsMax, Consumer<Client> onDisconnect) {
+    this.ring = core.requests();
+    this.clients = core.clients();
+    this.watches = core.dataset().watches;
+    this.replies = core.dataset().replies;
+    this.statistics = core.statistics();
+    this.clockMillis = core.clock();
     this.clientsMax = clientsMax;
-    this.outbox = outbox;
-    this.access = access;
+    this.outbox = services.messaging().outbox();
+    this.access = services.access();
     this.onDisconnect = onDisconnect;
   }
 

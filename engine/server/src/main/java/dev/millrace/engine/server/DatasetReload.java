@@ -4,6 +4,11 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.script.Libraries;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.recovery.DatasetLoader;
+import dev.millrace.engine.recovery.LoadProgress;
+import dev.millrace.engine.recovery.RedisLog;
 import java.io.IOException;
 
 /**
@@ -17,12 +22,14 @@ final class DatasetReload {
   private final Dataset dataset;
   private final Libraries libraries;
   private final CommandTable commands;
+  private final DatasetLoader loader;
 
-  DatasetReload(Config config, Dataset dataset, Libraries libraries, CommandTable commands) {
-    this.config = config;
-    this.dataset = dataset;
-    this.libraries = libraries;
-    this.commands = commands;
+  DatasetReload(Core core) {
+    this.config = core.config();
+    this.dataset = core.dataset();
+    this.libraries = core.scripts().libraries();
+    this.commands = core.commands();
+    this.loader = new DatasetLoader(config, dataset, commands, LoadProgress.NONE);
   }
 
   /** What is loaded brings its libraries, and nothing else stays. */
@@ -37,18 +44,18 @@ final class DatasetReload {
    * @param merge whether a library that is there already gives way to the file's
    */
   void addRdb(boolean merge) throws IOException {
-    Startup.reloadRdb(config, dataset, source -> libraries.load(source, merge));
+    loader.loadRdbFile(dataset.clock.refresh(), source -> libraries.load(source, merge));
   }
 
   /** Has what a redis-server has left take the place of what there is. */
   void take(RedisLog log) throws IOException {
     forget();
-    log.load(config, dataset, commands, Startup.Progress.NONE);
+    log.load(config, dataset, commands, LoadProgress.NONE);
   }
 
   /** The same of our log, up to an offset. */
   void take(SegmentedLog log, long to) throws IOException {
     forget();
-    Startup.rebuild(config, dataset, commands, log, to, Startup.Progress.NONE);
+    loader.rebuild(log, to);
   }
 }

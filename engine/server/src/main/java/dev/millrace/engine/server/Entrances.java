@@ -4,7 +4,14 @@ import dev.millrace.engine.acl.AccessControl;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.net.NetworkServer;
+import dev.millrace.engine.net.RequestSink;
+import dev.millrace.engine.persistence.LogDirectories;
+import dev.millrace.engine.protocol.CommandLookup;
+import dev.millrace.engine.protocol.RequestLimits;
+import dev.millrace.engine.pubsub.Outbox;
 import java.io.IOException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,27 +25,41 @@ final class Entrances {
   private static final Logger LOG = LoggerFactory.getLogger(Entrances.class);
 
   private final Config config;
-  private final NetworkServer network;
+
   private final TlsDirectives tls;
   private final AccessControl access;
   private final LogDirectories directories;
+  private final RequestLimits limits = new RequestLimits();
+  private @Nullable NetworkServer network;
 
-  Entrances(
-      Config config,
-      NetworkServer network,
-      TlsDirectives tls,
-      AccessControl access,
-      LogDirectories directories) {
+  Entrances(Config config, TlsDirectives tls, AccessControl access, LogDirectories directories) {
     this.config = config;
-    this.network = network;
+
     this.tls = tls;
     this.access = access;
     this.directories = directories;
   }
 
+  /**
+   * Creates the event loops. This comes as late as possible, because it waits for the thread that
+   * initializes their classes while the AOF is checked.
+   */
+  void createLoops(CommandLookup commands, RequestSink sink) {
+    network = new NetworkServer(NetworkDirectives.options(config.network), limits, commands, sink);
+  }
+
+  /** The event loops, after {@link #createLoops}. */
+  NetworkServer network() {
+    return Objects.requireNonNull(network, "the event loops are not created yet");
+  }
+
+  TlsDirectives tls() {
+    return tls;
+  }
+
   /** Begins to listen. */
   void open() throws IOException {
-    network.restrictNewConnections(!access.isOpen());
+    network().restrictNewConnections(!access.isOpen());
     protect();
     if (config.network.port.value() == 0
         && config.tls.port.value() == 0
@@ -46,12 +67,13 @@ final class Entrances {
       throw new IOException("Configured to not listen anywhere, exiting.");
     }
     tls.prepare();
-    listen(config.network.port.value(), "TCP", network::start);
-    listen(config.tls.port.value(), "TLS", tls::listen);
+    listen(config.network.port.value(), "TCP", network()::start);
+    listen(config.tls.port.value(), "TLS", () -> tls.listen(network()));
     if (config.network.unixsocket.isSet()) {
-      network.listenUnix(
-          config.persistence.directory().resolve(config.network.unixsocket.value()),
-          config.network.unixsocketperm.intValue());
+      network()
+          .listenUnix(
+              config.persistence.directory().resolve(config.network.unixsocket.value()),
+              config.network.unixsocketperm.intValue());
     }
   }
 
@@ -71,25 +93,27 @@ final class Entrances {
 
   /** The port clients connect to; where there is no other, that for TLS. */
   int port() {
-    return network.port() != 0 ? network.port() : network.tlsPort();
+    return network().port() != 0 ? network().port() : network().tlsPort();
   }
 
   /** Sees to it that changes have effect. */
-  void watch() {
+  void watch(Outbox outbox) {
+    NetworkDirectives.watch(config.network, limits, outbox);
     config.network.port.onChange(
         () -> relisten("Unable to listen on this port. Check server logs."));
     config.network.bind.onChange(() -> {
       relisten("Failed to bind to specified addresses.");
-      tls.relisten("Failed to bind to specified addresses.");
+      tls.relisten(network(), "Failed to bind to specified addresses.");
     });
-    tls.watch();
+    tls.watch(network());
     config.network.tcpKeepalive.onChange(
-        () -> network.keepAliveSeconds(config.network.tcpKeepalive.intValue()));
-    network.pollMicros(config.network.ioPollTime.value());
-    config.network.ioPollTime.onChange(() -> network.pollMicros(config.network.ioPollTime.value()));
+        () -> network().keepAliveSeconds(config.network.tcpKeepalive.intValue()));
+    network().pollMicros(config.network.ioPollTime.value());
+    config.network.ioPollTime.onChange(
+        () -> network().pollMicros(config.network.ioPollTime.value()));
     config.network.protectedMode.onChange(this::protect);
     access.onOpennessChange(() -> {
-      network.restrictNewConnections(!access.isOpen());
+      network().restrictNewConnections(!access.isOpen());
       protect();
     });
   }
@@ -100,7 +124,7 @@ final class Entrances {
    */
   private void relisten(String failure) throws ConfigException {
     try {
-      network.relisten(config.network.bind.value(), config.network.port.intValue());
+      network().relisten(config.network.bind.value(), config.network.port.intValue());
       directories.portChanged(config);
     } catch (IOException e) {
       LOG.warn("cannot listen there: {}", e.getMessage());
@@ -110,6 +134,6 @@ final class Entrances {
 
   /** Without a password nobody is let in from another machine, unless told to. */
   private void protect() {
-    network.admitOnlyLocal(config.network.protectedMode.value() && access.isOpen());
+    network().admitOnlyLocal(config.network.protectedMode.value() && access.isOpen());
   }
 }

@@ -1,30 +1,24 @@
 package dev.millrace.engine.server;
 
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.net.NetworkServer;
-import dev.millrace.engine.replication.ConfiguredLink;
+import dev.millrace.engine.following.ConfiguredLink;
 import java.util.function.Supplier;
 
 /** The link to the master that this server follows, which is told where clients connect to. */
 final class LinkSettings extends ConfiguredLink {
   private final Config config;
-  private final Supplier<NetworkServer> network;
+  private final Entrances entrances;
   private final Supplier<String> nodeName;
 
   /**
    * Asks the configuration each time.
    *
-   * @param network where clients connect to; there by the first link
    * @param nodeName the name by which masters are to know us
    */
-  LinkSettings(
-      Config config,
-      Supplier<NetworkServer> network,
-      TlsDirectives tls,
-      Supplier<String> nodeName) {
-    super(config, tls.layer(config.tls.replication));
+  LinkSettings(Config config, Entrances entrances, Supplier<String> nodeName) {
+    super(config, entrances.tls().layer(config.tls.replication));
     this.config = config;
-    this.network = network;
+    this.entrances = entrances;
     this.nodeName = nodeName;
   }
 
@@ -45,7 +39,7 @@ final class LinkSettings extends ConfiguredLink {
     if (announced != 0) {
       return announced;
     }
-    int secure = config.tls.replication.value() ? network.get().tlsPort() : 0;
-    return secure != 0 ? secure : network.get().port();
+    int secure = config.tls.replication.value() ? entrances.network().tlsPort() : 0;
+    return secure != 0 ? secure : entrances.network().port();
   }
 }

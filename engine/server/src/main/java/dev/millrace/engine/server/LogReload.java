@@ -5,16 +5,17 @@ import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Dispatching;
 import dev.millrace.engine.persistence.DiskLogSettings;
-import dev.millrace.engine.pipeline.Dispatcher;
-import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.recovery.RedisLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,43 +30,17 @@ final class LogReload {
       "Error trying to load the AOF files, check server logs: ";
 
   private final Config config;
-  private final LogDirectories directories;
-  private final DatasetReload dataset;
-  private final DiskLog log;
-  private final ReplicationStream stream;
   private final RequestRing requests;
-  private final Dispatcher dispatcher;
-  private final DatasetPosition position;
-  private final BooleanSupplier isAtRest;
-  private final BooleanSupplier isLogWritten;
+  private final Dispatching dispatching;
+  private final Storage storage;
+  private final DatasetReload dataset;
 
-  /**
-   * Loads by these.
-   *
-   * @param isAtRest whether the log that runs, if one does, is none that a restart reads
-   * @param isLogWritten whether a log at rest is being written at the moment
-   */
-  LogReload(
-      Config config,
-      LogDirectories directories,
-      DatasetReload dataset,
-      DiskLog log,
-      ReplicationStream stream,
-      RequestRing requests,
-      Dispatcher dispatcher,
-      DatasetPosition position,
-      BooleanSupplier isAtRest,
-      BooleanSupplier isLogWritten) {
-    this.config = config;
-    this.directories = directories;
+  LogReload(Core core, Storage storage, DatasetReload dataset) {
+    this.config = core.config();
+    this.requests = core.requests();
+    this.dispatching = core.dataset().dispatching;
+    this.storage = storage;
     this.dataset = dataset;
-    this.log = log;
-    this.stream = stream;
-    this.requests = requests;
-    this.dispatcher = dispatcher;
-    this.position = position;
-    this.isAtRest = isAtRest;
-    this.isLogWritten = isLogWritten;
   }
 
   /**
@@ -74,16 +49,17 @@ final class LogReload {
    * @param ended told on the executor thread: null, or what failed
    */
   void begin(Consumer<@Nullable String> ended) {
-    SegmentedLog open = log.log();
-    if (open == null || isAtRest.getAsBoolean()) {
+    StreamStore store = storage.store();
+    SegmentedLog open = store.log().log();
+    if (open == null || storage.keeper().isForReplicas()) {
       // Not in the midst of this command: those of the log would take its place.
       requests.submit(() -> loadAtRest(ended));
       return;
     }
-    dispatcher.flushEffects();
+    dispatching.serving().flushEffects();
     DurableListener whenDurable =
-        offset -> requests.submit(() -> replay(open, position.offset(), ended));
-    stream.control(StreamEvent.Kind.SYNC_REQUEST, whenDurable);
+        offset -> requests.submit(() -> replay(open, store.position().offset(), ended));
+    store.stream().control(StreamEvent.Kind.SYNC_REQUEST, whenDurable);
   }
 
   private void loadAtRest(Consumer<@Nullable String> ended) {
@@ -92,17 +68,17 @@ final class LogReload {
       ended.accept("there is no log: appendonly is no");
       return;
     }
-    if (isLogWritten.getAsBoolean()) {
+    if (storage.isWritingBase()) {
       ended.accept("the log is being written");
       return;
     }
     try {
-      boolean takenForThis = directories.own(directory, Duration.ZERO);
+      boolean takenForThis = storage.directories().own(directory, Duration.ZERO);
       try {
         readAtRest(ended);
       } finally {
         if (takenForThis) {
-          directories.leave(directory);
+          storage.directories().leave(directory);
         }
       }
     } catch (IOException e) {

@@ -5,24 +5,20 @@ import dev.millrace.aof.LogDamagedException;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
+import dev.millrace.engine.config.Release;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.config.SystemMemory;
+import dev.millrace.engine.following.CurrentLink;
 import dev.millrace.engine.net.NetworkPreparation;
 import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.process.OwnProcess;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** {@code millrace server}: reads the configuration, serves, and stops in order when told to. */
 public final class MillraceServer {
-  /** The system property that says that the process is Millrace's own, and with it the log. */
-  public static final String OWN_PROCESS = "millrace.process";
-
-  /** The one that says that nobody is to be told but of what fails. */
-  public static final String QUIET = "millrace.quiet";
 
   private static final Logger LOG = ownLog();
   private static final String USAGE =
@@ -45,14 +41,13 @@ public final class MillraceServer {
 
   // Must be known before anybody writes to the log.
   private static Logger ownLog() {
-    System.setProperty(OWN_PROCESS, "true");
+    System.setProperty(OwnProcess.OWN_PROCESS, "true");
     return LoggerFactory.getLogger(MillraceServer.class);
   }
 
   /** Runs the server until it is told to stop. */
   public static void main(String[] arguments) throws InterruptedException {
-    Thread.setDefaultUncaughtExceptionHandler(
-        new LostThread(() -> Runtime.getRuntime().halt(LostThread.EXIT_STATUS)));
+    OwnProcess.watchThreads();
     int status = run(List.of(arguments));
     if (status != 0) {
       System.exit(status);
@@ -84,34 +79,24 @@ public final class MillraceServer {
 
   private static int serve(Config config, ServerParts parts) throws InterruptedException {
     NetworkPreparation.begin(NetworkDirectives.transport(config.network));
-    StopSignals.ignoreOthers();
+
     Server server;
-    AtomicBoolean started = new AtomicBoolean();
+
     try {
-      ServerLogSettings.apply(config);
-      Banner.log(config);
-      config.remarks().forEach(LOG::info);
-      warnOfLimit(config);
-      Supervision supervision =
-          Supervision.begin(config.server.supervised.value(), System.getenv());
+      OwnProcess process = OwnProcess.begin(config);
       server =
           new Server(
               config,
               parts,
-              supervision,
+              process.supervision(),
               () -> Runtime.getRuntime().halt(1),
               () -> new Thread(() -> System.exit(0), "exit").start());
-      ServerLogSettings.role(config.mode(), server.link::isSet);
-      Runtime.getRuntime().addShutdownHook(new Thread(new Stopping(server, started), "shutdown"));
+      CurrentLink link = server.link();
+      process.showRole(link::isSet);
+      Runtime.getRuntime().addShutdownHook(new Thread(new Stopping(server, process), "shutdown"));
       server.stopSignals().heed();
       server.start();
-      started.set(true);
-      PidFile.write(config);
-      supervision.ready(server.link.isSet(), server.link::isConnected);
-      if (config.server.daemonize.value()) {
-        LOG.warn(
-            "daemonize has no effect: whoever starts the server may send it to the background");
-      }
+      process.ready(link.isSet(), link::isConnected);
     } catch (LogDamagedException e) {
       System.err.println("*** The log is damaged: nothing was changed, nothing is served ***");
       System.err.println(e.getMessage());
@@ -125,30 +110,14 @@ public final class MillraceServer {
     return 0;
   }
 
-  /** The system ends a process that grows beyond its group's limit, without a word. */
-  private static void warnOfLimit(Config config) {
-    long limit = SystemMemory.HERE.groupBytes();
-    if (limit != Long.MAX_VALUE
-        && config.mode().keepsData()
-        && config.memory.maxmemory.value() == 0) {
-      LOG.warn(
-          "maxmemory is not set, and this container or service is killed at {} MB: set maxmemory,"
-              + " for instance to 60%",
-          limit >> 20);
-    }
-  }
-
   /** Stops the server when the process ends, whoever has it end. */
-  private record Stopping(Server server, AtomicBoolean started) implements Runnable {
+  private record Stopping(Server server, OwnProcess process) implements Runnable {
     @Override
     public void run() {
       try {
-        server.supervision.ending();
+        process.stopping();
         server.stop();
-        if (started.get()) {
-          PidFile.delete(server.config);
-          LOG.info("Millrace is now ready to exit, bye bye...");
-        }
+        process.stopped();
       } catch (IOException e) {
         LOG.error("the log could not be closed in order: {}", FileTrouble.of(e), e);
       } catch (InterruptedException e) {

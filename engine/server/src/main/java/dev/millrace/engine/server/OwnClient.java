@@ -4,9 +4,9 @@ import dev.millrace.engine.admin.MigrateCommand;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.part.OwnCommands;
-import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyWriter;
@@ -16,7 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,14 +28,12 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
 
   private final Dataset dataset;
   private final CommandTable commands;
-  private final Supplier<Dispatcher> dispatcher;
+
   private final Request request = new Request();
 
-  /** Runs commands on {@code dataset}, by a dispatcher that is there when one is run. */
-  OwnClient(Dataset dataset, CommandTable commands, Supplier<Dispatcher> dispatcher) {
+  OwnClient(Dataset dataset, CommandTable commands) {
     this.dataset = dataset;
     this.commands = commands;
-    this.dispatcher = dispatcher;
   }
 
   @Override
@@ -104,7 +101,10 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
     Client caller = dataset.call.current();
     Call.Moment amidst = caller == null ? null : dataset.call.moment();
     buffer.select(command, request);
-    dispatcher.get().dispatch(own, request, dataset.clock.getAsLong(), System.nanoTime());
+    dataset
+        .dispatching
+        .current()
+        .dispatch(own, request, dataset.clock.getAsLong(), System.nanoTime());
     if (amidst != null) {
       dataset.call.current(caller);
       dataset.call.resume(amidst);

@@ -4,6 +4,7 @@ import dev.millrace.engine.admin.LatencyMonitor;
 import dev.millrace.engine.admin.Slowlog;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.core.Core;
 import dev.millrace.engine.pipeline.CallObserver;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.pubsub.Monitors;
@@ -11,14 +12,18 @@ import dev.millrace.engine.tracking.Tracking;
 
 /**
  * Who is told of every command, the parts' own observers aside. Each is told by its own name, for
- * the reason that {@link Guards} gives.
+ * the reason that {@code Guards} gives.
  *
  * <p>Owned by: executor thread.
  */
 record OwnObservers(Slowlog slowlog, LatencyMonitor latency, Monitors monitors, Tracking tracking)
     implements CallObserver {
-  OwnObservers(Gauges gauges, ClientParts parts) {
-    this(gauges.slowlog, gauges.latency, parts.messaging.monitors(), parts.tracking);
+  OwnObservers(Core core, ClientServices clients) {
+    this(
+        new Slowlog(core.config(), core.clock()),
+        new LatencyMonitor(core.config().server, core.clock()),
+        clients.messaging().monitors(),
+        clients.tracking());
   }
 
   @Override

@@ -1,87 +1,125 @@
 package dev.millrace.engine.server;
 
+import dev.millrace.engine.admin.DebugActions;
+import dev.millrace.engine.admin.MemoryPeak;
 import dev.millrace.engine.command.Client;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.ExpirySearch;
+import dev.millrace.engine.following.Following;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.limits.Limits;
 import dev.millrace.engine.persistence.DigestsAtOffset;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.pipeline.Executor;
 import dev.millrace.engine.pipeline.Slice;
-import dev.millrace.engine.replication.Failover;
-import dev.millrace.engine.replication.KeptLog;
 import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.tracking.Tracking;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the executor does beside commands: behind each unit, behind each round, and a slice at a
- * time where commands leave it room.
+ * What the executor does beside commands, and in which order: by the clock, after each unit, after
+ * each round, and a slice at a time when commands leave it room.
  *
  * <p>Owned by: executor thread.
  */
 final class Rounds {
   private static final long SLICE_NANOS = 200_000;
 
+  private final Subsystems server;
   private final Tracking tracking;
   private final DigestsAtOffset digests;
   private final Replication replication;
-  private final Failover failover;
+  private final Following following;
   private final ServerLifecycle lifecycle;
-  private final ClientEviction clientEviction;
-  private final CurrentLink link;
-  private final KeptLog log;
-  private final List<Slice> slices;
+  private final Limits limits;
+  private final ExpirySearch expiry;
+  private final Housekeeping housekeeping;
 
-  /** Rounds that see to all of these. */
-  Rounds(
-      Keyspace keyspace,
-      ClientParts clients,
-      SnapshotParts snapshots,
-      LogChanges logs,
-      ReplicationParts replication,
-      PersistenceParts persistence,
-      ApplyParts applying,
-      Slice expiry,
-      Slice eviction) {
-    tracking = clients.tracking;
-    digests = snapshots.digests;
-    this.replication = replication.replication;
-    failover = replication.failover;
-    lifecycle = persistence.lifecycle;
-    clientEviction = clients.eviction;
-    link = applying.link;
-    log = logs.kept;
-    slices =
-        List.of(
-            applying.reception,
-            snapshots.snapshots,
-            logs.renewal,
-            logs.starter,
-            replication.fullSyncs,
-            persistence.persistence,
-            tracking,
-            expiry,
-            eviction,
-            now -> keyspace.rehashSlice(SLICE_NANOS / 2),
-            now -> keyspace.lazyFreeSlice(SLICE_NANOS));
+  Rounds(Subsystems server, ServerLifecycle lifecycle) {
+    this.server = server;
+    this.lifecycle = lifecycle;
+    Core core = server.core();
+    Storage storage = server.storage();
+    tracking = server.clients().tracking();
+    digests = storage.digests();
+    replication = server.master().replication();
+    following = server.following();
+    limits = server.limits();
+    expiry =
+        new ExpirySearch(
+            core.dataset().keyspace.expiryTurns(),
+            core.clients(),
+            storage.store().stream()::hasRoom,
+            core.statistics()::commands,
+            server.observers().latency());
+    MemoryPeak memoryPeak = limits.memoryPeak();
+    housekeeping =
+        new Housekeeping(
+            server
+                .plugins()
+                .jobs(
+                    List.of(
+                        storage.journalPacing(),
+                        server.master().feederPacing(),
+                        expiry,
+                        limits.roomCheck())),
+            List.of(
+                core.scripts().footprint(),
+                core.scripts().warmUp(core.startedMillis()),
+                now -> memoryPeak.look(),
+                limits.idleClients(),
+                server.clients().messaging().outbox()::closeSlow,
+                storage.dueSnapshots()));
   }
 
-  /** In the order in which they get their turns. */
-  List<Slice> slices() {
+  /** What DEBUG does to the server, which includes stopping some of this. */
+  DebugActions debugActions() {
+    return new ServerDebug(server.core(), server.storage(), housekeeping, expiry);
+  }
+
+  /** Makes an executor that has not started yet do all of it. */
+  void attachTo(Executor executor, ServerStatistics statistics) {
+    executor.between(
+        List.of(
+            replication,
+            limits.clientEviction(),
+            housekeeping,
+            statistics.rates(),
+            limits.heapCheck()),
+        slices(),
+        this::roundEnded);
+    server.core().dataset().dispatching.serving().atUnitEnd(this::unitEnded);
+  }
+
+  private List<Slice> slices() {
+    Keyspace keyspace = server.core().dataset().keyspace;
+    List<Slice> slices = new ArrayList<>();
+    slices.add(following.applying());
+    slices.addAll(server.storage().runningWork());
+    // A replica that waits for a base comes before a save that waits.
+    slices.add(server.master().fullSyncs());
+    slices.add(server.storage().waitingWork());
+    slices.add(tracking);
+    slices.add(housekeeping.unlessStopped(expiry));
+    slices.add(limits.keyEviction());
+    slices.add(now -> keyspace.rehashSlice(SLICE_NANOS / 2));
+    slices.add(now -> keyspace.lazyFreeSlice(SLICE_NANOS));
     return slices;
   }
 
-  /** What a client has asked for is done: a command, or a transaction. */
-  void unitEnded(Client client) {
+  /** A command or a transaction of a client is done. */
+  private void unitEnded(Client client) {
     tracking.unitEnded(client);
     digests.look();
   }
 
-  /** All that had come is done. */
-  void ended() {
+  private void roundEnded() {
     tracking.roundEnded();
     digests.look();
     replication.endOfRound();
-    link.acknowledgeDurable(log);
-    failover.endOfRound();
+    following.endOfRound();
     lifecycle.endOfRound();
-    clientEviction.endOfRound();
+    limits.endOfRound();
   }
 }

@@ -7,8 +7,10 @@ import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.admin.DebugActions;
 import dev.millrace.engine.admin.Persistence;
 import dev.millrace.engine.command.script.ScriptEngine;
-import dev.millrace.engine.pipeline.ReplicationStream;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.ExpirySearch;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.persistence.Storage;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -24,40 +26,21 @@ final class ServerDebug implements DebugActions {
   private static final String LOADING = "the dataset is being loaded";
 
   private final Loading loading;
-  private final Persistence persistence;
-  private final UnloggedKeys unlogged;
+  private final Storage storage;
   private final DatasetReload dataset;
   private final LogReload log;
-  private final LogStarter logStarter;
-  private final Replication replication;
-  private final ReplicationStream stream;
   private final Housekeeping housekeeping;
   private final ExpirySearch expiry;
   private final ScriptEngine scripts;
 
-  ServerDebug(
-      Loading loading,
-      Persistence persistence,
-      UnloggedKeys unlogged,
-      DatasetReload dataset,
-      LogReload log,
-      LogStarter logStarter,
-      Replication replication,
-      ReplicationStream stream,
-      Housekeeping housekeeping,
-      ExpirySearch expiry,
-      ScriptEngine scripts) {
-    this.loading = loading;
-    this.persistence = persistence;
-    this.unlogged = unlogged;
-    this.dataset = dataset;
-    this.log = log;
-    this.logStarter = logStarter;
-    this.replication = replication;
-    this.stream = stream;
+  ServerDebug(Core core, Storage storage, Housekeeping housekeeping, ExpirySearch expiry) {
+    this.loading = core.loading();
+    this.storage = storage;
+    this.dataset = new DatasetReload(core);
+    this.log = new LogReload(core, storage, dataset);
     this.housekeeping = housekeeping;
     this.expiry = expiry;
-    this.scripts = scripts;
+    this.scripts = core.scripts().engine();
   }
 
   @Override
@@ -71,15 +54,17 @@ final class ServerDebug implements DebugActions {
       return;
     }
     Persistence.Answer answer =
-        persistence.save(
-            true,
-            saved -> {
-              if (saved) {
-                load(flush, merge, ended);
-              } else {
-                ended.accept("Error trying to save the DB, check server logs.");
-              }
-            });
+        storage
+            .persistence()
+            .save(
+                true,
+                saved -> {
+                  if (saved) {
+                    load(flush, merge, ended);
+                  } else {
+                    ended.accept("Error trying to save the DB, check server logs.");
+                  }
+                });
     if (answer == Persistence.Answer.ALREADY) {
       ended.accept("Background save already in progress");
     }
@@ -101,7 +86,7 @@ final class ServerDebug implements DebugActions {
   public void loadLog(Consumer<@Nullable String> ended) {
     if (loading.isBlocking()) {
       ended.accept(LOADING);
-    } else if (logStarter.isStartingForGood()) {
+    } else if (storage.isStartingLog()) {
       ended.accept("the log is being started");
     } else {
       log.begin(ended);
@@ -110,15 +95,15 @@ final class ServerDebug implements DebugActions {
 
   @Override
   public void populated() {
-    unlogged.made();
+    storage.populated();
   }
 
   @Override
   public void changeReplicationId() {
     ReplicationHistory fresh =
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom()));
-    replication.history(fresh);
-    stream.control(StreamEvent.Kind.REPLICATION_ID, fresh);
+    storage.store().position().history(fresh);
+    storage.store().stream().control(StreamEvent.Kind.REPLICATION_ID, fresh);
   }
 
   @Override

@@ -1,18 +1,18 @@
 package dev.millrace.engine.server;
 
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.engine.admin.LoadingStatus;
 import dev.millrace.engine.admin.ServerStatus;
-import dev.millrace.engine.net.NetworkServer;
+import dev.millrace.engine.config.Release;
 import dev.millrace.engine.part.Membership;
 import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.ReplicationCounters;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What INFO tells of the process, of what has passed its sockets, and of what it is loading.
+ * What INFO tells of the process, and of what has passed its sockets.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,10 +21,10 @@ final class ServerFacts implements ServerStatus {
   private final long startedMillis;
   private final Supervision supervision;
   private final Entrances entrances;
-  private final NetworkServer network;
+
   private final Replication replication;
   private final Snapshots snapshots;
-  private final Loading loading;
+
   private final ServerLifecycle lifecycle;
   private final @Nullable Membership membership;
 
@@ -32,19 +32,17 @@ final class ServerFacts implements ServerStatus {
       long startedMillis,
       Supervision supervision,
       Entrances entrances,
-      NetworkServer network,
       Replication replication,
       Snapshots snapshots,
-      Loading loading,
       ServerLifecycle lifecycle,
       @Nullable Membership membership) {
     this.startedMillis = startedMillis;
     this.supervision = supervision;
     this.entrances = entrances;
-    this.network = network;
+
     this.replication = replication;
     this.snapshots = snapshots;
-    this.loading = loading;
+
     this.lifecycle = lifecycle;
     this.membership = membership;
   }
@@ -81,7 +79,7 @@ final class ServerFacts implements ServerStatus {
 
   @Override
   public String transport() {
-    return network.transportName();
+    return entrances.network().transportName();
   }
 
   @Override
@@ -101,23 +99,23 @@ final class ServerFacts implements ServerStatus {
 
   @Override
   public long networkReads() {
-    return network.traffic().reads();
+    return entrances.network().traffic().reads();
   }
 
   @Override
   public long networkWrites() {
-    return network.traffic().writes();
+    return entrances.network().traffic().writes();
   }
 
   @Override
   public long networkInputBytes() {
-    return network.traffic().bytesRead() + replicationInputBytes();
+    return entrances.network().traffic().bytesRead() + replicationInputBytes();
   }
 
   @Override
   public long networkOutputBytes() {
     ReplicationCounters sent = replication.counters();
-    return network.traffic().bytesWritten() + sent.logBytes() + sent.baseBytes();
+    return entrances.network().traffic().bytesWritten() + sent.logBytes() + sent.baseBytes();
   }
 
   @Override
@@ -154,15 +152,5 @@ final class ServerFacts implements ServerStatus {
   @Override
   public long lastCutNanos() {
     return snapshots.lastCutNanos();
-  }
-
-  @Override
-  public LoadingStatus loading() {
-    return new LoadingStatus(
-        loading.isBlocking(),
-        loading.isAsync(),
-        loading.startedMillis(),
-        loading.totalBytes(),
-        loading.loadedBytes());
   }
 }

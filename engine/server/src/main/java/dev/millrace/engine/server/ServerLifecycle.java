@@ -4,9 +4,12 @@ import dev.millrace.engine.admin.Lifecycle;
 import dev.millrace.engine.admin.Persistence;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.persistence.LogAtShutdown;
+import dev.millrace.engine.process.Supervision;
+import dev.millrace.engine.replication.ReplicasAtEnd;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +32,7 @@ final class ServerLifecycle implements Lifecycle {
   private final Clients clients;
   private final ReplicasAtEnd replicas;
   private final Persistence persistence;
-  private final BooleanSupplier isLogComplete;
-  private final BooleanSupplier isBaseAwaited;
+  private final LogAtShutdown log;
   private final Loading loading;
   private final Supervision supervision;
   private final Runnable exit;
@@ -48,8 +50,6 @@ final class ServerLifecycle implements Lifecycle {
   /**
    * The end of a server.
    *
-   * @param isLogComplete whether a restart finds the whole dataset in the log
-   * @param isBaseAwaited has the log get a base where it lacks keys, and tells whether it does yet
    * @param exit begins the end on another thread and returns
    */
   ServerLifecycle(
@@ -58,8 +58,7 @@ final class ServerLifecycle implements Lifecycle {
       Clients clients,
       ReplicasAtEnd replicas,
       Persistence persistence,
-      BooleanSupplier isLogComplete,
-      BooleanSupplier isBaseAwaited,
+      LogAtShutdown log,
       Loading loading,
       Supervision supervision,
       Runnable exit) {
@@ -68,8 +67,7 @@ final class ServerLifecycle implements Lifecycle {
     this.clients = clients;
     this.replicas = replicas;
     this.persistence = persistence;
-    this.isLogComplete = isLogComplete;
-    this.isBaseAwaited = isBaseAwaited;
+    this.log = log;
     this.loading = loading;
     this.supervision = supervision;
     this.exit = exit;
@@ -126,12 +124,12 @@ final class ServerLifecycle implements Lifecycle {
     replicas.tell();
     boolean logged = config.persistence.appendonly.value();
     boolean isLoading = loading.isBlocking();
-    if (logged && !isLoading && !how.force() && !isLogComplete.getAsBoolean()) {
+    if (logged && !isLoading && !how.force() && !log.isComplete()) {
       LOG.warn("Writing initial AOF, can't exit.");
       fail();
       return;
     }
-    waitsForBase = logged && !isLoading && !how.force() && isBaseAwaited.getAsBoolean();
+    waitsForBase = logged && !isLoading && !how.force() && log.isBaseAwaited();
     if (waitsForBase) {
       return;
     }

@@ -9,7 +9,6 @@ import dev.millrace.engine.net.NetworkServer;
 import dev.millrace.engine.net.SocketLayer;
 import dev.millrace.engine.tls.Tls;
 import java.io.IOException;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,17 +24,14 @@ final class TlsDirectives {
   private static final Logger LOG = LoggerFactory.getLogger(TlsDirectives.class);
 
   private final Config config;
-  private final Supplier<NetworkServer> network;
 
   /** Null until it is needed, for loading its classes takes time. */
   private volatile @Nullable Tls tls;
 
   private boolean refused;
 
-  /** What {@code config} says, for sockets of a network that is there when it is asked for. */
-  TlsDirectives(Config config, Supplier<NetworkServer> network) {
+  TlsDirectives(Config config) {
     this.config = config;
-    this.network = network;
   }
 
   private TlsSettings settings() {
@@ -43,18 +39,18 @@ final class TlsDirectives {
   }
 
   /** Sees to it that changes have effect. */
-  void watch() {
+  void watch(NetworkServer network) {
     Directive.Applier renewal = this::renew;
     for (Directive directive : settings().terms()) {
       directive.onChange(renewal);
     }
-    settings().port.onChange(this::move);
+    settings().port.onChange(() -> move(network));
   }
 
-  private void move() throws ConfigException {
+  private void move(NetworkServer network) throws ConfigException {
     renew();
-    if (settings().port.intValue() != network.get().tlsPort()) {
-      relisten("Unable to listen on this port. Check server logs.");
+    if (settings().port.intValue() != network.tlsPort()) {
+      relisten(network, "Unable to listen on this port. Check server logs.");
     }
   }
 
@@ -89,21 +85,17 @@ final class TlsDirectives {
   }
 
   /** Listens where the settings say. */
-  void listen() throws IOException {
-    if (settings().port.value() != 0 || network.get().tlsPort() != 0) {
-      network
-          .get()
-          .listenTls(
-              config.network.bind.value(),
-              settings().port.intValue(),
-              () -> current().serverEngine());
+  void listen(NetworkServer network) throws IOException {
+    if (settings().port.value() != 0 || network.tlsPort() != 0) {
+      network.listenTls(
+          config.network.bind.value(), settings().port.intValue(), () -> current().serverEngine());
     }
   }
 
   /** The same while the server runs. */
-  void relisten(String failure) throws ConfigException {
+  void relisten(NetworkServer network, String failure) throws ConfigException {
     try {
-      listen();
+      listen(network);
     } catch (IOException e) {
       LOG.warn("cannot listen there for TLS: {}", e.getMessage());
       throw new ConfigException(failure);

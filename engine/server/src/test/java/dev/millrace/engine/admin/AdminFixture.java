@@ -8,6 +8,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
+import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.pubsub.Messaging;
@@ -41,7 +42,7 @@ final class AdminFixture implements AutoCloseable {
   final SideBySide both;
   final Slowlog slowlog;
   final LatencyMonitor latency;
-  final InfoSections info;
+
   Persistence.Answer answer = Persistence.Answer.STARTED;
   private final DumpPayload payload = new DumpPayload();
   private final SlabAllocator names = new SlabAllocator();
@@ -90,22 +91,20 @@ final class AdminFixture implements AutoCloseable {
             client -> "");
     config.server.requirepass.onChange(
         () -> access.defaultPassword(config.server.requirepass.bytes()));
-    info =
-        new InfoSections(
-            config,
-            status,
-            status,
-            peak,
-            status,
-            status,
-            clients,
-            messaging,
-            tracking,
-            runner.table(),
-            new Statistics(),
-            runner.keyspace(),
-            latency,
-            runner::nowMillis);
+    Statistics statistics = new Statistics();
+    Keyspace keyspace = runner.keyspace();
+    StatsInfo stats = new StatsInfo(status, statistics, keyspace, messaging, tracking);
+    List<InfoSection> sections =
+        new ArrayList<>(new CommandsInfo(config, runner.table(), statistics, latency).sections());
+    sections.addAll(
+        List.of(
+            new ServerInfo(config, status, runner::nowMillis).section(),
+            new ClientsInfo(config, status, clients, tracking).section(),
+            new MemoryInfo(status, peak, keyspace, config.memory, () -> 0).section(),
+            new PersistenceInfo(status, status::loading, keyspace, runner::nowMillis).section(),
+            stats.section(),
+            new ReplicationInfo(status, config.replication).section(),
+            new KeyspaceInfo(keyspace).section()));
     runner
         .table()
         .addAll(
@@ -116,16 +115,21 @@ final class AdminFixture implements AutoCloseable {
                 new TrackingCommands(tracking, clients),
                 name -> access.find(name) != null),
             new ConfigCommands(
-                config, clients, new Inline(), List::of, List.of(info::reset), () -> false),
+                config,
+                clients,
+                new Inline(),
+                List::of,
+                List.of(stats::reset, latency::reset, peak::reset),
+                () -> false),
             new CommandCommands(runner.table()),
             new ServerCommands(() -> runner.nowMillis() * 1000, "Millrace"),
-            new PersistenceCommands(FakePersistence::new, FakeLifecycle::new, clients),
+            new PersistenceCommands(new FakePersistence(), new FakeLifecycle(), clients),
             new DebugCommands(
-                config, clients, FakeActions::new, payload, call -> call.reply().ok(), null),
+                config, clients, new FakeActions(), payload, call -> call.reply().ok(), null),
             new SlowlogCommands(slowlog),
             new LatencyCommands(latency, runner.table()),
             new MemoryCommands(status, peak),
-            new InfoCommand(info::all));
+            new InfoCommand(() -> InfoSections.inOrder(config, sections)));
   }
 
   /** Each line is a command, its words divided by bars; replies must be the same to the byte. */

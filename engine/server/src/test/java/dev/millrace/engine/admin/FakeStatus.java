@@ -99,8 +99,7 @@ final class FakeStatus implements ServerStatus, MemoryStatus, PersistenceStatus,
     return 0;
   }
 
-  @Override
-  public LoadingStatus loading() {
+  LoadingStatus loading() {
     return new LoadingStatus(false, false, 0, 0, 0);
   }
 

@@ -2,7 +2,6 @@ package dev.millrace.engine.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.engine.config.SavePoint;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -39,28 +38,5 @@ class HousekeepingTest {
     housekeeping.tick(START);
     assertThat(housekeeping.unlessStopped(now -> true).run(START)).isTrue();
     assertThat(done).containsExactly("a0", "b0", "second0");
-  }
-
-  @Test
-  void shouldMakeScriptsReadyOnceWhenTheServerHasRunForTwoSeconds() {
-    ScriptsMadeReady ready = new ScriptsMadeReady(() -> done.add("ready"), START);
-    ready.tick(START + 1999);
-    assertThat(done).isEmpty();
-    ready.tick(START + 2000);
-    ready.tick(START + 3000);
-    assertThat(done).containsExactly("ready");
-  }
-
-  @Test
-  void shouldSaveWhenASavePointHasBothItsChangesAndItsTime() {
-    SavePoint often = new SavePoint(60, 100);
-    SavePoint seldom = new SavePoint(3600, 1);
-    List<SavePoint> points = List.of(seldom, often);
-    assertThat(DueSaves.reached(points, 99, 3600)).isNull();
-    assertThat(DueSaves.reached(points, 100, 60)).isNull();
-    assertThat(DueSaves.reached(points, 100, 61)).isEqualTo(often);
-    assertThat(DueSaves.reached(points, 1, 3601)).isEqualTo(seldom);
-    assertThat(DueSaves.reached(points, 0, 999_999)).isNull();
-    assertThat(DueSaves.reached(List.of(), 999_999, 999_999)).isNull();
   }
 }

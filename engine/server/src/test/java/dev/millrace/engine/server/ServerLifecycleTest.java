@@ -6,7 +6,12 @@ import dev.millrace.engine.admin.Lifecycle.Shutdown;
 import dev.millrace.engine.admin.Persistence;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ConfigException;
+import dev.millrace.engine.core.DatasetFixture;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.persistence.LogAtShutdown;
+import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.AttachedReplicas;
+import dev.millrace.engine.replication.ReplicasAtEnd;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -39,11 +44,23 @@ class ServerLifecycleTest {
           fixture.clients,
           new ReplicasAtEnd(replicas.all, () -> streamEnd),
           saves,
-          () -> logComplete,
-          () -> baseAwaited,
+          new Aof(),
           loading,
           Supervision.NONE,
           () -> ends++);
+
+  /** An AOF that is as the test says. */
+  private final class Aof implements LogAtShutdown {
+    @Override
+    public boolean isComplete() {
+      return logComplete;
+    }
+
+    @Override
+    public boolean isBaseAwaited() {
+      return baseAwaited;
+    }
+  }
 
   /** Saves that end when the test says so. */
   private static final class Saves implements Persistence {

@@ -1,8 +1,8 @@
 package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.engine.cluster.migration.TargetNode.Source;
-import dev.millrace.engine.replication.MasterLink;
-import dev.millrace.engine.replication.MasterLinkSettings;
+import dev.millrace.engine.following.MasterLink;
+import dev.millrace.engine.following.MasterLinkSettings;
 import dev.millrace.engine.replication.ReplicationCounters;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;

@@ -1,9 +1,9 @@
 package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.engine.replication.DamagedCopyException;
-import dev.millrace.engine.replication.MasterHistory;
-import dev.millrace.engine.replication.MasterLink;
+import dev.millrace.engine.following.DamagedCopyException;
+import dev.millrace.engine.following.MasterHistory;
+import dev.millrace.engine.following.MasterLink;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.following.ConfiguredLink;
 import dev.millrace.engine.net.SocketLayer;
-import dev.millrace.engine.replication.ConfiguredLink;
 
 /** The link to the source of a move: the dataset is what it is about. Any thread. */
 final class SourceSettings extends ConfiguredLink {

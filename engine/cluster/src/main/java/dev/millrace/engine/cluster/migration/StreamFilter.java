@@ -3,11 +3,11 @@ package dev.millrace.engine.cluster.migration;
 import static dev.millrace.engine.cluster.migration.CommandWriter.ascii;
 
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.following.StreamDecoder;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
-import dev.millrace.engine.replication.StreamDecoder;
 import java.io.IOException;
 import java.util.BitSet;
 

@@ -1,0 +1,32 @@
+package dev.millrace.engine.admin;
+
+import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.Keyspace;
+
+/**
+ * The Keyspace section of INFO.
+ *
+ * <p>Owned by: executor thread.
+ */
+public record KeyspaceInfo(Keyspace keyspace) {
+  public InfoSection section() {
+    return InfoSection.of("Keyspace", this::write);
+  }
+
+  private void write(InfoWriter out) {
+    for (int i = 0; i < keyspace.databases(); i++) {
+      Database database = keyspace.database(i);
+      long keys = keyspace.shown(database);
+      if (keys > 0) {
+        out.field(
+            "db" + i,
+            "keys="
+                + keys
+                + ",expires="
+                + database.expiring()
+                + ",avg_ttl="
+                + database.averageTtlMillis());
+      }
+    }
+  }
+}

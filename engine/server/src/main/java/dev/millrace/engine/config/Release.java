@@ -1,0 +1,14 @@
+package dev.millrace.engine.config;
+
+/** Which release this is, and which one of Redis it behaves as. */
+public final class Release {
+  /** The Redis release whose behaviour this server keeps. */
+  public static final String REDIS = "7.0.15";
+
+  /** This server's own. */
+  public static final String MILLRACE = "0.1.0";
+
+  public static final String PRODUCT = "Millrace " + MILLRACE;
+
+  private Release() {}
+}

@@ -1,0 +1,58 @@
+package dev.millrace.engine.core;
+
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.pipeline.Clock;
+import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.pipeline.Statistics;
+
+/**
+ * What all subsystems of one server share, built before any of them. Only the entry of a package
+ * takes it, and hands each of its classes the pieces that the class needs.
+ *
+ * @param loading whether a dataset is being loaded, and how far that is
+ * @param requests the way to the executor, for batches and for control tasks
+ * @param startedMillis when the server started
+ */
+public record Core(
+    Config config,
+    Clients clients,
+    CommandTable commands,
+    Dataset dataset,
+    Scripting scripts,
+    Loading loading,
+    RequestRing requests,
+    Statistics statistics,
+    long startedMillis) {
+
+  /** An empty dataset, with no client and no command yet. */
+  public static Core of(Config config) {
+    Clients clients = new Clients();
+    Statistics statistics = new Statistics();
+    clients.onError(statistics::errorReplied);
+    Dataset dataset = new Dataset(config, clients);
+    CommandTable commands = new CommandTable().of(config.mode()).on(dataset.keyspace.hashing());
+    return new Core(
+        config,
+        clients,
+        commands,
+        dataset,
+        new Scripting(config, commands, dataset),
+        new Loading(),
+        new RequestRing(RequestRing.BATCHES),
+        statistics,
+        dataset.clock.getAsLong());
+  }
+
+  /** The executor's clock, in milliseconds since the epoch. */
+  public Clock clock() {
+    return dataset.clock;
+  }
+
+  /** Releases the memory of scripts and dataset; the executor has ended. */
+  public void close() {
+    scripts.close();
+    dataset.close();
+  }
+}

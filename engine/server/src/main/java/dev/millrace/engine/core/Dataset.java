@@ -1,0 +1,149 @@
+package dev.millrace.engine.core;
+
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.DeletionPropagation;
+import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.KeyWaiters;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.keyspace.KeyspaceClock;
+import dev.millrace.engine.keyspace.Watches;
+import dev.millrace.engine.memory.KeyHashing;
+import dev.millrace.engine.memory.Scratch;
+import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.memory.SlotHashing;
+import dev.millrace.engine.pipeline.Clock;
+import dev.millrace.engine.protocol.DroppedReplies;
+import dev.millrace.engine.protocol.ReplyPool;
+import dev.millrace.engine.protocol.ReplyWriter;
+import dev.millrace.engine.snapshot.DumpPayload;
+import dev.millrace.engine.value.ValueTypes;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+
+/**
+ * The dataset and what commands see of it: keyspace, watches, the effects of the unit that runs.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class Dataset implements AutoCloseable {
+  public final Clock clock = new Clock(System::currentTimeMillis);
+  public final SlabAllocator memory = new SlabAllocator();
+
+  /**
+   * What clients have us remember: keys they watch or wait for, channels. Apart from the dataset's,
+   * which is another thread's while a replica loads its master's.
+   */
+  public final SlabAllocator clientMemory = new SlabAllocator();
+
+  public final Keyspace keyspace;
+  public final Watches watches;
+  public final KeyWaiters waiters;
+  public final Effects effects = new Effects();
+  public final ReplyPool replies = new ReplyPool();
+  public final DumpPayload payload = new DumpPayload();
+
+  /** Runs commands on this dataset. */
+  public final Dispatching dispatching = new Dispatching();
+
+  /** The keys of the file that was loaded last, and those that were skipped as expired. */
+  private volatile long keysLoaded;
+
+  private volatile long keysExpiredInFile;
+
+  private Consumer<byte[]> onLibrary = source -> {};
+
+  public final Scratch scratch = new Scratch();
+
+  /** The server's own client, which replays the log; its replies go nowhere. */
+  public final Client internal;
+
+  /** Asks what the server itself wants to know, while the other loads, too. */
+  public final Client asking;
+
+  public final Call call;
+
+  /** The types of value beside the string. */
+  public final ValueTypes types;
+
+  public Dataset(Config config, Clients clients) {
+    keyspace = newKeyspace(config, memory, KeyspaceClock.of(clock));
+    types = new ValueTypes(memory, config.encodings, keyspace);
+    watches = new Watches(keyspace, clientMemory);
+    waiters = new KeyWaiters(keyspace, clientMemory, clients);
+    internal = newObeyedClient(0);
+    asking = newObeyedClient(0);
+    Command none = Command.named("none").arity(1).handledBy(each -> {}).build();
+    call = new Call(keyspace, watches, waiters, effects, internal, none);
+    DeletionPropagation.tell(keyspace, types.hashes(), effects, call);
+  }
+
+  /** An empty keyspace, of the same form for everybody who may exchange his with another. */
+  public static Keyspace newKeyspace(Config config, SlabAllocator memory, KeyspaceClock clock) {
+    return new Keyspace(
+        memory,
+        clock,
+        new SplittableRandom(),
+        config.server.databases.intValue(),
+        config.cluster.enabled.value() ? SlotHashing.KEYS : KeyHashing.PLAIN);
+  }
+
+  /** A client of no connection, whose commands are never refused and whose replies go nowhere. */
+  public Client newObeyedClient(long id) {
+    Client client =
+        new Client(id, null, new ReplyWriter(replies, new DroppedReplies()), clock.getAsLong());
+    client.authenticate(true);
+    client.masterOrInternal(true);
+    return client;
+  }
+
+  /** A file was loaded. Whichever thread has the dataset at the time. */
+  public void loaded(long keys, long expired) {
+    keysLoaded = keys;
+    keysExpiredInFile = expired;
+  }
+
+  /** The number of keys in the file that was loaded last. */
+  public long keysLoaded() {
+    return keysLoaded;
+  }
+
+  /** The number of keys in that file that had expired. */
+  public long keysExpiredInFile() {
+    return keysExpiredInFile;
+  }
+
+  /** Adds a function library that an RDB file holds. */
+  public void loadLibrary(byte[] source) {
+    onLibrary.accept(source);
+  }
+
+  void onLibrary(Consumer<byte[]> loader) {
+    onLibrary = loader;
+  }
+
+  /** Lets the next thread that uses it become the owner. */
+  public void handOver() {
+    memory.handOver();
+    clientMemory.handOver();
+  }
+
+  @Override
+  public void close() {
+    internal.transaction().close();
+    asking.transaction().close();
+    watches.close();
+    waiters.close();
+    keyspace.close();
+    types.close();
+    memory.close();
+    clientMemory.close();
+    effects.close();
+    payload.close();
+    scratch.close();
+    replies.close();
+  }
+}

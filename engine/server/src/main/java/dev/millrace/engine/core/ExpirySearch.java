@@ -1,0 +1,77 @@
+package dev.millrace.engine.core;
+
+import dev.millrace.engine.admin.LatencyMonitor;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.keyspace.ExpiryTurns;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.pipeline.Slice;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Deletes expired keys that nobody asks for: some at each tick, and more after each round when that
+ * is much.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class ExpirySearch implements Periodic, Slice {
+  private final ExpiryTurns turns;
+  private final Clients clients;
+  private final BooleanSupplier streamHasRoom;
+  private final LongSupplier commands;
+  private final LatencyMonitor latency;
+  private boolean wanted = true;
+  private long commandsSeen;
+
+  /**
+   * Searches when it is told to.
+   *
+   * @param streamHasRoom whether journal and replicas can follow (L7)
+   * @param commands how many have run, by which it is told whether clients want something
+   */
+  public ExpirySearch(
+      ExpiryTurns turns,
+      Clients clients,
+      BooleanSupplier streamHasRoom,
+      LongSupplier commands,
+      LatencyMonitor latency) {
+    this.turns = turns;
+    this.clients = clients;
+    this.streamHasRoom = streamHasRoom;
+    this.commands = commands;
+    this.latency = latency;
+  }
+
+  /** Switches it on or off. */
+  public void wanted(boolean on) {
+    wanted = on;
+  }
+
+  @Override
+  public void tick(long nowMillis) {
+    if (mayDelete(nowMillis)) {
+      long started = System.nanoTime();
+      turns.begin();
+      latency.took("expire-cycle", System.nanoTime() - started);
+    }
+  }
+
+  @Override
+  public boolean run(long nowMillis) {
+    if (!mayDelete(nowMillis)) {
+      return false;
+    }
+    long now = commands.getAsLong();
+    boolean busy = now != commandsSeen;
+    commandsSeen = now;
+    return turns.goOn(busy);
+  }
+
+  /**
+   * Paused clients may rely on it that the dataset stays as it is. And what is deleted goes into
+   * the stream, which takes no more than journal and replicas can follow.
+   */
+  private boolean mayDelete(long nowMillis) {
+    return wanted && !clients.isPaused(nowMillis) && streamHasRoom.getAsBoolean();
+  }
+}

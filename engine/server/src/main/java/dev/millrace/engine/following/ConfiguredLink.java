@@ -1,0 +1,88 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.net.SocketLayer;
+import java.nio.file.Path;
+
+/** What the configuration says of links to masters, as it is at the moment. Any thread. */
+public class ConfiguredLink implements MasterLinkSettings {
+  private static final long RETRY_MILLIS = 1000;
+
+  private final Config config;
+  private final SocketLayer layer;
+
+  /**
+   * Asks the configuration each time.
+   *
+   * @param layer what is spoken with masters
+   */
+  public ConfiguredLink(Config config, SocketLayer layer) {
+    this.config = config;
+    this.layer = layer;
+  }
+
+  @Override
+  public final int timeoutSeconds() {
+    return config.replication.replTimeout.intValue();
+  }
+
+  @Override
+  public int listeningPort() {
+    return config.network.port.intValue();
+  }
+
+  @Override
+  public long retryMillis() {
+    return RETRY_MILLIS;
+  }
+
+  @Override
+  public String nodeName() {
+    return "";
+  }
+
+  @Override
+  public final SocketLayer layer() {
+    return layer;
+  }
+
+  @Override
+  public final String sourceAddress() {
+    return config.network.bindSourceAddr.value();
+  }
+
+  @Override
+  public final String announcedAddress() {
+    return config.replication.replicaAnnounceIp.value();
+  }
+
+  @Override
+  public final boolean rdbChannel() {
+    return config.replication.replRdbChannel.value();
+  }
+
+  @Override
+  public boolean syncLess() {
+    return config.replication.replSyncLess.value();
+  }
+
+  @Override
+  public final long streamAheadBytesMax() {
+    return config.replication.replicaFullSyncBufferLimit.value();
+  }
+
+  @Override
+  public final Path directory() {
+    return config.persistence.directory();
+  }
+
+  @Override
+  public final String user() {
+    return config.replication.masteruser.value();
+  }
+
+  @Override
+  public final byte[] password() {
+    return config.replication.masterauth.bytes();
+  }
+}

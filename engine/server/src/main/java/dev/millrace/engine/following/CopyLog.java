@@ -1,0 +1,94 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.aof.BaseDraft;
+import dev.millrace.aof.ScratchFile;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.persistence.ChannelCopy;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.ReadableByteChannel;
+import java.nio.channels.WritableByteChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The log that begins with a master's dataset: a draft of its base, which takes the place of the
+ * log there is. Without a log there is none to begin, and a nameless file keeps what has to wait.
+ *
+ * <p>Owned by: the link's thread.
+ */
+final class CopyLog implements DatasetSwitch.NextLog, AutoCloseable {
+
+  private final @Nullable SegmentedLog log;
+  private final @Nullable BaseDraft draft;
+  private final Supplier<Path> directory;
+  private @Nullable FileChannel scratch;
+
+  /**
+   * Begins the draft, if there is a log.
+   *
+   * @param offset where the stream goes on after the dataset
+   * @param directory for a nameless file
+   */
+  CopyLog(@Nullable SegmentedLog log, long offset, Supplier<Path> directory) throws IOException {
+    this.log = log;
+    this.draft = log == null ? null : log.newRestartBase(offset);
+    this.directory = directory;
+  }
+
+  @Override
+  public @Nullable SegmentedLog former() {
+    return log;
+  }
+
+  /** Takes the dataset while it is loaded as it comes; null when there is nobody to take it. */
+  @Nullable WritableByteChannel draft() {
+    return draft;
+  }
+
+  /** Keeps the whole dataset, which is to be loaded later. */
+  void store(ReadableByteChannel rdb) throws IOException {
+    if (draft != null) {
+      ChannelCopy.drain(rdb, draft);
+      return;
+    }
+    FileChannel file = ScratchFile.open(directory.get());
+    scratch = file;
+    ChannelCopy.drain(rdb, file);
+  }
+
+  /** What {@link #store} has kept, from its beginning. */
+  FileChannel stored() throws IOException {
+    return draft != null
+        ? FileChannel.open(draft.path(), StandardOpenOption.READ)
+        : Objects.requireNonNull(scratch).position(0);
+  }
+
+  /** Brings most of it to disk while the journal is still at work. */
+  void force() throws IOException {
+    if (draft != null) {
+      draft.force();
+    }
+  }
+
+  @Override
+  public void replaceFormer(ReplicationHistory history) throws IOException {
+    if (log != null && draft != null) {
+      log.restart(draft, history);
+    }
+  }
+
+  /** Removes what did not become a log. */
+  @Override
+  public void close() throws IOException {
+    if (draft != null) {
+      draft.close();
+    } else if (scratch != null) {
+      scratch.close();
+    }
+  }
+}

@@ -1,0 +1,13 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.backlog.ReplicationId;
+
+/**
+ * A dataset that a master has announced.
+ *
+ * @param link by which it comes
+ * @param id the master's, under which the stream goes on after it
+ * @param offset where the stream goes on
+ * @param bytes its length, -1 when the master did not say
+ */
+record CopyOffer(MasterLink link, ReplicationId id, long offset, long bytes) {}

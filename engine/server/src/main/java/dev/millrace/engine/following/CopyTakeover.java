@@ -1,0 +1,204 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.persistence.LogKeeper;
+import dev.millrace.engine.replication.Replication;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The executor's half of a {@link FullCopy} and of a {@link Rollback}: what clients get meanwhile,
+ * and the step in which dataset, stream and history become the master's, or an earlier state.
+ *
+ * <p>Owned by: executor thread, but for what says otherwise.
+ */
+final class CopyTakeover {
+  /** What became of a try to take over. */
+  enum Exchange {
+    DONE,
+    /** The stream's readers have something to do yet: it is to be tried again. */
+    NOT_YET,
+    /** Another master is followed by now, or none. */
+    GIVEN_UP
+  }
+
+  private final CurrentLink link;
+  private final Loading loading;
+  private final MasterStreamQueue queue;
+  private final ReplicaPosition position;
+  private final DatasetExchange datasets;
+  private final LogKeeper keeper;
+  private final BooleanSupplier isLogInUse;
+
+  private final Replication replication;
+  private final LongSupplier clock;
+
+  /**
+   * Nothing is taken over yet.
+   *
+   * @param isLogInUse whether somebody beside the journal is at work on the log
+   */
+  CopyTakeover(
+      CurrentLink link,
+      Loading loading,
+      MasterStreamQueue queue,
+      ReplicaPosition position,
+      DatasetExchange datasets,
+      LogKeeper keeper,
+      BooleanSupplier isLogInUse,
+      Replication replication,
+      LongSupplier clock) {
+    this.link = link;
+    this.loading = loading;
+    this.queue = queue;
+    this.position = position;
+    this.datasets = datasets;
+    this.keeper = keeper;
+    this.isLogInUse = isLogInUse;
+
+    this.replication = replication;
+    this.clock = clock;
+  }
+
+  /** Whether what is served is an earlier state of what a master of that ID has. */
+  boolean isOfHistory(ReplicationId id) {
+    long here = replication.offset();
+    return !position.isDiverged()
+        && here > 0
+        && id.equals(replication.history().nameOfStream(here));
+  }
+
+  /** A dataset is coming; false when the link is not ours any more. */
+  boolean beginLoading(MasterLink from, Loading.Kind kind, long bytes) {
+    if (!link.is(from)) {
+      return false;
+    }
+    queue.applyAll();
+    loading.begin(kind, bytes, clock.getAsLong());
+    return true;
+  }
+
+  /**
+   * The dataset there is will go back to an earlier state; false when the link is not ours any
+   * more. No snapshot is taken of it from here on.
+   */
+  boolean beginGoingBack(MasterLink from, Loading.Kind kind) {
+    boolean ours = beginLoading(from, kind, -1);
+    if (ours) {
+      datasets.settle();
+    }
+    return ours;
+  }
+
+  /** Whether nobody beside the journal is at work on the log. */
+  boolean isLogFree() {
+    return !isLogInUse.getAsBoolean();
+  }
+
+  /** How much of it has been read, and how much memory its keys take. On the link's thread. */
+  void progressed(long bytes, long memory) {
+    loading.progressed(bytes, memory);
+  }
+
+  /**
+   * The dataset goes at once; what comes next takes its place, or nothing does.
+   *
+   * @param nothing takes over the memory
+   */
+  boolean empty(MasterLink from, IncomingDataset nothing, long bytes) {
+    if (!beginLoading(from, Loading.Kind.BLOCKING, bytes)) {
+      return false;
+    }
+    replication.closeReplicas();
+    datasets.exchange(nothing, List.of());
+    position.endDelay();
+    position.diverged(true);
+    return true;
+  }
+
+  /** Has Lua there before libraries need it. On the link's thread. */
+  void loadLua() throws IOException {
+    datasets.loadLua();
+  }
+
+  /**
+   * What was received is whole: the stream stops, so that the log can be replaced.
+   *
+   * @param known the log that has the dataset as a draft, or null
+   * @return why it cannot be taken over, or null
+   */
+  @Nullable String beginSwitch(
+      MasterLink from, @Nullable SegmentedLog known, List<byte[]> sources) {
+    if (!link.is(from)) {
+      return "another master is followed by now";
+    }
+    if (!keeper.isStill(known)) {
+      return "a log was started meanwhile, and begins with another dataset";
+    }
+    String refusal = datasets.refusal(sources);
+    if (refusal != null) {
+      return "it holds a library that cannot be loaded: " + refusal;
+    }
+    queue.applyAll();
+    position.endDelay();
+    replication.closeReplicas();
+    datasets.settle();
+    return null;
+  }
+
+  /** Begins the change of the log; null while others are at work on the one there is. */
+  LogKeeper.@Nullable Change beginChange() {
+    return isLogInUse.getAsBoolean() || keeper.isChanging() ? null : keeper.begin(keeper.state());
+  }
+
+  /** Whether the log from before has all of the stream, and nobody is at work on it. */
+  boolean isFormerAtRest(LogKeeper.Change change) {
+    return !isLogInUse.getAsBoolean() && change.isFormerWritten();
+  }
+
+  /**
+   * The log is about to begin with it. Until {@link #switchTo} ours is not what the log holds: who
+   * is made a master meanwhile begins the log anew, who follows another asks it for everything.
+   *
+   * @return false when another master is followed by now, or none
+   */
+  boolean leaveFormer(MasterLink from) {
+    boolean ours = link.is(from);
+    if (ours) {
+      position.diverged(true);
+    }
+    return ours;
+  }
+
+  /** The log goes with it by now: the dataset and its offset in the master's history are ours. */
+  Exchange switchTo(MasterLink from, LogKeeper.Change change, DatasetSwitch.Next next) {
+    if (!link.is(from)) {
+      change.giveUp();
+      return Exchange.GIVEN_UP;
+    }
+    if (!change.isDrained()) {
+      return Exchange.NOT_YET;
+    }
+    datasets.exchange(next.content(), next.libraries());
+    position.begun(next.incomplete());
+    change.restartStream(next.offset(), next.database());
+    replication.history(next.history());
+    position.adaptDelay();
+    queue.restart();
+    from.applied(next.offset());
+    loading.end();
+    return Exchange.DONE;
+  }
+
+  /** The loading is over, well or not. */
+  void endLoading(MasterLink from) {
+    if (link.is(from)) {
+      loading.end();
+    }
+  }
+}

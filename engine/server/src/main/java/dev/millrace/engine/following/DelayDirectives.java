@@ -1,0 +1,41 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigException;
+
+/**
+ * Refuses what a replica that applies later cannot do, when {@code repl-apply-delay} or {@code
+ * repl-apply-until} change.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class DelayDirectives {
+  private final Config config;
+  private final Delay delay;
+
+  DelayDirectives(Config config, Delay delay) {
+    this.config = config;
+    this.delay = delay;
+  }
+
+  /** Looks at every change. */
+  void watch() {
+    config.replication.replApplyDelay.onChange(this::requireLog);
+    config.replication.replApplyUntil.onChange(this::requireUntilAhead);
+  }
+
+  private void requireLog() throws ConfigException {
+    String lack = DelayAtStart.lackOfLog(config);
+    if (lack != null) {
+      throw new ConfigException(lack);
+    }
+  }
+
+  private void requireUntilAhead() throws ConfigException {
+    DelayedApply applying = delay.applying();
+    long until = config.replication.replApplyUntil.value();
+    if (applying != null && until >= 0 && until < applying.appliedOffset()) {
+      throw new ConfigException("the dataset stands at offset " + applying.appliedOffset());
+    }
+  }
+}

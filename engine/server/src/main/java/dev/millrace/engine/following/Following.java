@@ -1,0 +1,251 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.admin.InfoSection;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.CommandGroup;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.SystemMemory;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.pipeline.Slice;
+import dev.millrace.engine.recovery.PluginCommands;
+import dev.millrace.engine.replication.Failover;
+import dev.millrace.engine.replication.MasterSide;
+import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.Role;
+import dev.millrace.engine.tracking.Tracking;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entry of this package: the role of the server, and everything that follows a master.
+ *
+ * <p>Owned by: executor thread, except where a method says otherwise.
+ */
+public final class Following implements AutoCloseable {
+  /**
+   * What a change of role or of dataset reaches outside this package.
+   *
+   * @param tracking invalidates the clients' caches when the dataset is replaced
+   * @param roleChanged called after each change of role
+   * @param fatal ends the server
+   */
+  public record Listeners(Tracking tracking, Runnable roleChanged, Runnable fatal) {}
+
+  private final Core core;
+  private final Storage storage;
+  private final MasterSide masterSide;
+  private final CurrentLink link;
+  private final ExecutorCalls executor;
+  private final MasterStream applier;
+  private final Delay delay;
+  private final ReplicaPosition position;
+  private final MasterStreamQueue queue;
+  private final RollbackProgress rollbackProgress = new RollbackProgress();
+  private final ReplicaRole role;
+  private final Failover failover;
+
+  /**
+   * A master, until it is made to follow one. The serving dispatcher must be set.
+   *
+   * @param plugins their commands, which a rollback replays
+   */
+  public Following(
+      Core core,
+      Storage storage,
+      MasterSide masterSide,
+      CurrentLink link,
+      MasterLinkSettings linkSettings,
+      PluginCommands plugins,
+      Listeners listeners) {
+    this.core = core;
+    this.storage = storage;
+    this.masterSide = masterSide;
+    this.link = link;
+    Config config = core.config();
+    Dataset dataset = core.dataset();
+    Clients clients = core.clients();
+    StreamStore store = storage.store();
+    Replication replication = masterSide.replication();
+    executor = new ExecutorCalls(core.requests());
+
+    Client master = dataset.newObeyedClient(clients.nextId());
+    clients.master(() -> LinkPeer.of(master, link.get()));
+    applier =
+        new MasterStream(
+            dataset.dispatching.serving(),
+            store.stream(),
+            dataset.keyspace,
+            master,
+            core.commands(),
+            dataset.clock,
+            storage.digests()::look,
+            new FailedPropagation(config.replication, listeners.fatal()));
+    delay =
+        new Delay(
+            config,
+            store,
+            applier,
+            new StreamIntake(store.stream(), core.commands(), link::acknowledge),
+            offset -> new LogReread(store.log(), core.requests()).start(offset),
+            dataset.clock,
+            storage::isBaseReadyToStart);
+    position = new ReplicaPosition(store.position(), applier, delay);
+    queue = new MasterStreamQueue(link, applier, delay, position, store.stream(), clients);
+
+    StreamOwnership ownership =
+        new StreamOwnership(
+            store.stream(), replication, position, dataset, clients, storage.renewal());
+    LostMaster lostMaster = new LostMaster(clients, dataset.keyspace, dataset.clock);
+    LinkFollower follower = newFollower(ownership, lostMaster, plugins, listeners);
+    role =
+        new ReplicaRole(
+            config.replication,
+            ownership,
+            new LinkMaker(master, follower, linkSettings, replication.counters()),
+            link,
+            queue,
+            position,
+            core.loading(),
+            lostMaster,
+            listeners.roleChanged());
+    failover = new Failover(replication, role, clients, dataset.clock);
+  }
+
+  /** Wires the two ways in which a link replaces the dataset: a full sync and a rollback. */
+  private LinkFollower newFollower(
+      StreamOwnership ownership,
+      LostMaster lostMaster,
+      PluginCommands plugins,
+      Listeners listeners) {
+    Config config = core.config();
+    Dataset dataset = core.dataset();
+    DiskLog disk = storage.store().log();
+    Snapshots snapshots = storage.snapshots();
+    Replication replication = masterSide.replication();
+    DatasetExchange datasets =
+        new DatasetExchange(
+            dataset,
+            dataset.dispatching.serving(),
+            storage.store().stream(),
+            snapshots,
+            core.scripts(),
+            listeners.tracking());
+    CopyTakeover takeover =
+        new CopyTakeover(
+            link,
+            core.loading(),
+            queue,
+            position,
+            datasets,
+            storage.keeper(),
+            () -> snapshots.isRunning() || delay.holdsLogYet(),
+            replication,
+            dataset.clock);
+    DatasetSwitch switching = new DatasetSwitch(executor, takeover, disk, listeners.fatal());
+    Rollback rollback =
+        new Rollback(
+            config,
+            plugins,
+            executor,
+            new RollbackStart(
+                config, storage.keeper(), disk, replication, position, dataset.keyspace, takeover),
+            takeover,
+            switching,
+            disk,
+            rollbackProgress,
+            new SecondDatasetRoom(SystemMemory.HERE::availableBytes));
+    return new LinkFollower(
+        config.replication,
+        ownership,
+        link,
+        queue,
+        position,
+        new FullCopies(config, executor, takeover, dataset.keyspace, disk, switching, lostMaster),
+        new Rejoin(executor, replication::history, rollback),
+        executor);
+  }
+
+  public Role role() {
+    return role;
+  }
+
+  /** The start has found an AOF to continue. */
+  public void recovered() {
+    role.recovered();
+  }
+
+  /**
+   * The dataset is loaded: follows the configured master, if there is one.
+   *
+   * @param log the AOF that it was loaded from, if any
+   * @param offset where the dataset stands
+   * @param database the database that is selected there
+   */
+  public void start(@Nullable SegmentedLog log, long offset, int database) throws IOException {
+    boolean isReplica = role.master().isSet();
+    if (isReplica && log != null && DelayAtStart.isWanted(core.config())) {
+      delay.beginAt(offset, database, DelayAtStart.arrivals(log, core.clock().getAsLong()));
+    } else {
+      storage.store().stream().databaseAtEnd(database);
+    }
+    if (isReplica) {
+      role.follow(role.master());
+    }
+  }
+
+  /** The commands of both roles. */
+  public CommandGroup commands() {
+    return masterSide.commands(role, failover, delay::applying);
+  }
+
+  /** The Replication section of INFO. */
+  public InfoSection infoSection() {
+    MasterFacts facts =
+        new MasterFacts(
+            core.config().replication,
+            link,
+            queue,
+            position,
+            delay,
+            storage.store().stream(),
+            core.clock(),
+            rollbackProgress);
+    return masterSide.infoSection(role, failover, facts::write);
+  }
+
+  /** Applies what the master has sent. */
+  public Slice applying() {
+    return queue;
+  }
+
+  /** Reports the durable offset to the master, and advances a FAILOVER. */
+  public void endOfRound() {
+    link.acknowledgeDurable(storage.keptLog());
+    failover.endOfRound();
+  }
+
+  /** Checks the directives of a delayed replica whenever they change. */
+  public void watchDirectives() {
+    new DelayDirectives(core.config(), delay).watch();
+  }
+
+  /** Ends the link, because the server stops. Any thread but the executor. */
+  public void stop() throws InterruptedException {
+    role.stop(executor);
+  }
+
+  /** Releases the memory; the executor has ended. */
+  @Override
+  public void close() {
+    applier.close();
+    delay.close();
+  }
+}

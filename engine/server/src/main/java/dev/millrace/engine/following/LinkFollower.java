@@ -1,0 +1,105 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import java.io.IOException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Does for the link to a master what it needs of the server, mostly by calls to the executor.
+ *
+ * <p>Runs on: the link's thread.
+ */
+final class LinkFollower implements MasterLink.Follower {
+  private final ReplicationSettings settings;
+  private final StreamOwnership stream;
+  private final CurrentLink link;
+  private final MasterStreamQueue queue;
+  private final ReplicaPosition position;
+  private final FullCopies copies;
+  private final Rejoin rejoin;
+  private final ExecutorCalls executor;
+
+  // Set and called on the executor thread.
+  private Consumer<Boolean> failoverAnswered = accepted -> {};
+
+  LinkFollower(
+      ReplicationSettings settings,
+      StreamOwnership stream,
+      CurrentLink link,
+      MasterStreamQueue queue,
+      ReplicaPosition position,
+      FullCopies copies,
+      Rejoin rejoin,
+      ExecutorCalls executor) {
+    this.settings = settings;
+    this.stream = stream;
+    this.link = link;
+    this.queue = queue;
+    this.position = position;
+    this.copies = copies;
+    this.rejoin = rejoin;
+    this.executor = executor;
+  }
+
+  /** Sets what is called with the answer to PSYNC FAILOVER. Executor thread. */
+  void onFailoverAnswer(Consumer<Boolean> answered) {
+    failoverAnswered = answered;
+  }
+
+  @Override
+  public MasterLink.Position position(MasterLink from) throws InterruptedException {
+    return executor.call(() -> {
+      queue.applyAll();
+      position.adaptDelay();
+      queue.restart();
+      return from.asksForFailover()
+          ? stream.wantedOfReplica()
+          : stream.wanted(settings.replSyncLess.value());
+    });
+  }
+
+  @Override
+  public MasterLink.@Nullable Position meet(
+      MasterLink from, MasterLink.Position here, MasterHistory master) throws InterruptedException {
+    MasterLink.Position wanted = rejoin.meet(from, here, master);
+    // Where it stayed, its dataset may have had to go.
+    return here.equals(wanted) ? position(from) : wanted;
+  }
+
+  @Override
+  public void failoverAnswered(MasterLink from, boolean accepted) throws InterruptedException {
+    executor.call(() -> {
+      if (link.is(from)) {
+        failoverAnswered.accept(accepted);
+      }
+      return true;
+    });
+  }
+
+  @Override
+  public void continued(MasterLink from, @Nullable ReplicationId id) throws InterruptedException {
+    executor.call(() -> {
+      if (link.is(from)) {
+        from.applied(stream.end());
+        if (id != null) {
+          stream.follow(rejoin.historyOf(id));
+        }
+      }
+      return true;
+    });
+  }
+
+  @Override
+  public MasterLink.Copy copy(MasterLink from, ReplicationId id, long offset, long bytes)
+      throws IOException, InterruptedException {
+    return copies.begin(new CopyOffer(from, id, offset, bytes));
+  }
+
+  @Override
+  public void apply(MasterLink from, byte[] bytes, int length, Runnable done) {
+    executor.submit(() -> queue.add(from, bytes, length, done));
+  }
+}

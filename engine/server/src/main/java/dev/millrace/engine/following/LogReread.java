@@ -1,0 +1,159 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.SegmentPiece;
+import dev.millrace.aof.SegmentSource;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.pipeline.RequestRing;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Our own log, read again behind the journal by a thread, as far as it is told to.
+ *
+ * <p>What is read is pinned by the thread (L3). L7: at most {@value #CHUNKS_MAX} chunks are read
+ * and not taken.
+ *
+ * <p>Owned by: executor thread; {@link #read} runs on the thread {@code delayed-read}.
+ */
+final class LogReread implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(LogReread.class);
+  static final int CHUNKS_MAX = 8;
+  private static final int CHUNK_BYTES = 64 << 10;
+  private static final long NOTHING_DUE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final DiskLog log;
+  private final RequestRing requests;
+  // What was read, each from its position on.
+  private final ArrayDeque<ByteBuffer> chunks = new ArrayDeque<>();
+  private final Semaphore room = new Semaphore(CHUNKS_MAX);
+
+  private volatile long end;
+  private volatile boolean closed;
+  private volatile boolean over;
+
+  /** Nothing is read until {@link #start}. */
+  LogReread(DiskLog log, RequestRing requests) {
+    this.log = log;
+    this.requests = requests;
+  }
+
+  /** Begins to read at {@code offset}, where it is to end until {@link #upTo} says otherwise. */
+  LogReread start(long offset) {
+    end = offset;
+    Thread.ofPlatform().daemon().name("delayed-read").start(() -> read(offset));
+    return this;
+  }
+
+  // The thread that reads.
+
+  private void read(long from) {
+    try {
+      readFrom(from);
+    } finally {
+      over = true;
+    }
+  }
+
+  private void readFrom(long from) {
+    long at = from;
+    while (!closed) {
+      try (SegmentSource source = open(at)) {
+        while (!closed) {
+          at = readNext(source, at);
+        }
+      } catch (IOException e) {
+        if (!closed) {
+          LOG.error("the log cannot be read at offset {}: {}", at, FileTrouble.of(e));
+          LockSupport.parkNanos(RETRY_NANOS);
+        }
+      } catch (InterruptedException e) {
+        return;
+      }
+    }
+  }
+
+  private SegmentSource open(long at) throws IOException {
+    SegmentedLog held = log.log();
+    SegmentSource source = held == null ? null : held.openTransfer(at);
+    if (source == null) {
+      throw new IOException("it is not held");
+    }
+    return source;
+  }
+
+  private long readNext(SegmentSource source, long at) throws IOException, InterruptedException {
+    SegmentPiece piece = end > at ? source.next(Math.min(CHUNK_BYTES, end - at)) : null;
+    if (piece == null) {
+      LockSupport.parkNanos(NOTHING_DUE_NANOS);
+      return at;
+    }
+    if (!room.tryAcquire(1, TimeUnit.SECONDS)) {
+      return at;
+    }
+    int length = (int) piece.bytes();
+    ByteBuffer chunk = ByteBuffer.allocate(length);
+    if (!piece.file().readFully(chunk, piece.filePosition())) {
+      room.release();
+      throw new IOException("a segment ends before it should");
+    }
+    source.advance(length);
+    requests.submit(() -> add(chunk.rewind()));
+    return at + length;
+  }
+
+  // The executor.
+
+  /** The next bytes have been read: those from the buffer's position to its limit. */
+  void add(ByteBuffer chunk) {
+    chunks.add(chunk);
+  }
+
+  /** Lets it read up to {@code offset}. */
+  void upTo(long offset) {
+    end = offset;
+  }
+
+  /** The bytes that were read next, in an array; null when none are there. */
+  @Nullable ByteBuffer next() {
+    return chunks.peek();
+  }
+
+  /** So many bytes of {@link #next} are done with. */
+  void took(int bytes) {
+    ByteBuffer chunk = chunks.element();
+    chunk.position(chunk.position() + bytes);
+    if (!chunk.hasRemaining()) {
+      chunks.remove();
+      room.release();
+    }
+  }
+
+  /** Whether a segment begins at {@code offset}. */
+  boolean isSegmentStart(long offset) {
+    SegmentedLog held = log.log();
+    return held != null && held.segments().stream().anyMatch(one -> one.range().start() == offset);
+  }
+
+  /** Whether nothing of the log is held any more, after {@link #close}. Any thread. */
+  boolean isOver() {
+    return over;
+  }
+
+  /** What was read is dropped; the thread ends soon. */
+  @Override
+  public void close() {
+    closed = true;
+    chunks.clear();
+    room.release(CHUNKS_MAX);
+  }
+}

@@ -1,0 +1,66 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.keyspace.Keyspace;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a replica's data when its master has come back without: the copy that this one offers is
+ * not taken over while a Sentinel watches that will have a replica take its place. Who tells this
+ * server to follow a master by REPLICAOF has it take over whatever that has.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class LostMaster {
+  /** A master has lost its data when it has less than one key where there were this many. */
+  private static final int KEYS_FOR_ONE = 2;
+
+  private final Clients clients;
+  private final Keyspace keyspace;
+  private final LongSupplier clockMillis;
+  private long sentinel;
+  private long patienceMillis;
+  private @Nullable MasterLink refused;
+  private long refusedSince;
+
+  LostMaster(Clients clients, Keyspace keyspace, LongSupplier clockMillis) {
+    this.clients = clients;
+    this.keyspace = keyspace;
+    this.clockMillis = clockMillis;
+  }
+
+  /** As long as this client is there, such a master is replaced within so long. */
+  void watchedBy(Client client, long millis) {
+    sentinel = client.id();
+    patienceMillis = millis;
+  }
+
+  /**
+   * Why a copy is not taken over, or null when it is.
+   *
+   * @param keys how many it has
+   */
+  @Nullable String refusal(MasterLink from, long keys) {
+    long now = clockMillis.getAsLong();
+    boolean hasComeBack = from.downSinceMillis() > 0;
+    boolean isWatched = sentinel != 0 && clients.byId(sentinel) != null;
+    if (!hasComeBack || !isWatched || keys * KEYS_FOR_ONE >= keyspace.size()) {
+      refused = null;
+      return null;
+    }
+    if (refused != from) {
+      refused = from;
+      refusedSince = now;
+    }
+    if (now - refusedSince > patienceMillis) {
+      return null;
+    }
+    return "the master has come back without its data ("
+        + keys
+        + " keys for "
+        + keyspace.size()
+        + " here), and a Sentinel watches that replaces it";
+  }
+}

@@ -1,0 +1,93 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.engine.admin.InfoWriter;
+import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.pipeline.ReplicationStream;
+import java.util.function.LongSupplier;
+
+/**
+ * What a replica's INFO REPLICATION tells of its master, and of how far it follows.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class MasterFacts {
+  private final ReplicationSettings settings;
+  private final CurrentLink current;
+  private final MasterStreamQueue queue;
+  private final ReplicaPosition position;
+  private final Delay delay;
+  private final ReplicationStream stream;
+  private final LongSupplier clockMillis;
+  private final RollbackProgress rollback;
+
+  MasterFacts(
+      ReplicationSettings settings,
+      CurrentLink current,
+      MasterStreamQueue queue,
+      ReplicaPosition position,
+      Delay delay,
+      ReplicationStream stream,
+      LongSupplier clockMillis,
+      RollbackProgress rollback) {
+    this.settings = settings;
+    this.current = current;
+    this.queue = queue;
+    this.position = position;
+    this.delay = delay;
+    this.stream = stream;
+    this.clockMillis = clockMillis;
+    this.rollback = rollback;
+  }
+
+  /** Writes the fields that only a replica has. */
+  void write(InfoWriter out) {
+    MasterLink link = current.get();
+    if (link == null) {
+      return;
+    }
+    writeLink(out, settings.replicaof.value(), link);
+    rollback.write(out);
+    out.field("slave_priority", settings.replicaPriority.value());
+    out.field("slave_read_only", settings.replicaReadOnly.value() ? 1 : 0);
+    out.field("replica_announced", settings.replicaAnnounced.value() ? 1 : 0);
+    DelayedApply delayed = delay.applying();
+    if (delayed != null) {
+      out.field("repl_apply_delay", settings.replApplyDelay.value());
+      out.field("repl_apply_state", delayed.state());
+      out.field("repl_applied_offset", delayed.appliedOffset());
+      out.field("repl_apply_behind_bytes", stream.offset() - delayed.appliedOffset());
+      out.field("repl_apply_until", settings.replApplyUntil.value());
+    }
+    if (position.isIncomplete()) {
+      out.field("repl_sync_less", 1);
+      out.field("repl_sync_less_failed_commands", position.failedForWant());
+    }
+  }
+
+  private void writeLink(InfoWriter out, ReplicaOf master, MasterLink link) {
+    boolean syncing = link.state() == MasterLink.State.SYNC;
+    out.field("master_host", master.host());
+    out.field("master_port", master.port());
+    out.field("master_link_status", link.isConnected() ? "up" : "down");
+    out.field("master_last_io_seconds_ago", link.silentSeconds());
+    out.field("master_sync_in_progress", syncing ? 1 : 0);
+    out.field("slave_read_repl_offset", stream.offset() + queue.waitingBytes());
+    out.field("slave_repl_offset", stream.offset());
+    if (syncing) {
+      out.field("master_sync_total_bytes", Math.max(0, link.copyBytes()));
+      out.field("master_sync_read_bytes", link.copyBytesRead());
+      out.field("master_sync_left_bytes", Math.max(0, link.copyBytes()) - link.copyBytesRead());
+      out.field("master_sync_stream_ahead_bytes", link.streamAheadBytes());
+      out.field("master_sync_last_io_seconds_ago", link.silentSeconds());
+    }
+    if (!link.isConnected()) {
+      long since = link.downSinceMillis();
+      long seconds = since == 0 ? -1 : (clockMillis.getAsLong() - since) / 1000;
+      out.field("master_link_down_since_seconds", seconds);
+      if (!link.downReason().isEmpty()) {
+        out.field("master_link_down_reason", link.downReason());
+      }
+    }
+  }
+}

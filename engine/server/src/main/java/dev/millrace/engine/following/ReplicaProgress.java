@@ -1,0 +1,81 @@
+package dev.millrace.engine.following;
+
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+
+/**
+ * How far this replica is, as it tells its master: what it has applied, and what of that is on its
+ * disk.
+ *
+ * <p>Owned by: executor thread; {@link #tell} any.
+ */
+final class ReplicaProgress {
+  private static final long NOT_AWAITED = Long.MAX_VALUE;
+  private static final long AS_APPLIED = -2;
+
+  private final BooleanSupplier tellsAll;
+  private volatile long appliedOffset;
+  private volatile long toldNanos;
+
+  // -1 while no start would find anything there.
+  private volatile long durableOffset = -1;
+
+  // What the master is to be told of as soon as it is on disk.
+  private long awaited = NOT_AWAITED;
+
+  /**
+   * Nothing is applied yet.
+   *
+   * @param tellsAll whether the master waits for all that comes to our disk
+   */
+  ReplicaProgress(BooleanSupplier tellsAll) {
+    this.tellsAll = tellsAll;
+  }
+
+  /** So much is applied. */
+  void applied(long offset) {
+    appliedOffset = offset;
+  }
+
+  /** So much is on disk; true when that is what the master waits for. */
+  boolean durable(long offset) {
+    boolean isNews = offset > durableOffset && tellsAll.getAsBoolean();
+    durableOffset = offset;
+    if (awaited == AS_APPLIED) {
+      awaited = appliedOffset;
+    }
+    boolean isThere = offset >= awaited;
+    if (isThere) {
+      awaited = NOT_AWAITED;
+    }
+    return isThere || isNews;
+  }
+
+  /** The master wants to know, and again when what is applied by now is on disk. */
+  void asked() {
+    awaited = AS_APPLIED;
+  }
+
+  /** The master is about to be told; whoever looks after the connection was closed sees that. */
+  void telling() {
+    toldNanos = System.nanoTime();
+  }
+
+  /** When that was last; 0 for never. */
+  long toldNanos() {
+    return toldNanos;
+  }
+
+  /** Tells the master. */
+  void tell(MasterConnection master) throws IOException {
+    telling();
+    String applied = Long.toString(appliedOffset);
+    long durable = durableOffset;
+    if (durable < 0) {
+      master.send("REPLCONF", "ACK", applied);
+    } else {
+      // Masters before Redis 7.2 do not read the second pair.
+      master.send("REPLCONF", "ACK", applied, "FACK", Long.toString(durable));
+    }
+  }
+}

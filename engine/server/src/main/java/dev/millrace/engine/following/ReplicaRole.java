@@ -1,0 +1,158 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.replication.Role;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This server's role, and how it changes.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class ReplicaRole implements Role {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaRole.class);
+
+  private final ReplicationSettings settings;
+  private final StreamOwnership stream;
+  private final LinkMaker links;
+  private final CurrentLink link;
+  private final MasterStreamQueue queue;
+  private final ReplicaPosition position;
+  private final Loading loading;
+
+  private final LostMaster lostMaster;
+
+  private final Runnable changed;
+
+  /**
+   * A master's, until told to follow one.
+   *
+   * @param changed is told of each change
+   */
+  ReplicaRole(
+      ReplicationSettings settings,
+      StreamOwnership stream,
+      LinkMaker links,
+      CurrentLink link,
+      MasterStreamQueue queue,
+      ReplicaPosition position,
+      Loading loading,
+      LostMaster lostMaster,
+      Runnable changed) {
+    this.settings = settings;
+    this.stream = stream;
+    this.links = links;
+    this.link = link;
+    this.queue = queue;
+    this.position = position;
+    this.loading = loading;
+
+    this.lostMaster = lostMaster;
+
+    this.changed = changed;
+  }
+
+  @Override
+  public ReplicaOf master() {
+    return settings.replicaof.value();
+  }
+
+  /** The start has found a log, which does not say whether its dataset began with no keys. */
+  void recovered() {
+    position.begun(settings.replSyncLess.value() && !master().equals(ReplicaOf.NO_ONE));
+  }
+
+  @Override
+  public @Nullable MasterLink link() {
+    return link.get();
+  }
+
+  @Override
+  public void follow(ReplicaOf master) {
+    follow(master, links.to(master));
+  }
+
+  @Override
+  public void handOver(ReplicaOf replica, Consumer<Boolean> answered) {
+    follow(replica, links.toSuccessor(replica, answered));
+  }
+
+  private void follow(ReplicaOf master, MasterLink started) {
+    endLink();
+    settings.replicaof.value(master);
+    stream.handOver();
+    queue.restart();
+
+    link.set(started);
+    changed.run();
+    if (master.equals(ReplicaOf.AWAITED)) {
+      LOG.info("following nobody until a master is named, from offset {}", stream.end());
+      return;
+    }
+    LOG.info("following {}:{} from offset {}", master.host(), master.port(), stream.end());
+    started.start();
+  }
+
+  @Override
+  public void promote() {
+    if (link.get() == null) {
+      return;
+    }
+    // It is a master of what is applied: no less is taken than was asked for.
+    position.requireEndReached();
+    endLink();
+    position.endDelay();
+    settings.replicaof.value(ReplicaOf.NO_ONE);
+    stream.takeOver();
+    changed.run();
+    LOG.info("a master from offset {} on: {}", stream.end(), stream.history());
+  }
+
+  /** Ends the link, if there is one, for the server stops. Any thread but the executor. */
+  void stop(ExecutorCalls executor) throws InterruptedException {
+    MasterLink open =
+        executor
+            .call(() -> {
+              MasterLink ended = link.get();
+              endLink();
+              return Optional.ofNullable(ended);
+            })
+            .orElse(null);
+    if (open != null) {
+      open.awaitEnd();
+    }
+  }
+
+  private void endLink() {
+    MasterLink open = link.get();
+    link.set(null);
+    if (open != null) {
+      open.close();
+      queue.restart();
+      loading.end();
+    }
+  }
+
+  @Override
+  public void keepData(Client sentinel, long millis) {
+    lostMaster.watchedBy(sentinel, millis);
+  }
+
+  @Override
+  public boolean isWhole() {
+    return !position.isDiverged() && !position.isIncomplete() && !loading.isUnderWay();
+  }
+
+  @Override
+  public void acknowledge() {
+    link.acknowledge();
+  }
+}

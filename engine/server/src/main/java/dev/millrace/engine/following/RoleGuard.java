@@ -1,0 +1,55 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.pipeline.Gatekeeper;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses what a replica does not do for its clients: writes, reads of data that is out of date
+ * when that is forbidden; and nearly everything, of any server, while its dataset is being loaded.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class RoleGuard implements Gatekeeper {
+  private final CurrentLink link;
+  private final Loading loading;
+  private final ReplicationSettings settings;
+
+  public RoleGuard(CurrentLink link, Loading loading, ReplicationSettings settings) {
+    this.link = link;
+    this.loading = loading;
+    this.settings = settings;
+  }
+
+  @Override
+  public @Nullable String refusal(Command command, Asked asked) {
+    String refusal = link.isSet() ? ofReplica(command) : null;
+    return refusal != null ? refusal : whileLoading(command);
+  }
+
+  private @Nullable String ofReplica(Command command) {
+    if (command.isWrite() && settings.replicaReadOnly.value()) {
+      return "READONLY You can't write against a read only replica.";
+    }
+    if (!link.isConnected()
+        && !settings.replicaServeStaleData.value()
+        && !command.has(CommandFlag.STALE)) {
+      return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+    }
+    return null;
+  }
+
+  private @Nullable String whileLoading(Command command) {
+    if (loading.isBlocking() && !command.has(CommandFlag.LOADING)) {
+      return CommandError.LOADING.reply();
+    }
+    if (loading.isAsync() && command.has(CommandFlag.NO_ASYNC_LOADING)) {
+      return CommandError.LOADING.reply();
+    }
+    return null;
+  }
+}

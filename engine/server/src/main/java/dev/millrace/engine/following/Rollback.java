@@ -1,0 +1,252 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.JournalState;
+import dev.millrace.aof.LogCut;
+import dev.millrace.aof.Pin;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.UnitPlaces;
+import dev.millrace.backlog.ForkPoint;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.KeyLoadDelay;
+import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.recovery.LoadProgress;
+import dev.millrace.engine.recovery.PastDataset;
+import dev.millrace.engine.recovery.PluginCommands;
+import dev.millrace.engine.recovery.UnitScanner;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes this server back to where its stream parts from its master's, from its own base and log:
+ *
+ * <pre>
+ * 1. the newest base up to there is loaded beside the dataset there is, or in its place where
+ *    memory has no room for both, and the log after it applied
+ * 2. what follows in the log is given up, and kept in files of its own
+ * 3. log, stream, history and dataset stand at the fork, in one step ({@link DatasetSwitch})
+ * </pre>
+ *
+ * <p>What was written after the fork is given up from the beginning, so nobody is to build on it:
+ * replicas get no answer while our link is down. Clients read the old dataset, as those of a stock
+ * server do until its copy has come, and REPLICAOF ends all this; but they get {@code -LOADING}
+ * where {@code repl-diskless-load disabled} says so, or memory has no room for two.
+ *
+ * <p>Until the log changes a failure leaves everything as it was, but for a dataset that had to go
+ * first; then follows a full copy.
+ *
+ * <p>Owned by: the link's thread.
+ */
+final class Rollback {
+  private static final Logger LOG = LoggerFactory.getLogger(Rollback.class);
+
+  private final Config config;
+  private final PluginCommands plugins;
+  private final ExecutorCalls executor;
+  private final RollbackStart start;
+  private final CopyTakeover takeover;
+  private final DatasetSwitch switching;
+  private final DiskLog disk;
+  private final RollbackProgress progress;
+  private final SecondDatasetRoom room;
+
+  /** None is under way. */
+  Rollback(
+      Config config,
+      PluginCommands plugins,
+      ExecutorCalls executor,
+      RollbackStart start,
+      CopyTakeover takeover,
+      DatasetSwitch switching,
+      DiskLog disk,
+      RollbackProgress progress,
+      SecondDatasetRoom room) {
+    this.config = config;
+    this.plugins = plugins;
+    this.executor = executor;
+    this.start = start;
+    this.takeover = takeover;
+    this.switching = switching;
+    this.disk = disk;
+    this.progress = progress;
+    this.room = room;
+  }
+
+  /**
+   * Goes back.
+   *
+   * @return where the stream ends now: at the fork, or at the last end of a unit before it
+   * @throws IOException when it cannot be: why
+   */
+  long run(MasterLink link, ForkPoint fork) throws IOException, InterruptedException {
+    RollbackStart.Terms terms = executor.call(start::terms);
+    SegmentedLog log = terms.log();
+    if (log == null) {
+      throw new IOException(terms.refusal());
+    }
+    try {
+      begin(link, terms, log);
+      return goBack(link, fork, terms, log);
+    } finally {
+      progress.end();
+      executor.submit(() -> takeover.endLoading(link));
+    }
+  }
+
+  /** From here on no base is taken, in whose place an older one would go. */
+  private void begin(MasterLink link, RollbackStart.Terms terms, SegmentedLog log)
+      throws IOException, InterruptedException {
+    requireOurs(executor.call(() -> start.begin(link)));
+    while (!executor.call(start::isLogFree) || log.writtenOffset() < terms.end()) {
+      if (link.isClosed() || disk.state() != JournalState.RUNNING) {
+        throw new IOException("the log does not get all of the stream");
+      }
+      TimeUnit.MILLISECONDS.sleep(1);
+    }
+  }
+
+  private static void requireOurs(boolean stillOurs) throws IOException {
+    if (!stillOurs) {
+      throw new IOException("another master is followed by now");
+    }
+  }
+
+  private long goBack(MasterLink link, ForkPoint fork, RollbackStart.Terms terms, SegmentedLog log)
+      throws IOException, InterruptedException {
+    BaseInfo base = baseBefore(log, fork.offset());
+    long from = base == null ? 0 : base.offset();
+    try (PastDataset past = new PastDataset(config, plugins, terms.policy());
+        IncomingDataset next = new IncomingDataset(config, terms.policy())) {
+      long offset;
+      int database;
+      LogCut cut;
+      try (Pin pin = log.pin(from)) {
+        if (pin == null) {
+          throw new IOException("the log from " + from + " on is not kept any more");
+        }
+        offset = UnitPlaces.lastEnd(log, new UnitScanner(), fork.offset());
+        long bytes = (base == null ? 0 : base.bytes()) + offset - from;
+        progress.begin(offset, bytes);
+        LOG.info(
+            "this server is ahead of its master since offset {}: it goes back there from {}",
+            fork.offset(),
+            base == null ? "the stream's beginning" : "the base at " + from);
+        boolean beside = terms.keys() == 0 || room.suffices(terms.usedBytes());
+        if (!beside) {
+          empty(link, terms, bytes);
+        }
+        database = past.load(log, base, offset, new Watch(link, past, beside));
+        cut = new LogCut(log, new ForkPoint(fork.id(), offset));
+      }
+      try (cut) {
+        past.moveTo(next.keyspace);
+        ReplicationHistory history = terms.history().backAt(new ForkPoint(fork.id(), offset));
+        switching.run(
+            link,
+            new ShorterLog(log, cut, base),
+            new DatasetSwitch.Next(next, past.libraries(), offset, database, history, false));
+      }
+      room.sufficed();
+      tell(terms, offset, cut);
+      return offset;
+    }
+  }
+
+  /** The newest one that is no later; null where the log begins with the stream. */
+  private static @Nullable BaseInfo baseBefore(SegmentedLog log, long offset) throws IOException {
+    for (BaseInfo base : log.bases()) {
+      if (base.offset() <= offset) {
+        return base;
+      }
+    }
+    if (log.bases().isEmpty() && log.held().start() == 0) {
+      return null;
+    }
+    throw new IOException("no base is kept that was taken before");
+  }
+
+  /** The old dataset goes before the new one needs its memory. */
+  private void empty(MasterLink link, RollbackStart.Terms terms, long bytes)
+      throws IOException, InterruptedException {
+    try (IncomingDataset nothing = new IncomingDataset(config, terms.policy())) {
+      nothing.handOver();
+      requireOurs(executor.call(() -> takeover.empty(link, nothing, bytes)));
+    }
+  }
+
+  private void tell(RollbackStart.Terms terms, long offset, LogCut cut) {
+    long bytes = terms.end() - offset;
+    long millis = progress.done(bytes);
+    LOG.warn(
+        "gave up {} bytes of the stream, from offset {} to {}, which the master never had; they are"
+            + " kept in {} and files like it: millrace aof dump shows them. This took {} ms.",
+        bytes,
+        offset,
+        terms.end(),
+        cut.file(),
+        millis);
+  }
+
+  /** The log up to the fork. */
+  private record ShorterLog(SegmentedLog former, LogCut cut, @Nullable BaseInfo base)
+      implements DatasetSwitch.NextLog {
+    @Override
+    public boolean isPossible() {
+      return base == null ? former.bases().isEmpty() : former.bases().contains(base);
+    }
+
+    @Override
+    public void replaceFormer(ReplicationHistory history) throws IOException {
+      cut.rollBack();
+    }
+  }
+
+  /** Tells how far the loading is, and ends it when nobody wants it, or memory runs out. */
+  private final class Watch implements LoadProgress {
+    private final MasterLink link;
+    private final PastDataset past;
+    private final boolean beside;
+    private long nextLook;
+
+    Watch(MasterLink link, PastDataset past, boolean beside) {
+      this.link = link;
+      this.past = past;
+      this.beside = beside;
+    }
+
+    @Override
+    public void read(long bytes) {
+      progress.read(bytes);
+      takeover.progressed(bytes, past.usedBytes());
+      if (link.isClosed()) {
+        throw new GivenUpException("the link was given up");
+      }
+      if (beside && bytes >= nextLook) {
+        nextLook = bytes + SecondDatasetRoom.LOOK_EVERY_BYTES;
+        if (!room.isLeft()) {
+          room.lacked();
+          throw new GivenUpException("there is not enough memory for two datasets");
+        }
+      }
+    }
+
+    @Override
+    public void afterEach() {
+      KeyLoadDelay.pause(config);
+    }
+  }
+
+  /** Ends a loading that was not to go on. */
+  static final class GivenUpException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    GivenUpException(String reason) {
+      super(reason);
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.protocol.CommandLookup;
+import dev.millrace.engine.protocol.Request;
+import dev.millrace.engine.protocol.RequestBuffer;
+import dev.millrace.engine.protocol.RequestDecoder;
+import dev.millrace.engine.protocol.RequestLimits;
+import java.io.IOException;
+import java.util.Locale;
+
+/**
+ * Cuts a master's stream, which comes in pieces of any size, into its commands.
+ *
+ * <p>Owned by: one thread, the executor's for the stream of the master that is followed.
+ */
+public final class StreamDecoder implements AutoCloseable {
+  private static final int BUFFER_BYTES = 256 << 10;
+
+  private final RequestDecoder decoder;
+  private final Request request = new Request();
+  private static final int NAME_CHARS_MAX = 64;
+
+  private RequestBuffer buffer = new RequestBuffer(BUFFER_BYTES);
+  private RequestBuffer spare = new RequestBuffer(BUFFER_BYTES);
+
+  /** Is given the commands, in order. */
+  @FunctionalInterface
+  public interface Target {
+    /** One command in its canonical form; valid during the call. */
+    void command(Request request) throws IOException;
+  }
+
+  /** Cuts a stream of these commands, from its next byte on. */
+  public StreamDecoder(CommandLookup lookup) {
+    decoder = new RequestDecoder(lookup, new RequestLimits());
+    decoder.unlimitedBulk(true);
+  }
+
+  /**
+   * Makes sure that a command of a master can be applied here, before it is passed on: what a later
+   * release does by a new command would be missing, here and with whoever follows us.
+   *
+   * @throws IOException when there is no such command, which it names
+   */
+  public static void requireKnown(Request request) throws IOException {
+    Command command = (Command) request.command();
+    String subcommand = "";
+    if (command != null && command.isContainer() && request.argc() > 1) {
+      subcommand = request.text(1);
+      command = command.subcommands().get(subcommand.toLowerCase(Locale.ROOT));
+    }
+    if (command == null) {
+      String name = (request.text(0) + " " + subcommand).strip();
+      throw new IOException(
+          "the master's stream has the command '"
+              + name.substring(0, Math.min(name.length(), NAME_CHARS_MAX))
+              + "', which this server does not know");
+    }
+  }
+
+  /** Forgets the half command that was received. */
+  public void restart() {
+    buffer.clear();
+    decoder.reset();
+  }
+
+  /**
+   * Takes the next bytes.
+   *
+   * @throws IOException when they are no commands in canonical form
+   */
+  public void take(byte[] bytes, int from, int length, Target target) throws IOException {
+    buffer.append(bytes, from, length);
+    decoder.decode(buffer, Integer.MAX_VALUE);
+    long taken = 0;
+    for (int i = 0; i < buffer.count(); i++) {
+      buffer.select(i, request);
+      if (request.wireLength() == 0) {
+        throw new IOException("the master sent '" + request.text(0) + "' in no canonical form");
+      }
+      target.command(request);
+      taken += request.wireLength();
+    }
+    if (buffer.error() != null || taken != decoder.consumed()) {
+      throw new IOException("the master sent something that is no command: " + buffer.error());
+    }
+    if (taken == 0) {
+      // A long command grows where it is: moved with every piece, it would cost its square.
+      return;
+    }
+    decoder.carry(buffer, spare);
+    RequestBuffer used = buffer;
+    buffer = spare;
+    spare = used;
+    spare.clear();
+  }
+
+  @Override
+  public void close() {
+    buffer.close();
+    spare.close();
+  }
+}

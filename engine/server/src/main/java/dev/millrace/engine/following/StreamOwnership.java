@@ -1,0 +1,128 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.backlog.StreamEvent;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.persistence.LogRenewal;
+import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.replication.Replication;
+import java.util.SplittableRandom;
+
+/**
+ * Whose the replication stream is, and under which IDs it goes.
+ *
+ * <p>A replica's stream is its master's, byte for byte at the same offsets, under the master's ID;
+ * nothing of its own enters it. A promoted replica goes on under a new ID, the master's valid up to
+ * there (PSYNC2), and so can be followed by those who followed the master.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class StreamOwnership {
+  private final ReplicationStream stream;
+  private final Replication replication;
+  private final ReplicaPosition position;
+  private final Dataset dataset;
+  private final Clients clients;
+  private final LogRenewal renewal;
+
+  StreamOwnership(
+      ReplicationStream stream,
+      Replication replication,
+      ReplicaPosition position,
+      Dataset dataset,
+      Clients clients,
+      LogRenewal renewal) {
+    this.stream = stream;
+    this.replication = replication;
+    this.position = position;
+    this.dataset = dataset;
+    this.clients = clients;
+    this.renewal = renewal;
+  }
+
+  /** Where the stream ends. */
+  long end() {
+    return stream.offset();
+  }
+
+  /** The IDs it goes under. */
+  ReplicationHistory history() {
+    return replication.history();
+  }
+
+  /** From here on it is a master's. */
+  void handOver() {
+    renewal.giveUp();
+    clients.roleChanged();
+    // They are to ask again: for a stream that has become another's.
+    replication.closeReplicas();
+    // Inside a transaction: what it did so far is a master's no more, and goes to nobody.
+    Effects effects = dataset.effects;
+    if (effects.count() > 0) {
+      position.diverged(true);
+    }
+    effects.truncate(0);
+    stream.publish();
+    stream.following(true);
+    dataset.keyspace.expiryMode(ExpiryMode.HIDE);
+  }
+
+  /** From here on it is ours, under an ID of its own. */
+  void takeOver() {
+    stream.publish();
+    stream.following(false);
+    stream.forgetSelected();
+    dataset.keyspace.expiryMode(ExpiryMode.DELETE);
+    ReplicationId id = ReplicationId.random(new SplittableRandom());
+    if (position.isDiverged() || position.isIncomplete()) {
+      // The dataset is no part of the history so far: nobody may continue from that.
+      replication.history(ReplicationHistory.startingWith(id));
+      replication.closeReplicas();
+      renewal.begin();
+      position.begun(false);
+      position.diverged(renewal.isUnderWay());
+    } else {
+      rename(replication.history().fork(id, stream.offset()));
+    }
+  }
+
+  /** The master goes on under its present ID, and continues these others. */
+  void follow(ReplicationHistory masters) {
+    ReplicationHistory followed = replication.history().adopt(masters, stream.offset());
+    if (!followed.equals(replication.history())) {
+      rename(followed);
+    }
+  }
+
+  /** The stream goes under other IDs from here on: replicas are to ask again under those. */
+  private void rename(ReplicationHistory changed) {
+    replication.history(changed);
+    stream.control(StreamEvent.Kind.REPLICATION_ID, changed);
+    replication.closeReplicas();
+  }
+
+  /**
+   * What a master is to be asked for.
+   *
+   * @param mayLack whether the dataset may go on without what was there before its stream began
+   */
+  MasterLink.Position wanted(boolean mayLack) {
+    long here = stream.offset();
+    ReplicationHistory history = replication.history();
+    // What is incomplete is made whole as soon as it is to be.
+    boolean lacking = position.isIncomplete() && !mayLack;
+    return new MasterLink.Position(
+        history.nameOfStream(here),
+        here,
+        history.isNothing(here) || position.isDiverged() || lacking);
+  }
+
+  /** What a replica of ours is to be asked for that is to be the master: by the ID it follows. */
+  MasterLink.Position wantedOfReplica() {
+    return new MasterLink.Position(replication.history().id(), stream.offset(), false);
+  }
+}

@@ -1,0 +1,36 @@
+package dev.millrace.engine.limits;
+
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.following.RoleGuard;
+import dev.millrace.engine.pipeline.Gatekeeper;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Who may refuse a command, in the order in which they are asked. All are asked before each
+ * command, so each by its own name: the compiler sees through such a call, and not through a list.
+ */
+final class Guards implements Gatekeeper {
+  private final RoleGuard role;
+  private final WriteGuard writes;
+  private final MemoryGuard memory;
+  private final HeapGuard heap;
+
+  Guards(RoleGuard role, WriteGuard writes, MemoryGuard memory, HeapGuard heap) {
+    this.role = role;
+    this.writes = writes;
+    this.memory = memory;
+    this.heap = heap;
+  }
+
+  @Override
+  public @Nullable String refusal(Command command, Asked asked) {
+    String refusal = role.refusal(command, asked);
+    if (refusal == null) {
+      refusal = writes.refusal(command, asked);
+    }
+    if (refusal == null) {
+      refusal = memory.refusal(command, asked);
+    }
+    return refusal != null ? refusal : heap.refusal(command, asked);
+  }
+}

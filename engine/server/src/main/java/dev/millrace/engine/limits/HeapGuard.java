@@ -1,0 +1,141 @@
+package dev.millrace.engine.limits;
+
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.pipeline.Gatekeeper;
+import dev.millrace.engine.pipeline.Periodic;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps clients from filling the Java heap, which would end the process. Keys and values lie
+ * outside it; what it holds are the clients themselves and what they have the server remember:
+ * subscriptions, watched keys, waits, scripts. When these take most of it, commands that would add
+ * to them are refused, and if that is not enough new clients are.
+ *
+ * <p>How much is garbage only a collection tells, so one is asked for where the JVM would soon
+ * begin one by itself.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class HeapGuard implements Gatekeeper, Periodic {
+  /** The heap; a test has its own. */
+  interface Heap {
+    long maxBytes();
+
+    /** Garbage included. */
+    long usedBytes();
+
+    void collectGarbage();
+  }
+
+  /** The one of this JVM. */
+  static final Heap OWN =
+      new Heap() {
+        @Override
+        public long maxBytes() {
+          return Runtime.getRuntime().maxMemory();
+        }
+
+        @Override
+        public long usedBytes() {
+          return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+        }
+
+        @Override
+        public void collectGarbage() {
+          System.gc();
+        }
+      };
+
+  private enum Room {
+    ENOUGH,
+    LITTLE,
+    NONE
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(HeapGuard.class);
+  private static final String REFUSAL =
+      "OOM command not allowed when the server's heap is nearly full.";
+
+  /** Percentages of the heap: from when on to look, and what is much, and too much, to be kept. */
+  private static final int LOOKED_AT = 80;
+
+  private static final int MUCH = 70;
+  private static final int TOO_MUCH = 85;
+
+  /** A collection of a heap so full takes a part of a second. */
+  private static final long LOOK_AGAIN_MILLIS = 10_000;
+
+  /** By full name, beside those that wait for keys. */
+  private static final Set<String> REMEMBERED =
+      Set.of(
+          "subscribe",
+          "psubscribe",
+          "ssubscribe",
+          "watch",
+          "multi",
+          "monitor",
+          "eval",
+          "eval_ro",
+          "script|load",
+          "function|load",
+          "function|restore",
+          "client|setname",
+          "client|tracking",
+          "acl|setuser");
+
+  private final Heap heap;
+  private Room room = Room.ENOUGH;
+  private long nextLookMillis;
+
+  HeapGuard(Heap heap) {
+    this.heap = heap;
+  }
+
+  @Override
+  public @Nullable String refusal(Command command, Asked asked) {
+    if (room == Room.ENOUGH) {
+      return null;
+    }
+    boolean grows =
+        asked == Asked.TO_QUEUE
+            || command.has(CommandFlag.BLOCKING)
+            || REMEMBERED.contains(command.fullName());
+    return grows ? REFUSAL : null;
+  }
+
+  /** Whether one more client can be remembered. */
+  boolean admitsClients() {
+    return room != Room.NONE;
+  }
+
+  /** Looks how full the heap is. */
+  @Override
+  public void tick(long nowMillis) {
+    long max = heap.maxBytes();
+    if (heap.usedBytes() < max / 100 * LOOKED_AT && room == Room.ENOUGH) {
+      return;
+    }
+    if (nowMillis < nextLookMillis && room != Room.ENOUGH) {
+      return;
+    }
+    heap.collectGarbage();
+    nextLookMillis = nowMillis + LOOK_AGAIN_MILLIS;
+    long keptPercent = heap.usedBytes() / Math.max(1, max / 100);
+    Room before = room;
+    room = keptPercent < MUCH ? Room.ENOUGH : keptPercent < TOO_MUCH ? Room.LITTLE : Room.NONE;
+    if (room != before) {
+      LOG.warn(
+          room == Room.ENOUGH
+              ? "The Java heap has room again: {}% of {} MB are in use"
+              : "The Java heap is nearly full: {}% of {} MB are in use, by clients, subscriptions,"
+                  + " watched keys, waits and scripts; commands that add to them are refused"
+                  + " (MILLRACE_JAVA_OPTS=-Xmx1g would give it more)",
+          keptPercent,
+          max >> 20);
+    }
+  }
+}

@@ -1,0 +1,157 @@
+package dev.millrace.engine.limits;
+
+import dev.millrace.engine.admin.InfoSection;
+import dev.millrace.engine.admin.MemoryCommands;
+import dev.millrace.engine.admin.MemoryInfo;
+import dev.millrace.engine.admin.MemoryPeak;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.CommandGroup;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.core.ScriptFootprint;
+import dev.millrace.engine.following.CurrentLink;
+import dev.millrace.engine.following.RoleGuard;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.pipeline.Gatekeeper;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.pipeline.Slice;
+import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.tracking.Tracking;
+import java.util.function.LongSupplier;
+
+/**
+ * The entry of this package: what refuses commands, and what keeps memory and clients within their
+ * limits.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class Limits {
+  private final Core core;
+  private final ClientEviction clientEviction;
+  private final HeapGuard heap = new HeapGuard(HeapGuard.OWN);
+  private final MemoryGuard memory;
+  private final Guards guards;
+  private final MemoryFacts memoryFacts;
+  private final MemoryPeak memoryPeak;
+
+  /**
+   * The limits of one server.
+   *
+   * @param tracking notifies clients of tracked keys that are evicted
+   */
+  public Limits(
+      Core core, Storage storage, Replication replication, CurrentLink link, Tracking tracking) {
+    this.core = core;
+    Config config = core.config();
+    Dataset dataset = core.dataset();
+    StreamStore store = storage.store();
+    ScriptFootprint scripts = core.scripts().footprint();
+    ReplicationSettings settings = config.replication;
+    clientEviction = new ClientEviction(config, core.clients(), core.statistics());
+    MemoryRoom room =
+        new MemoryRoom(
+            config,
+            clientEviction,
+            () -> store.backlog().retainBytes() + scripts.countedBytes(),
+            link::isSet,
+            core.loading());
+    // Evictions enter the stream before the effects of the command that needed the room, and reach
+    // its client before the reply.
+    Runnable propagateEvictions =
+        () -> {
+          if (dataset.dispatching.current().flushEffectsSoFar()) {
+            tracking.keysEvicted();
+          }
+        };
+    memory =
+        new MemoryGuard(dataset, room, core.clients(), store.stream()::hasRoom, propagateEvictions);
+    WriteGuard writes =
+        new WriteGuard(
+            storage.keeper()::stateForWrites,
+            storage::lastSaveForbidsWrites,
+            now ->
+                replication.refuseForReplicas(
+                    settings.minReplicasToWrite.intValue(),
+                    settings.minReplicasMaxLag.intValue(),
+                    now),
+            dataset.clock);
+    guards = new Guards(new RoleGuard(link, core.loading(), settings), writes, memory, heap);
+    memoryFacts =
+        new MemoryFacts(
+            dataset, core.loading(), clientEviction, scripts, settings.replBacklogSize::value);
+    memoryPeak = new MemoryPeak(memoryFacts);
+  }
+
+  /** Is asked before each command. */
+  public Gatekeeper gatekeeper() {
+    return guards;
+  }
+
+  /** How many clients may be connected now: none more while the Java heap is full. */
+  public long clientsMax() {
+    return heap.admitsClients() ? core.config().network.maxclients.value() : 0;
+  }
+
+  /** A client has disconnected. */
+  public void forget(Client client) {
+    clientEviction.forget(client);
+  }
+
+  /** Counts the memory of the clients that got a reply in this round. */
+  public void endOfRound() {
+    clientEviction.endOfRound();
+  }
+
+  /** The job that enforces {@code maxmemory-clients}. */
+  public Periodic clientEviction() {
+    return clientEviction;
+  }
+
+  /** The job that checks how full the Java heap is. */
+  public Periodic heapCheck() {
+    return heap;
+  }
+
+  /** The job that tells the keyspace how much room {@code maxmemory} leaves it. */
+  public Periodic roomCheck() {
+    return memory;
+  }
+
+  /** The job that enforces {@code timeout}. */
+  public Periodic idleClients() {
+    return new IdleClients(core.clients(), core.config().network);
+  }
+
+  /** Continues an eviction that a command had no time to finish. */
+  public Slice keyEviction() {
+    return memory;
+  }
+
+  public MemoryPeak memoryPeak() {
+    return memoryPeak;
+  }
+
+  /** MEMORY. */
+  public CommandGroup commands() {
+    return new MemoryCommands(memoryFacts, memoryPeak);
+  }
+
+  /**
+   * The Memory section of INFO.
+   *
+   * @param busBytes the memory of the cluster bus
+   */
+  public InfoSection infoSection(LongSupplier busBytes) {
+    return new MemoryInfo(
+            memoryFacts, memoryPeak, core.dataset().keyspace, core.config().memory, busBytes)
+        .section();
+  }
+
+  /** Applies the directives of memory and expiry, now and whenever they change. */
+  public void watchDirectives() {
+    new MemoryDirectives(core.config().memory, core.dataset().keyspace).watch(memory::limitChanged);
+  }
+}

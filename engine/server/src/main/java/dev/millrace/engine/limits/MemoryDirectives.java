@@ -1,0 +1,44 @@
+package dev.millrace.engine.limits;
+
+import dev.millrace.engine.config.MemorySettings;
+import dev.millrace.engine.keyspace.EvictionPolicy;
+import dev.millrace.engine.keyspace.Keyspace;
+import java.util.Objects;
+
+/**
+ * Puts the directives of memory and expiry into effect, at the start and when they change.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class MemoryDirectives {
+  private final MemorySettings settings;
+  private final Keyspace keyspace;
+
+  MemoryDirectives(MemorySettings settings, Keyspace keyspace) {
+    this.settings = settings;
+    this.keyspace = keyspace;
+  }
+
+  /**
+   * Has the keyspace do as they say, now and whenever one changes.
+   *
+   * @param limitChanged told of another {@code maxmemory}
+   */
+  void watch(Runnable limitChanged) {
+    settings.maxmemory.onChange(limitChanged::run);
+    settings.maxmemoryPolicy.onChange(this::apply);
+    settings.maxmemorySamples.onChange(this::apply);
+    settings.lfuLogFactor.onChange(this::apply);
+    settings.lfuDecayTime.onChange(this::apply);
+    settings.activeExpireEffort.onChange(this::apply);
+    apply();
+  }
+
+  private void apply() {
+    keyspace.evictionPolicy(
+        Objects.requireNonNull(EvictionPolicy.named(settings.maxmemoryPolicy.text())));
+    keyspace.evictionSamples(settings.maxmemorySamples.intValue());
+    keyspace.lfu(settings.lfuLogFactor.intValue(), settings.lfuDecayTime.intValue());
+    keyspace.activeExpireEffort(settings.activeExpireEffort.intValue());
+  }
+}

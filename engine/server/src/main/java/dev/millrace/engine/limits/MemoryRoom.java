@@ -1,0 +1,62 @@
+package dev.millrace.engine.limits;
+
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Loading;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What {@code maxmemory} leaves to the keyspace, for it is the limit of clients, backlog and
+ * scripts as well.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class MemoryRoom {
+  private final Config config;
+  private final ClientEviction clients;
+  private final LongSupplier otherBytes;
+  private final BooleanSupplier isReplica;
+  private final Loading loading;
+
+  /**
+   * The room beside these.
+   *
+   * @param otherBytes what the server itself takes of the limit
+   */
+  MemoryRoom(
+      Config config,
+      ClientEviction clients,
+      LongSupplier otherBytes,
+      BooleanSupplier isReplica,
+      Loading loading) {
+    this.config = config;
+    this.clients = clients;
+    this.otherBytes = otherBytes;
+    this.isReplica = isReplica;
+    this.loading = loading;
+  }
+
+  /** By what clients took when they were counted last. */
+  long bytes() {
+    // Asked before each command, and mostly there is no limit.
+    return config.memory.maxmemory.value() == 0 ? Long.MAX_VALUE : beside(clients.countedBytes());
+  }
+
+  /** By what they take now, but for what {@code running} has sent and is being carried out. */
+  long bytesWhile(@Nullable Client running) {
+    return beside(clients.countAgain(running));
+  }
+
+  private long beside(long clientBytes) {
+    long limit = limitBytes();
+    return limit == 0 ? Long.MAX_VALUE : Math.max(0, limit - clientBytes - otherBytes.getAsLong());
+  }
+
+  /** A replica's memory is its master's business, as a rule. */
+  private long limitBytes() {
+    boolean ignored = isReplica.getAsBoolean() && config.replication.replicaIgnoreMaxmemory.value();
+    return ignored || loading.isBlocking() ? 0 : config.memory.maxmemory.value();
+  }
+}

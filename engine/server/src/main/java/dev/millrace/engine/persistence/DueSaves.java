@@ -1,0 +1,62 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.engine.config.SavePoint;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Saves the dataset when a save point says so.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class DueSaves {
+  private static final Logger LOG = LoggerFactory.getLogger(DueSaves.class);
+  private static final long RETRY_MILLIS = 5_000;
+  private static final long SECOND_MILLIS = 1_000;
+
+  private final Supplier<List<SavePoint>> points;
+  private final RdbSaves saves;
+  private final LongSupplier changes;
+  private long retryMillis;
+
+  /**
+   * Saves by {@code points}.
+   *
+   * @param changes how often the dataset was changed in all
+   */
+  DueSaves(Supplier<List<SavePoint>> points, RdbSaves saves, LongSupplier changes) {
+    this.points = points;
+    this.saves = saves;
+    this.changes = changes;
+  }
+
+  /** Starts a save if one is due; whether it has. No snapshot may be running. */
+  boolean start(long nowMillis) {
+    if (nowMillis < retryMillis) {
+      return false;
+    }
+    long all = changes.getAsLong();
+    long elapsedSeconds = (nowMillis - saves.lastSaveMillis()) / SECOND_MILLIS;
+    SavePoint reached = reached(points.get(), all - saves.changesSaved(), elapsedSeconds);
+    if (reached == null) {
+      return false;
+    }
+    LOG.info("{} changes in {} seconds. Saving...", reached.changes(), reached.seconds());
+    saves.start(all, nowMillis, saved -> retryMillis = saved ? 0 : nowMillis + RETRY_MILLIS);
+    return true;
+  }
+
+  /** The first point that so many changes, unsaved for so long, have reached; or null. */
+  static @Nullable SavePoint reached(List<SavePoint> points, long unsaved, long elapsedSeconds) {
+    for (SavePoint point : points) {
+      if (unsaved >= point.changes() && elapsedSeconds > point.seconds()) {
+        return point;
+      }
+    }
+    return null;
+  }
+}

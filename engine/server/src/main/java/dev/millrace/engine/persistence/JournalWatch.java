@@ -1,0 +1,52 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.FailureListener;
+import dev.millrace.aof.FsyncPolicy;
+import dev.millrace.aof.JournalState;
+import dev.millrace.engine.config.PersistenceSettings;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What follows when the journal fares otherwise than before: the executor looks whether writes can
+ * go on, and a server that has promised to keep them stops if it cannot.
+ *
+ * <p>Threads: the journal's.
+ */
+final class JournalWatch implements FailureListener {
+  private static final Logger LOG = LoggerFactory.getLogger(JournalWatch.class);
+
+  private final PersistenceSettings settings;
+  private final BooleanSupplier isForReplicas;
+  private final Runnable wake;
+  private final Runnable onFatal;
+
+  /**
+   * Of one journal.
+   *
+   * @param isForReplicas whether nothing in its log is promised to clients
+   * @param wake has the executor look
+   */
+  JournalWatch(
+      PersistenceSettings settings,
+      BooleanSupplier isForReplicas,
+      Runnable wake,
+      Runnable onFatal) {
+    this.settings = settings;
+    this.isForReplicas = isForReplicas;
+    this.wake = wake;
+    this.onFatal = onFatal;
+  }
+
+  @Override
+  public void journalIs(JournalState state, String why) {
+    wake.run();
+    boolean always = DiskLogSettings.fsync(settings) == FsyncPolicy.ALWAYS;
+    if (state == JournalState.FAILED && always && !isForReplicas.getAsBoolean()) {
+      // What was promised cannot be kept, and the held replies must never leave.
+      LOG.error("the log cannot be written with appendfsync always: the server stops ({})", why);
+      onFatal.run();
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.AnnotatedLogException;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.recovery.RedisLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/**
+ * The log that BGREWRITEAOF writes with {@code appendonly no}, which nobody appends to. Its
+ * directory belongs to this server meanwhile.
+ *
+ * <p>Owned by: snapshot thread.
+ */
+final class LogAtRest implements LogOfOneBase.Opening {
+  private final Config config;
+  private final LogDirectories directories;
+  private final Path directory;
+  private boolean takenForThis;
+
+  /** The log of the directory that is set now. */
+  LogAtRest(Config config, LogDirectories directories) {
+    this.config = config;
+    this.directories = directories;
+    this.directory = config.persistence.logDirectory();
+  }
+
+  @Override
+  public SegmentedLog open() throws IOException {
+    takenForThis = directories.own(directory, Duration.ZERO);
+    boolean opened = false;
+    try {
+      SegmentedLog log = openOwned();
+      opened = true;
+      return log;
+    } finally {
+      if (!opened) {
+        closed();
+      }
+    }
+  }
+
+  private SegmentedLog openOwned() throws IOException {
+    String name = config.persistence.appendfilename.value();
+    if (RedisLog.isIn(directory, name)) {
+      OldLogs.putAside(directory, name);
+    }
+    try {
+      return DiskLogSettings.open(config, directory);
+    } catch (AnnotatedLogException e) {
+      OldLogs.putAside(directory, name);
+      return DiskLogSettings.open(config, directory);
+    }
+  }
+
+  @Override
+  public void closed() throws IOException {
+    if (takenForThis) {
+      takenForThis = false;
+      directories.leave(directory);
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.DirectoryInUseException;
+import dev.millrace.aof.FsyncPolicy;
+import dev.millrace.aof.LogOptions;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.StreamEvent;
+import dev.millrace.engine.config.ConfigException;
+import dev.millrace.engine.config.PersistenceSettings;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.pipeline.ReplyGate;
+
+/**
+ * Puts the directives of the log into effect when they change.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class LogDirectives {
+  private final PersistenceSettings settings;
+  private final DiskLog log;
+  private final LogKeeper keeper;
+  private final ReplicationStream stream;
+  private final ReplyGate gate;
+  private final AppendOnly appendOnly;
+  private final DatasetPosition position;
+  private final Loading loading;
+
+  LogDirectives(
+      PersistenceSettings settings,
+      DiskLog log,
+      LogKeeper keeper,
+      ReplicationStream stream,
+      ReplyGate gate,
+      AppendOnly appendOnly,
+      DatasetPosition position,
+      Loading loading) {
+    this.settings = settings;
+    this.log = log;
+    this.keeper = keeper;
+    this.stream = stream;
+    this.gate = gate;
+    this.appendOnly = appendOnly;
+    this.position = position;
+    this.loading = loading;
+  }
+
+  /** Sees to it that changes have effect; the log was opened by what is set now. */
+  void watch() {
+    settings.appendonly.onChange(this::turn);
+    settings.appendfsync.onChange(this::configure);
+    settings.aofRetentionSize.onChange(this::configure);
+    settings.aofRetentionTime.onChange(this::configure);
+    settings.aofSegmentSize.onChange(this::configure);
+    holdReplies();
+  }
+
+  private void holdReplies() {
+    gate.holdUntilDurable(DiskLogSettings.fsync(settings) == FsyncPolicy.ALWAYS);
+  }
+
+  private void configure() {
+    stream.segmentBytes(keeper.segmentBytes());
+    holdReplies();
+    LogOptions options = keeper.options();
+    SegmentedLog open = log.log();
+    if (open != null) {
+      // At once: a journal that waits for room on a full disk reads no event before there is some.
+      open.configure(options);
+    }
+    stream.control(StreamEvent.Kind.CONFIGURE, options);
+  }
+
+  /**
+   * Turned on, the log begins with a base of the present dataset. Turned off it goes on for
+   * replicas' sake; only a restart with the setting off does without it.
+   */
+  private void turn() throws ConfigException {
+    if (!settings.appendonly.value()) {
+      if (position.isDelayed()) {
+        throw new ConfigException("repl-apply-delay applies from the log: set that to 0 before");
+      }
+      appendOnly.turnedOff();
+      return;
+    }
+    if (loading.isBlocking()) {
+      throw new ConfigException("the dataset is being loaded: set appendonly when it is there");
+    }
+    try {
+      appendOnly.turnedOn();
+    } catch (DirectoryInUseException e) {
+      throw new ConfigException(String.valueOf(e.getMessage()));
+    }
+  }
+}

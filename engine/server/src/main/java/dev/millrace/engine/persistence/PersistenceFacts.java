@@ -1,0 +1,148 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.engine.admin.PersistenceStatus;
+import dev.millrace.engine.config.PersistenceSettings;
+import dev.millrace.engine.core.Dataset;
+import java.util.function.BooleanSupplier;
+
+/**
+ * What INFO tells of saves, bases and the log, in the terms of Redis's users.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class PersistenceFacts implements PersistenceStatus {
+  private final PersistenceSettings settings;
+  private final Dataset dataset;
+  private final Snapshots snapshots;
+  private final RdbSaves saves;
+  private final SaveRequests saveRequests;
+  private final Bases bases;
+  private final BaseRequests baseRequests;
+  private final LogKeeper keeper;
+  private final LogStarter logStarter;
+  private final BooleanSupplier replicasAwaitBase;
+
+  PersistenceFacts(
+      PersistenceSettings settings,
+      Dataset dataset,
+      Snapshots snapshots,
+      SaveRequests saveRequests,
+      BaseRequests baseRequests,
+      LogKeeper keeper,
+      LogStarter logStarter,
+      BooleanSupplier replicasAwaitBase) {
+    this.settings = settings;
+    this.dataset = dataset;
+    this.snapshots = snapshots;
+    this.saves = saveRequests.saves();
+    this.saveRequests = saveRequests;
+    this.bases = baseRequests.bases();
+    this.baseRequests = baseRequests;
+    this.keeper = keeper;
+    this.logStarter = logStarter;
+    this.replicasAwaitBase = replicasAwaitBase;
+  }
+
+  @Override
+  public long lastSaveMillis() {
+    return saves.lastSaveMillis();
+  }
+
+  @Override
+  public boolean isSaving() {
+    // To Redis's users the save of a full sync is one like any other.
+    return saveRequests.isSaving() || (bases.isTaking() && replicasAwaitBase.getAsBoolean());
+  }
+
+  @Override
+  public boolean lastSaveOk() {
+    return saves.lastOk();
+  }
+
+  @Override
+  public long lastSaveDurationMillis() {
+    return saves.lastDurationMillis();
+  }
+
+  @Override
+  public long saveStartedMillis() {
+    return saves.isSaving() ? saves.startedMillis() : baseStartedMillis();
+  }
+
+  @Override
+  public long keysProcessed() {
+    return snapshots.emittedEntries();
+  }
+
+  @Override
+  public long changesSinceSave() {
+    return saveRequests.changesSince();
+  }
+
+  @Override
+  public long saves() {
+    return saveRequests.count();
+  }
+
+  @Override
+  public long lastLoadKeys() {
+    return dataset.keysLoaded();
+  }
+
+  @Override
+  public long lastLoadKeysExpired() {
+    return dataset.keysExpiredInFile();
+  }
+
+  @Override
+  public boolean isLogOn() {
+    return settings.appendonly.value();
+  }
+
+  @Override
+  public boolean isTakingBase() {
+    return bases.isUnderWay()
+        || (baseRequests.isToCome() && saveRequests.isSavingFlush())
+        || (logStarter.isStartingForGood() && !snapshots.isRunning());
+  }
+
+  @Override
+  public boolean isBaseScheduled() {
+    return baseRequests.isToCome() || (logStarter.isStartingForGood() && snapshots.isRunning());
+  }
+
+  @Override
+  public long lastBaseDurationMillis() {
+    return bases.lastDurationMillis();
+  }
+
+  @Override
+  public long baseStartedMillis() {
+    return bases.isUnderWay() ? bases.startedMillis() : dataset.clock.getAsLong();
+  }
+
+  @Override
+  public boolean lastBaseOk() {
+    return !bases.lastFailed();
+  }
+
+  @Override
+  public long bases() {
+    return baseRequests.count();
+  }
+
+  @Override
+  public boolean lastLogWriteOk() {
+    return !keeper.isFailing();
+  }
+
+  @Override
+  public long logBytes() {
+    return keeper.bytes();
+  }
+
+  @Override
+  public long baseBytes() {
+    return keeper.baseBytes();
+  }
+}

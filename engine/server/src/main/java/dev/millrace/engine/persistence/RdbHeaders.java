@@ -1,0 +1,51 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.engine.config.Release;
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.pipeline.Clock;
+import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.snapshot.RdbHeader;
+
+/**
+ * What the RDB files that this server writes say of themselves: by whom, when, and of which place
+ * in which history.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class RdbHeaders {
+  private final Clock clock;
+  private final Keyspace keyspace;
+  private final ReplicationStream stream;
+  private final DatasetPosition position;
+
+  /** For files of {@code keyspace}. */
+  RdbHeaders(Clock clock, Keyspace keyspace, ReplicationStream stream, DatasetPosition position) {
+    this.clock = clock;
+    this.keyspace = keyspace;
+    this.stream = stream;
+    this.position = position;
+  }
+
+  /** Of a base of the log, after which the stream goes on at {@code offset}. */
+  RdbHeader ofBase(long offset) {
+    return at(offset, true);
+  }
+
+  /** Of a file that stands for itself. */
+  RdbHeader ofFile(long offset) {
+    return at(offset, false);
+  }
+
+  private RdbHeader at(long offset, boolean isBase) {
+    return new RdbHeader(
+        Release.REDIS,
+        clock.getAsLong() / 1000,
+        keyspace.usedBytes(),
+        new RdbHeader.ReplicationPoint(
+            position.history().id().toString(),
+            offset,
+            // Our own stream selects anew where a base is; a master's does not know of our bases.
+            stream.isFollowing() ? position.database() : 0),
+        isBase);
+  }
+}

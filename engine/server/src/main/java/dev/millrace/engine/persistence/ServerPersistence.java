@@ -1,0 +1,80 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.engine.admin.Persistence;
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.pipeline.Slice;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * SAVE, BGSAVE and BGREWRITEAOF: one snapshot at a time, the rest waits, and saves come first.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class ServerPersistence implements Persistence, Slice {
+  private final Call call;
+  private final LongSupplier clockMillis;
+  private final Snapshots snapshots;
+  private final RdbSaves saves;
+  private final SaveRequests saveRequests;
+  private final BaseRequests baseRequests;
+  private final LogStarter logStarter;
+
+  ServerPersistence(
+      Call call,
+      LongSupplier clockMillis,
+      Snapshots snapshots,
+      RdbSaves saves,
+      SaveRequests saveRequests,
+      BaseRequests baseRequests,
+      LogStarter logStarter) {
+    this.call = call;
+    this.clockMillis = clockMillis;
+    this.snapshots = snapshots;
+    this.saves = saves;
+    this.saveRequests = saveRequests;
+    this.baseRequests = baseRequests;
+    this.logStarter = logStarter;
+  }
+
+  @Override
+  public Answer save(boolean mayWait, Consumer<Boolean> ended) {
+    return saveRequests.add(mayWait, ended, clockMillis.getAsLong());
+  }
+
+  @Override
+  public Answer takeBase() {
+    if (baseRequests.isUnderWay() || logStarter.isStartingForGood()) {
+      return Answer.ALREADY;
+    }
+    // In the midst of a transaction the dataset is ahead of the stream: a base cut there would hold
+    // what the stream after it says again.
+    boolean inTransaction = call.client().isExecuting();
+    boolean atOnce = !snapshots.isRunning() && !inTransaction && baseRequests.mayTakeBase();
+    baseRequests.add();
+    if (atOnce) {
+      run(clockMillis.getAsLong());
+    }
+    return atOnce ? Answer.STARTED : Answer.SCHEDULED;
+  }
+
+  /** FLUSHALL is about to delete everything. */
+  void flushingAll() {
+    saveRequests.flushingAll();
+  }
+
+  @Override
+  public long lastSaveMillis() {
+    return saves.lastSaveMillis();
+  }
+
+  /** Starts what waits, once nothing is under way. */
+  @Override
+  public boolean run(long nowMillis) {
+    saveRequests.saveWhatWasFlushed();
+    if (!snapshots.isRunning() && !saveRequests.startNext(nowMillis)) {
+      baseRequests.startNext(nowMillis);
+    }
+    return false;
+  }
+}

@@ -1,0 +1,301 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.FsyncPolicy;
+import dev.millrace.aof.JournalState;
+import dev.millrace.engine.admin.InfoSection;
+import dev.millrace.engine.admin.Persistence;
+import dev.millrace.engine.admin.PersistenceInfo;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.PersistenceSettings;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.pipeline.ReplyGate;
+import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.pipeline.Slice;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The entry of this package: the AOF, snapshots and saves of one server.
+ *
+ * <p>Owned by: executor thread, except where a method says otherwise.
+ */
+public final class Storage implements LogAtShutdown {
+  private final Core core;
+  private final LogDirectories directories;
+  private final StreamStore store;
+  private final Snapshots snapshots;
+  private final Bases bases;
+  private final DigestsAtOffset digests;
+  private final LogKeeper keeper;
+  private final LogRenewal renewal;
+  private final LogStarter starter;
+  private final KeptLog keptLog;
+  private final SaveRequests saveRequests;
+  private final BaseRequests baseRequests;
+  private final ServerPersistence persistence;
+  private final UnloggedKeys unlogged;
+
+  /**
+   * Touches no file and starts no thread.
+   *
+   * @param fatal ends the server when the AOF cannot keep what was promised
+   */
+  public Storage(Core core, Runnable fatal) {
+    this.core = core;
+    Config config = core.config();
+    Dataset dataset = core.dataset();
+    RequestRing requests = core.requests();
+    directories = new LogDirectories(config);
+    store = new StreamStore(config, offset -> requests.wake());
+    DatasetPosition position = store.position();
+    DiskLog disk = store.log();
+
+    RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, store.stream(), position);
+    snapshots =
+        new Snapshots(
+            dataset.keyspace, requests, () -> SnapshotSettings.options(config.persistence));
+    snapshots.libraries(core.scripts().libraries()::sources);
+    bases = new Bases(snapshots, position::cut, headers::ofBase);
+    RdbSaves saves =
+        new RdbSaves(
+            snapshots,
+            config.persistence::rdbFile,
+            () -> headers.ofFile(position.offset()),
+            core.startedMillis());
+    digests =
+        new DigestsAtOffset(
+            snapshots,
+            position::offset,
+            config.persistence::directory,
+            headers::ofFile,
+            config.server.databases.intValue());
+
+    keeper =
+        new LogKeeper(
+            config,
+            disk,
+            store.backlog(),
+            store.stream(),
+            () -> dataset.dispatching.serving().flushEffects());
+    disk.reportFailuresTo(
+        new JournalWatch(config.persistence, keeper::isForReplicas, requests::wake, fatal));
+    renewal =
+        new LogRenewal(
+            keeper,
+            disk,
+            snapshots,
+            headers::ofBase,
+            position::history,
+            () -> position.diverged(false));
+    starter =
+        new LogStarter(
+            keeper,
+            disk,
+            new LogPlaces(config, directories, position::history),
+            requests,
+            () -> snapshots.isRunning() || renewal.isUnderWay() || core.loading().isUnderWay());
+    keptLog = new LogForStart(config.persistence.appendonly, keeper, starter);
+
+    saveRequests = new SaveRequests(config.persistence, dataset.call, snapshots, saves);
+    baseRequests =
+        new BaseRequests(
+            keeper,
+            disk,
+            bases,
+            () -> new LogAtRest(config, directories),
+            position::history,
+            position::mayTakeBase);
+    persistence =
+        new ServerPersistence(
+            dataset.call, dataset.clock, snapshots, saves, saveRequests, baseRequests, starter);
+    unlogged = new UnloggedKeys(baseRequests);
+  }
+
+  /** The replication stream, with its backlog and its AOF. */
+  public StreamStore store() {
+    return store;
+  }
+
+  /** The AOF directories that this server has locked. Any thread. */
+  public LogDirectories directories() {
+    return directories;
+  }
+
+  public Snapshots snapshots() {
+    return snapshots;
+  }
+
+  public Bases bases() {
+    return bases;
+  }
+
+  public DigestsAtOffset digests() {
+    return digests;
+  }
+
+  public LogKeeper keeper() {
+    return keeper;
+  }
+
+  public LogRenewal renewal() {
+    return renewal;
+  }
+
+  /** The AOF that the next start reads. */
+  public KeptLog keptLog() {
+    return keptLog;
+  }
+
+  /** SAVE, BGSAVE and BGREWRITEAOF. */
+  public Persistence persistence() {
+    return persistence;
+  }
+
+  /** Starts an AOF for the sake of replicas, unless one is running or starting. */
+  public void startLogForReplicas() {
+    starter.startForReplicas();
+  }
+
+  /** Whether {@code appendonly} was turned on and its AOF has not started yet. */
+  public boolean isStartingLog() {
+    return starter.isStartingForGood();
+  }
+
+  /** Whether a base waits only for the dataset to reach a place where one can be taken. */
+  public boolean isBaseReadyToStart() {
+    return baseRequests.isToCome() && !snapshots.isRunning();
+  }
+
+  /** Whether a snapshot is running that is not a save to the RDB file. */
+  public boolean isWritingBase() {
+    return snapshots.isRunning() && !saveRequests.saves().isSaving();
+  }
+
+  /** Whether writes are refused because the last save failed. */
+  public boolean lastSaveForbidsWrites() {
+    return saveRequests.forbidWrites();
+  }
+
+  /** FLUSHALL is about to delete everything. */
+  public void flushingAll() {
+    persistence.flushingAll();
+  }
+
+  /** DEBUG POPULATE has made keys that are not in the stream. */
+  public void populated() {
+    unlogged.made();
+  }
+
+  @Override
+  public boolean isComplete() {
+    return starter.isLogComplete() && !renewal.hasFailed();
+  }
+
+  @Override
+  public boolean isBaseAwaited() {
+    return unlogged.areBeingKept() || renewal.isUnderWay();
+  }
+
+  /** The work under way: the running snapshot, and an AOF that is being started or renewed. */
+  public List<Slice> runningWork() {
+    return List.of(snapshots, renewal, starter);
+  }
+
+  /** Starts the saves and bases that were requested while a snapshot was running. */
+  public Slice waitingWork() {
+    return persistence;
+  }
+
+  /** The job that sets how promptly the journal writes. */
+  public Periodic journalPacing() {
+    PersistenceSettings settings = core.config().persistence;
+    return now -> store.paceJournal(DiskLogSettings.fsync(settings) == FsyncPolicy.ALWAYS);
+  }
+
+  /** The job that starts the snapshots that save points and the growth of the AOF call for. */
+  public Periodic dueSnapshots() {
+    PersistenceSettings settings = core.config().persistence;
+    Dataset dataset = core.dataset();
+    return new DueSnapshots(
+        snapshots,
+        core.loading(),
+        settings.appendonly::value,
+        new DueSaves(settings.save::value, saveRequests.saves(), dataset.call::changesTotal),
+        new DueBases(
+            settings,
+            store.log(),
+            dataset.keyspace,
+            store.position()::offset,
+            bases,
+            baseRequests,
+            persistence));
+  }
+
+  /**
+   * The Persistence section of INFO.
+   *
+   * @param replicasAwaitBase whether a full sync waits for the base that is being taken
+   */
+  public InfoSection infoSection(BooleanSupplier replicasAwaitBase) {
+    PersistenceFacts facts =
+        new PersistenceFacts(
+            core.config().persistence,
+            core.dataset(),
+            snapshots,
+            saveRequests,
+            baseRequests,
+            keeper,
+            starter,
+            replicasAwaitBase);
+    return new PersistenceInfo(facts, core.loading()::status, core.dataset().keyspace, core.clock())
+        .section();
+  }
+
+  /** Applies the directives of the AOF, now and whenever they change. */
+  public void watchDirectives(ReplyGate gate) {
+    PersistenceSettings settings = core.config().persistence;
+    AppendOnly appendOnly =
+        new AppendOnly(
+            settings,
+            core.dataset().call,
+            snapshots,
+            directories,
+            keeper,
+            starter,
+            persistence,
+            baseRequests);
+    new LogDirectives(
+            settings,
+            store.log(),
+            keeper,
+            store.stream(),
+            gate,
+            appendOnly,
+            store.position(),
+            core.loading())
+        .watch();
+  }
+
+  /**
+   * Cancels the running snapshot and ends the AOF where the stream ends. If another AOF is about to
+   * replace it, that is the one to end. Any thread but the executor, which still runs.
+   */
+  public void stop() throws InterruptedException {
+    ExecutorCalls executor = new ExecutorCalls(core.requests());
+    executor.run(snapshots::cancel);
+    executor.run(starter::end);
+    while (executor.call(() -> renewal.isAtWork() || starter.isAtWork())) {
+      if (store.log().state() == JournalState.DISK_FULL) {
+        // No space will appear while we wait.
+        store.log().giveUp();
+      }
+      TimeUnit.MILLISECONDS.sleep(1);
+    }
+    executor.run(keeper::end);
+    store.awaitDrained(executor::submit);
+  }
+}

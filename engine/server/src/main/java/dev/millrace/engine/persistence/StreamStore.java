@@ -1,0 +1,139 @@
+package dev.millrace.engine.persistence;
+
+import com.lmax.disruptor.EventHandler;
+import dev.millrace.aof.DurableListener;
+import dev.millrace.aof.JournalState;
+import dev.millrace.backlog.AdaptiveWaitStrategy;
+import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.Pace;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.StreamEvent;
+import dev.millrace.backlog.StreamRing;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.pipeline.ReplicationStream;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replication stream and where it is stored: backlog, stream ring, journal and AOF.
+ *
+ * <p>Threads: built and started by one thread, then owned by the thread that appends.
+ */
+public final class StreamStore {
+  private static final Logger LOG = LoggerFactory.getLogger(StreamStore.class);
+
+  private static final int RING_EVENTS = 4096;
+  private static final int BLOCK_BYTES = 1 << 20;
+  private static final long BACKLOG_BYTES_MAX = 256L << 20;
+  private static final long JOURNAL_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** How late the journal may write what no client waits for; waking it every round costs more. */
+  private static final long JOURNAL_NAP_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+  private final Backlog backlog;
+  private final DiskLog log;
+  private final StreamRing ring;
+  private final Pace journalPace;
+  private final ReplicationStream stream;
+  private final DatasetPosition position;
+
+  /** An empty stream at offset 0; no thread runs yet. */
+  public StreamStore(Config config, DurableListener whenDurable) {
+    backlog =
+        new Backlog(0, config.replication.replBacklogSize.value(), BLOCK_BYTES, BACKLOG_BYTES_MAX);
+    config.replication.replBacklogSize.onChange(
+        () -> backlog.retain(config.replication.replBacklogSize.value()));
+    log = new DiskLog(backlog, whenDurable);
+    ring =
+        new StreamRing(
+            RING_EVENTS,
+            new AdaptiveWaitStrategy(JOURNAL_IDLE_NANOS),
+            (thread, event, failure) -> LOG.error("{} failed at {}", thread, event, failure));
+    journalPace = ring.addConsumer("journal", log);
+    stream =
+        new ReplicationStream(
+            backlog,
+            ring,
+            config.server.databases.intValue(),
+            config.persistence.aofSegmentSize.value());
+    position = new DatasetPosition(stream);
+  }
+
+  public ReplicationStream stream() {
+    return stream;
+  }
+
+  public Backlog backlog() {
+    return backlog;
+  }
+
+  public DiskLog log() {
+    return log;
+  }
+
+  public DatasetPosition position() {
+    return position;
+  }
+
+  /**
+   * Adds a reader of the stream beside the journal, on a thread of that name. Before {@link
+   * #start}.
+   */
+  public Pace addConsumer(String threadName, EventHandler<StreamEvent> consumer) {
+    return ring.addConsumer(threadName, consumer);
+  }
+
+  /** The stream continues where an earlier run left it. Before anything is appended. */
+  public void resume(ReplicationHistory history, long offset) {
+    position.history(history);
+    stream.restartAt(offset, 0);
+    stream.forgetSelected();
+    backlog.handOver();
+  }
+
+  /** Starts the journal and the other consumers. The next thread that appends owns the stream. */
+  public void start() {
+    ring.start();
+    backlog.handOver();
+  }
+
+  /**
+   * Sets how promptly the journal takes what is published.
+   *
+   * @param awaited whether clients wait until their writes are durable
+   */
+  void paceJournal(boolean awaited) {
+    journalPace.napNanos(awaited ? 0 : JOURNAL_NAP_NANOS);
+  }
+
+  /**
+   * Waits until all consumers have taken all that was published, or the AOF has failed.
+   *
+   * @param executor runs a task on the thread that appends
+   */
+  public void awaitDrained(Consumer<Runnable> executor) throws InterruptedException {
+    CompletableFuture<Boolean> drained;
+    do {
+      CompletableFuture<Boolean> asked = new CompletableFuture<>();
+      executor.accept(() -> asked.complete(stream.isDrained()));
+      drained = asked;
+      if (log.state() == JournalState.DISK_FULL) {
+        // No space will appear while we wait: what is not written stays unwritten, and is reported.
+        log.giveUp();
+      }
+      TimeUnit.MILLISECONDS.sleep(1);
+    } while (!drained.join() && log.state() != JournalState.FAILED);
+  }
+
+  /** Ends the threads and releases memory and files; the executor has ended. */
+  public void close() throws IOException {
+    ring.close();
+    log.close();
+    stream.close();
+    backlog.close();
+  }
+}

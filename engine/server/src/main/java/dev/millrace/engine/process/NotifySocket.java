@@ -1,0 +1,78 @@
+package dev.millrace.engine.process;
+
+import dev.millrace.backlog.SystemCall;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The socket on which systemd hears its services: a Unix one for datagrams, which Java does not
+ * have. A name that begins with {@code @} is an abstract one, of no file.
+ *
+ * <pre>
+ *   0          2                                       110
+ *   | family   | name, with a zero byte for the @ ...   |     sockaddr_un(7)
+ * </pre>
+ *
+ * <p>Any thread.
+ *
+ * @param name what {@code NOTIFY_SOCKET} says
+ */
+record NotifySocket(String name) {
+  private static final int AF_UNIX = 1;
+  private static final int SOCK_DGRAM = 2;
+  private static final int SOCK_CLOEXEC = 0x80000;
+  private static final int MSG_NOSIGNAL = 0x4000;
+  private static final int NAME_OFFSET = 2;
+  private static final int NAME_BYTES_MAX = 107;
+
+  /** Sends lines of {@code NAME=value}. */
+  void send(String lines) throws IOException {
+    byte[] address = name.getBytes(StandardCharsets.UTF_8);
+    boolean isAbstract = name.startsWith("@");
+    if (!isAbstract && !name.startsWith("/") || address.length > NAME_BYTES_MAX) {
+      throw new IOException("'" + name + "' names no Unix socket");
+    }
+    if (isAbstract) {
+      address[0] = 0;
+    }
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment to = arena.allocate(NAME_OFFSET + NAME_BYTES_MAX + 1L, Short.BYTES);
+      to.set(ValueLayout.JAVA_SHORT, 0, (short) AF_UNIX);
+      MemorySegment.copy(address, 0, to, ValueLayout.JAVA_BYTE, NAME_OFFSET, address.length);
+      // The name of a file ends with a zero byte, an abstract one with its length.
+      long addressBytes = (long) NAME_OFFSET + address.length + (isAbstract ? 0 : 1);
+      byte[] content = lines.getBytes(StandardCharsets.UTF_8);
+      MemorySegment message = arena.allocateFrom(ValueLayout.JAVA_BYTE, content);
+      long socket = checked(Calls.SOCKET.call(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC));
+      try {
+        checked(
+            Calls.SENDTO.call(
+                socket,
+                message.address(),
+                content.length,
+                MSG_NOSIGNAL,
+                to.address(),
+                addressBytes));
+      } finally {
+        Calls.CLOSE.call(socket);
+      }
+    }
+  }
+
+  private long checked(long result) throws IOException {
+    if (result < 0) {
+      throw new IOException(name + ": " + SystemCall.describe(result));
+    }
+    return result;
+  }
+
+  /** Bound when somebody wants to hear of us. */
+  private static final class Calls {
+    static final SystemCall SOCKET = SystemCall.returningInt("socket");
+    static final SystemCall SENDTO = SystemCall.returningLong("sendto");
+    static final SystemCall CLOSE = SystemCall.returningInt("close");
+  }
+}

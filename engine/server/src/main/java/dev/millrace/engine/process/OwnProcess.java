@@ -1,0 +1,103 @@
+package dev.millrace.engine.process;
+
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.SystemMemory;
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The entry of this package: a server that has the process to itself, as the operating system and a
+ * service manager see it.
+ *
+ * <p>Threads: the main thread, and the one that runs the shutdown hook.
+ */
+public final class OwnProcess {
+  /** The system property that says that the process, and so its server log, is Millrace's own. */
+  public static final String OWN_PROCESS = "millrace.process";
+
+  /** The system property that limits the server log to errors. */
+  public static final String QUIET = "millrace.quiet";
+
+  private static final Logger LOG = LoggerFactory.getLogger(OwnProcess.class);
+
+  private final Config config;
+  private final Supervision supervision;
+  private volatile boolean ready;
+
+  private OwnProcess(Config config, Supervision supervision) {
+    this.config = config;
+    this.supervision = supervision;
+  }
+
+  /** Logs every error that ends a thread, and ends the process when the Java heap is exhausted. */
+  public static void watchThreads() {
+    Thread.setDefaultUncaughtExceptionHandler(
+        new LostThread(() -> Runtime.getRuntime().halt(LostThread.EXIT_STATUS)));
+  }
+
+  /**
+   * Opens the server log, writes its first lines, and tells the service manager of the start.
+   *
+   * @throws IOException when the file of {@code logfile} cannot be written
+   */
+  public static OwnProcess begin(Config config) throws IOException {
+    StopSignals.ignoreOthers();
+    ServerLogSettings.apply(config);
+    Banner.log(config);
+    config.remarks().forEach(LOG::info);
+    warnOfLimit(config);
+    return new OwnProcess(
+        config, Supervision.begin(config.server.supervised.value(), System.getenv()));
+  }
+
+  /** The system ends a process that grows beyond its group's limit, without a word. */
+  private static void warnOfLimit(Config config) {
+    long limit = SystemMemory.HERE.groupBytes();
+    if (limit != Long.MAX_VALUE
+        && config.mode().keepsData()
+        && config.memory.maxmemory.value() == 0) {
+      LOG.warn(
+          "maxmemory is not set, and this container or service is killed at {} MB: set maxmemory,"
+              + " for instance to 60%",
+          limit >> 20);
+    }
+  }
+
+  public Supervision supervision() {
+    return supervision;
+  }
+
+  /** From now on each line of the server log shows the role. */
+  public void showRole(BooleanSupplier isReplica) {
+    ServerLogSettings.role(config.mode(), isReplica);
+  }
+
+  /**
+   * The port is open and the dataset loaded.
+   *
+   * @param isLinked whether a replica has synchronized with its master; called by another thread
+   */
+  public void ready(boolean isReplica, BooleanSupplier isLinked) {
+    ready = true;
+    PidFile.write(config);
+    supervision.ready(isReplica, isLinked);
+    if (config.server.daemonize.value()) {
+      LOG.warn("daemonize has no effect: whoever starts the server may send it to the background");
+    }
+  }
+
+  /** The server is about to stop. */
+  public void stopping() {
+    supervision.ending();
+  }
+
+  /** The server has stopped. */
+  public void stopped() throws IOException {
+    if (ready) {
+      PidFile.delete(config);
+      LOG.info("Millrace is now ready to exit, bye bye...");
+    }
+  }
+}

@@ -1,0 +1,86 @@
+package dev.millrace.engine.process;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.Configurator;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
+import ch.qos.logback.core.spi.ContextAwareBase;
+import dev.millrace.engine.config.ServerSettings.LogLevel;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What Logback is told in a process of Millrace's own where nobody tells it otherwise by {@code
+ * -Dlogback.configurationFile}: to the standard output, as Redis does without {@code logfile}; the
+ * libraries speak only of trouble. As code, for reading the same from XML takes a tenth of a second
+ * of each start.
+ *
+ * <p>Logback finds it in every application that has this module on its class path, and is told
+ * there to look further.
+ */
+public final class StandardOutputLog extends ContextAwareBase implements Configurator {
+  @Override
+  public ExecutionStatus configure(LoggerContext context) {
+    if (!Boolean.getBoolean(OwnProcess.OWN_PROCESS)
+        || System.getProperty("logback.configurationFile") != null) {
+      return ExecutionStatus.INVOKE_NEXT_IF_ANY;
+    }
+    ServerLogLayout line = new ServerLogLayout();
+    line.setContext(context);
+    line.start();
+    LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
+    encoder.setContext(context);
+    encoder.setLayout(line);
+    encoder.start();
+    ConsoleAppender<ILoggingEvent> out = new ConsoleAppender<>();
+    out.setContext(context);
+    out.setName("OUT");
+    out.setEncoder(encoder);
+    out.start();
+    boolean quiet = Boolean.getBoolean(OwnProcess.QUIET);
+    context.getLogger("dev.millrace").setLevel(quiet ? Level.ERROR : Level.INFO);
+    // It would tell of each client that does not wait for our farewell.
+    context.getLogger("io.netty.handler.ssl").setLevel(Level.ERROR);
+    // Nor is each voter that is away for a while news.
+    context.getLogger("org.apache.ratis").setLevel(Level.ERROR);
+    ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+    root.setLevel(Level.WARN);
+    root.addAppender(out);
+    ServerLogSettings.areInForce();
+    return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
+
+  /** {@code loglevel}. */
+  static void setLevel(LogLevel level) {
+    context()
+        .getLogger("dev.millrace")
+        .setLevel(
+            switch (level) {
+              case DEBUG, VERBOSE -> Level.DEBUG;
+              case NOTICE -> Level.INFO;
+              case WARNING -> Level.WARN;
+            });
+  }
+
+  /**
+   * {@code logfile}: from now on the log is there.
+   *
+   * @throws IOException when the file cannot be written
+   */
+  static void moveTo(Path file) throws IOException {
+    ServerLogFile appender = new ServerLogFile(file, new ServerLogLayout());
+    appender.setContext(context());
+    appender.start();
+    ch.qos.logback.classic.Logger root = context().getLogger(Logger.ROOT_LOGGER_NAME);
+    root.detachAndStopAllAppenders();
+    root.addAppender(appender);
+  }
+
+  private static LoggerContext context() {
+    return (LoggerContext) LoggerFactory.getILoggerFactory();
+  }
+}

@@ -1,0 +1,118 @@
+package dev.millrace.engine.process;
+
+import dev.millrace.engine.admin.Lifecycle;
+import dev.millrace.engine.config.ServerSettings;
+import dev.millrace.engine.config.ShutdownMode;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What SIGTERM and SIGINT do to a running server: they ask for the end as SHUTDOWN does, by {@code
+ * shutdown-on-sigterm} and {@code shutdown-on-sigint}. So SHUTDOWN ABORT can take it back, and a
+ * server whose dataset cannot be saved goes on. Who insists by a second SIGINT has it end at once.
+ *
+ * <p>Threads: the JVM's, one for each signal that arrives.
+ */
+public final class StopSignals {
+  private static final Logger LOG = LoggerFactory.getLogger(StopSignals.class);
+  private static final long SCRIPT_SECONDS = 1;
+
+  private final ServerSettings settings;
+  private final Lifecycle lifecycle;
+  private final Consumer<Runnable> executor;
+  private final Runnable endScript;
+  private final Consumer<Boolean> ending;
+
+  /** From a signal until what it asked for has failed or was taken back. */
+  private final AtomicBoolean asked = new AtomicBoolean();
+
+  /**
+   * For the server of these.
+   *
+   * @param executor runs something on the executor's thread, as soon as that has time
+   * @param endScript ends a script that goes on and on
+   * @param ending tells the next server whether it may wait for our directories; does file I/O
+   */
+  public StopSignals(
+      ServerSettings settings,
+      Lifecycle lifecycle,
+      Consumer<Runnable> executor,
+      Runnable endScript,
+      Consumer<Boolean> ending) {
+    this.settings = settings;
+    this.lifecycle = lifecycle;
+    this.executor = executor;
+    this.endScript = endScript;
+    this.ending = ending;
+  }
+
+  /**
+   * A closed terminal ends no server, as little as an alarm that somebody has set: Redis ignores
+   * both. The other signals are the JVM's (SIGQUIT has it print its threads), or end the process as
+   * they end Redis.
+   */
+  static void ignoreOthers() {
+    ProcessSignal.ignore("HUP");
+    ProcessSignal.ignore("ALRM");
+  }
+
+  /** From now on the signals are heeded so; until then they end the process. */
+  public void heed() {
+    ProcessSignal.heed("TERM", () -> end("SIGTERM", settings.shutdownOnSigterm.value()));
+    ProcessSignal.heed(
+        "INT",
+        () -> {
+          if (asked.get()) {
+            LOG.warn("You insist... exiting now.");
+            System.exit(1);
+          }
+          end("SIGINT", settings.shutdownOnSigint.value());
+        });
+  }
+
+  /** What a signal asks for. */
+  public void end(String signal, Set<ShutdownMode> modes) {
+    LOG.warn("Received {} scheduling shutdown...", signal);
+    asked.set(true);
+    end(modes, () -> asked.set(false));
+  }
+
+  /**
+   * Asks for the end, and waits until the executor has begun with it, for a time.
+   *
+   * @param goesOn told on the executor's thread when it does not end, after all
+   */
+  public void end(Set<ShutdownMode> modes, Runnable goesOn) {
+    ending.accept(true);
+    Boolean save = modes.contains(ShutdownMode.SAVE) ? Boolean.TRUE : null;
+    Lifecycle.Shutdown how =
+        new Lifecycle.Shutdown(
+            modes.contains(ShutdownMode.NOSAVE) ? Boolean.FALSE : save,
+            modes.contains(ShutdownMode.NOW),
+            modes.contains(ShutdownMode.FORCE));
+    CountDownLatch begun = new CountDownLatch(1);
+    executor.accept(() -> {
+      begun.countDown();
+      lifecycle.shutdown(
+          how,
+          reason -> {
+            goesOn.run();
+            // The executor must not wait for a file.
+            new Thread(() -> ending.accept(false), "goes-on").start();
+          });
+    });
+    try {
+      if (!begun.await(SCRIPT_SECONDS, TimeUnit.SECONDS)) {
+        // Most likely it is a script that goes on and on.
+        endScript.run();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

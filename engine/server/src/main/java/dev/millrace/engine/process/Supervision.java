@@ -1,0 +1,180 @@
+package dev.millrace.engine.process;
+
+import dev.millrace.backlog.SystemCall;
+import dev.millrace.engine.config.ServerSettings.Supervised;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Whoever has started the process and waits to hear how it gets on ({@code supervised}). systemd is
+ * told by datagrams, and as long as a start or an end takes it is asked for more time, for a large
+ * dataset takes longer than its patience. upstart waits for the process to stop itself.
+ *
+ * <p>Any thread; what is sent leaves by a thread of its own.
+ */
+public final class Supervision {
+  /** Nobody waits. */
+  public static final Supervision NONE = new Supervision(Supervised.NO, null);
+
+  private static final Logger LOG = LoggerFactory.getLogger(Supervision.class);
+  private static final int SIGSTOP = 19;
+  private static final int LOOK_SECONDS = 1;
+  private static final int EXTEND_EVERY_SECONDS = 10;
+  private static final String MORE_TIME =
+      "EXTEND_TIMEOUT_USEC=" + TimeUnit.SECONDS.toMicros(3L * EXTEND_EVERY_SECONDS);
+
+  private final Supervised by;
+  private final @Nullable NotifySocket systemd;
+  private final @Nullable ScheduledThreadPoolExecutor thread;
+
+  /** Whether something is under way that may take longer than systemd waits. */
+  private volatile boolean busy;
+
+  private Supervision(Supervised by, @Nullable NotifySocket systemd) {
+    this.by = by;
+    this.systemd = systemd;
+    this.thread =
+        systemd == null
+            ? null
+            : new ScheduledThreadPoolExecutor(
+                1, Thread.ofPlatform().daemon().name("supervision").factory());
+  }
+
+  private void start() {
+    takesTime("STATUS=Millrace is loading...");
+    if (thread != null) {
+      var _ =
+          thread.scheduleWithFixedDelay(
+              this::extend, EXTEND_EVERY_SECONDS, EXTEND_EVERY_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+
+  /** Finds out who waits, as the setting and the environment say, and tells of the start. */
+  static Supervision begin(Supervised wanted, Map<String, String> environment) {
+    String socket = environment.get("NOTIFY_SOCKET");
+    boolean hasUpstart = environment.containsKey("UPSTART_JOB");
+    return switch (wanted) {
+      case NO -> NONE;
+      case AUTO -> hasUpstart ? upstart() : socket != null ? systemd(socket) : NONE;
+      case UPSTART -> {
+        if (!hasUpstart) {
+          LOG.warn("upstart supervision requested, but UPSTART_JOB not found!");
+        }
+        yield hasUpstart ? upstart() : NONE;
+      }
+      case SYSTEMD -> {
+        if (socket == null) {
+          LOG.warn("systemd supervision error: NOTIFY_SOCKET not found!");
+        }
+        yield socket == null ? NONE : systemd(socket);
+      }
+    };
+  }
+
+  private static Supervision upstart() {
+    return new Supervision(Supervised.UPSTART, null);
+  }
+
+  private static Supervision systemd(String socket) {
+    LOG.info(
+        "Supervised by systemd. Please make sure you set appropriate values for TimeoutStartSec and"
+            + " TimeoutStopSec in your service unit.");
+    Supervision supervision = new Supervision(Supervised.SYSTEMD, new NotifySocket(socket));
+    supervision.start();
+    return supervision;
+  }
+
+  /** Who it is, as INFO says it. */
+  public String name() {
+    return by.name().toLowerCase(Locale.ROOT);
+  }
+
+  /**
+   * The port is open and the dataset loaded.
+   *
+   * @param isReplica whether there is a master
+   * @param isLinked whether its dataset has come; asked by the thread of this
+   */
+  void ready(boolean isReplica, BooleanSupplier isLinked) {
+    busy = false;
+    if (by == Supervised.UPSTART) {
+      LOG.info("supervised by upstart, will stop to signal readiness.");
+      SystemCall.returningInt("kill").call(ProcessHandle.current().pid(), SIGSTOP);
+    } else if (isReplica) {
+      tell(
+          "READY=1\nSTATUS=Ready to accept connections in read-only mode. Waiting for MASTER <->"
+              + " REPLICA sync");
+      awaitSync(isLinked);
+    } else {
+      tell("READY=1\nSTATUS=Ready to accept connections");
+    }
+  }
+
+  private void awaitSync(BooleanSupplier isLinked) {
+    if (thread != null) {
+      var _ = thread.schedule(() -> synced(isLinked), LOOK_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+
+  private void synced(BooleanSupplier isLinked) {
+    if (!isLinked.getAsBoolean()) {
+      awaitSync(isLinked);
+    } else if (!busy) {
+      tell(
+          "STATUS=MASTER <-> REPLICA sync: Finished with success. Ready to accept connections in"
+              + " read-write mode.");
+    }
+  }
+
+  /** The end has begun with a snapshot. */
+  public void saving() {
+    takesTime("STATUS=Saving the final RDB snapshot");
+  }
+
+  /** There is no end after all. */
+  public void staysOn() {
+    busy = false;
+    tell("STATUS=Error trying to save the DB, can't exit.");
+  }
+
+  /** The process ends. */
+  void ending() {
+    takesTime("STOPPING=1");
+  }
+
+  private void takesTime(String first) {
+    busy = true;
+    tell(first + "\n" + MORE_TIME);
+  }
+
+  private void extend() {
+    if (busy) {
+      send(MORE_TIME);
+    }
+  }
+
+  private void tell(String lines) {
+    if (thread != null) {
+      thread.execute(() -> send(lines));
+    }
+  }
+
+  private void send(String lines) {
+    NotifySocket socket = systemd;
+    try {
+      if (socket != null) {
+        socket.send(lines);
+      }
+    } catch (IOException e) {
+      busy = false; // It is told of the next step, but not every few seconds.
+      LOG.warn("systemd supervision error: {}", e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,191 @@
+package dev.millrace.engine.recovery;
+
+import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.SegmentReplay;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.pipeline.Dispatcher;
+import dev.millrace.engine.pipeline.Statistics;
+import dev.millrace.engine.protocol.CommandLookup;
+import dev.millrace.engine.snapshot.KeyspaceLoader;
+import dev.millrace.engine.snapshot.RdbFormatException;
+import dev.millrace.engine.snapshot.RdbReadAhead;
+import dev.millrace.engine.snapshot.RdbReader;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fills a dataset from disk: from an RDB file, or from a base and the AOF after it.
+ *
+ * <p>Owned by: the thread that owns the dataset.
+ */
+public final class DatasetLoader {
+  private static final Logger LOG = LoggerFactory.getLogger(DatasetLoader.class);
+
+  private final Config config;
+  private final Dataset dataset;
+  private final CommandTable commands;
+  private final LoadProgress progress;
+
+  /** Gives a replay its input. */
+  @FunctionalInterface
+  interface Replayed {
+    /** Loads the base, if there is one, and passes the commands after it. */
+    void giveTo(LogReplay replay) throws IOException;
+  }
+
+  /**
+   * An RDB that was loaded.
+   *
+   * @param bytes its length; the file may continue after it
+   */
+  record LoadedRdb(KeyspaceLoader loader, long bytes) {}
+
+  /** Loads into {@code dataset}, on which {@code commands} work. */
+  public DatasetLoader(
+      Config config, Dataset dataset, CommandTable commands, LoadProgress progress) {
+    this.config = config;
+    this.dataset = dataset;
+    this.commands = commands;
+    this.progress = progress;
+  }
+
+  /**
+   * Loads the newest base of {@code log} and applies the stream after it, up to {@code to}.
+   *
+   * @return the database that is selected there
+   */
+  public int rebuild(SegmentedLog log, long to) throws IOException {
+    List<BaseInfo> bases = log.bases();
+    return rebuild(log, bases.isEmpty() ? null : bases.getFirst(), to);
+  }
+
+  /** The same from any base of the AOF, or from the start of the stream if {@code from} is null. */
+  int rebuild(SegmentedLog log, @Nullable BaseInfo from, long to) throws IOException {
+    long started = System.nanoTime();
+    return replay(
+        commands,
+        replay -> {
+          long keys = 0;
+          long baseBytes = from == null ? 0 : from.bytes();
+          if (from != null) {
+            KeyspaceLoader base = loadBase(from.path(), progress).loader();
+            keys = base.keysLoaded();
+            // Our own stream has a SELECT after each base; one that comes from a master may not.
+            dataset.internal.select(RdbAux.selectedDatabase(base.aux()));
+          }
+          replay.tells(bytes -> progress.read(baseBytes + bytes));
+          SegmentReplay.of(log, from == null ? log.held().start() : from.offset(), to, replay);
+          LOG.info(
+              "recovered {} keys from the base and {} commands ({} bytes) from the log in {} ms",
+              keys,
+              replay.commands(),
+              replay.bytes(),
+              (System.nanoTime() - started) / 1_000_000);
+        });
+  }
+
+  /**
+   * Replays an AOF.
+   *
+   * @param lookup the names of the commands in that AOF
+   * @return the database that is selected at its end
+   */
+  int replay(CommandLookup lookup, Replayed replayed) throws IOException {
+    // The AOF says when a key was deleted; until then the key exists, whatever the clock says.
+    dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
+    Dispatcher dispatcher =
+        new Dispatcher(
+            dataset.call,
+            dataset.effects,
+            (database, address, bytes) -> {},
+            new Statistics(),
+            List.of(),
+            List.of());
+    dataset.dispatching.replayBy(dispatcher);
+    try (LogReplay replay =
+        new LogReplay(
+            dispatcher,
+            dataset.internal,
+            lookup,
+            dataset.keyspace,
+            dataset.clock,
+            progress::afterEach)) {
+      replayed.giveTo(replay);
+    } finally {
+      dataset.dispatching.replayBy(null);
+    }
+    dataset.keyspace.expiryMode(ExpiryMode.DELETE);
+    int database = dataset.internal.database();
+    dataset.internal.select(0);
+    commands.all().forEach(command -> command.statistics().reset());
+    return database;
+  }
+
+  /**
+   * Loads the file of {@code dbfilename}.
+   *
+   * @param expiredBefore keys that expire before this time are skipped
+   * @param onLibrary takes the source of each function library
+   * @return false when the file does not exist
+   */
+  public boolean loadRdbFile(long expiredBefore, Consumer<byte[]> onLibrary) throws IOException {
+    Path file = config.persistence.rdbFile();
+    if (!Files.exists(file)) {
+      return false;
+    }
+    long started = System.nanoTime();
+    KeyspaceLoader loaded = load(file, expiredBefore, onLibrary, progress).loader();
+    LOG.info(
+        "loaded {} keys from {} in {} ms",
+        loaded.keysLoaded(),
+        file,
+        (System.nanoTime() - started) / 1_000_000);
+    return true;
+  }
+
+  /** Loads the RDB that a file begins with, expired keys included: commands follow it. */
+  LoadedRdb loadBase(Path file, LoadProgress ofFile) throws IOException {
+    return load(file, KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary, ofFile);
+  }
+
+  private LoadedRdb load(
+      Path file, long expiredBefore, Consumer<byte[]> onLibrary, LoadProgress ofFile)
+      throws IOException {
+    KeyspaceLoader loader =
+        new KeyspaceLoader(dataset.keyspace, expiredBefore)
+            .countingExpiredAt(dataset.clock.refresh())
+            .reservingFor(Files.size(file))
+            .onFunctionLibrary(onLibrary)
+            .afterEachKey(ofFile::afterEach);
+    boolean checksum = config.persistence.rdbchecksum.value();
+    long bytes;
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+        RdbReadAhead ahead = new RdbReadAhead(channel, checksum, ofFile::read);
+        RdbReader reader = new RdbReader(ahead, dataset.keyspace.databases(), checksum)) {
+      reader.read(loader);
+      bytes = reader.offset();
+    } catch (CommandError e) {
+      throw new IOException(file + " holds a library that cannot be loaded: " + e.reply(), e);
+    } catch (RdbFormatException e) {
+      throw new IOException(file + ": " + e.getMessage(), e);
+    }
+    boolean kept = expiredBefore == KeyspaceLoader.KEEP_EXPIRED;
+    // Expired keys are kept until a DEL is sent for them, but clients do not see them.
+    long visible = loader.keysLoaded() - (kept ? loader.keysExpired() : 0);
+    dataset.loaded(visible, loader.keysExpired());
+    return new LoadedRdb(loader, bytes);
+  }
+}

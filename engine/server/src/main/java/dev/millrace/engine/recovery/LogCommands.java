@@ -1,0 +1,54 @@
+package dev.millrace.engine.recovery;
+
+import static dev.millrace.engine.command.Command.named;
+
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.CommandGroup;
+import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.DataCommands;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.core.Scripting;
+import java.util.List;
+
+/**
+ * The commands that a stream holds, over a dataset that no client sees: those that change it, and
+ * what there is between them, which says nothing here.
+ */
+final class LogCommands {
+  /** What was meant for those who listened then. */
+  private static final List<String> UNHEARD = List.of("ping", "replconf", "publish", "spublish");
+
+  private LogCommands() {}
+
+  /**
+   * Declares them.
+   *
+   * @param scripts over the same dataset
+   */
+  static void declare(
+      CommandTable table,
+      Config config,
+      Dataset dataset,
+      Scripting scripts,
+      PluginCommands plugins) {
+    table
+        .on(dataset.keyspace.hashing())
+        .addAll(
+            DataCommands.values(config, dataset, () -> {}),
+            DataCommands.units(config, dataset, scripts),
+            plugins.commandsOn(dataset),
+            between());
+  }
+
+  private static CommandGroup between() {
+    return table -> {
+      table.add(named("select").arity(2).handledBy(LogCommands::select));
+      UNHEARD.forEach(name -> table.add(named(name).arity(-1).handledBy(call -> {})));
+    };
+  }
+
+  private static void select(Call call) {
+    call.client().select((int) call.longArgument(1));
+  }
+}

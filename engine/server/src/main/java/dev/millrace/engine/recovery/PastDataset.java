@@ -1,0 +1,90 @@
+package dev.millrace.engine.recovery;
+
+import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.core.Scripting;
+import dev.millrace.engine.keyspace.EvictionPolicy;
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.keyspace.LazyFree;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An earlier state of our dataset, made again from a base and the log after it beside the one that
+ * is served. Its commands are its own, and so are their scripts: nobody hears of what they do.
+ *
+ * <p>Owned by: the thread that makes it.
+ */
+public final class PastDataset implements AutoCloseable {
+  private final Config config;
+  private final Dataset dataset;
+  private final CommandTable commands = new CommandTable();
+  private final Scripting scripts;
+
+  /**
+   * None yet.
+   *
+   * @param policy how entries note their use, as the served ones do
+   */
+  public PastDataset(Config config, PluginCommands plugins, EvictionPolicy policy) {
+    this.config = config;
+    dataset = new Dataset(config, new Clients());
+    dataset.keyspace.evictionPolicy(policy);
+    scripts = new Scripting(config, commands, dataset);
+    LogCommands.declare(commands, config, dataset, scripts, plugins);
+  }
+
+  /** How much memory its keys take. */
+  public long usedBytes() {
+    return dataset.memory.usedBytes();
+  }
+
+  /**
+   * Loads the base, or nothing where the log has its stream from the beginning, and applies the log
+   * after it.
+   *
+   * @return the database that is selected at {@code to}
+   */
+  public int load(SegmentedLog log, @Nullable BaseInfo base, long to, LoadProgress progress)
+      throws IOException {
+    int database = new DatasetLoader(config, dataset, commands, progress).rebuild(log, base, to);
+    // What was deleted on the way is freed in slices, for which there is nobody where it goes.
+    LazyFree deleted = dataset.keyspace.lazyFree();
+    while (!deleted.isIdle()) {
+      deleted.slice(Long.MAX_VALUE);
+    }
+    return database;
+  }
+
+  /** The commands that a log can hold. */
+  public CommandTable commands() {
+    return commands;
+  }
+
+  /** What was loaded. */
+  public Dataset dataset() {
+    return dataset;
+  }
+
+  /** The function libraries there are now. */
+  public List<byte[]> libraries() {
+    return scripts.libraries().sources();
+  }
+
+  /** Hands all keys over; none is left. */
+  public void moveTo(Keyspace next) {
+    dataset.memory.handOver();
+    next.exchange(dataset.keyspace);
+  }
+
+  @Override
+  public void close() {
+    scripts.close();
+    dataset.close();
+  }
+}

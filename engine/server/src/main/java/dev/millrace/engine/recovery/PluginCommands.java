@@ -1,0 +1,11 @@
+package dev.millrace.engine.recovery;
+
+import dev.millrace.engine.command.CommandGroup;
+import dev.millrace.engine.core.Dataset;
+
+/** The commands that plugins add and that an AOF can therefore hold. */
+@FunctionalInterface
+public interface PluginCommands {
+  /** Those that change values, working on {@code dataset}. */
+  CommandGroup commandsOn(Dataset dataset);
+}

@@ -1,0 +1,35 @@
+package dev.millrace.engine.recovery;
+
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.snapshot.RdbFormatException;
+import dev.millrace.engine.snapshot.RdbReader;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+
+/** The auxiliary fields of an RDB file: when it was written, and at which replication offset. */
+public final class RdbAux {
+  private RdbAux() {}
+
+  /** Reads them without loading a key; empty when the file does not exist. */
+  public static Map<String, String> of(Path file, Config config) throws IOException {
+    if (!Files.exists(file)) {
+      return Map.of();
+    }
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+        RdbReader reader = new RdbReader(channel, config.server.databases.intValue(), false)) {
+      return reader.readHeader();
+    } catch (RdbFormatException e) {
+      throw new IOException(file + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** The database that was selected in the replication stream where the snapshot was taken. */
+  public static int selectedDatabase(Map<String, String> aux) {
+    String database = aux.getOrDefault("repl-stream-db", "0");
+    return database.matches("\\d{1,9}") ? Integer.parseInt(database) : 0;
+  }
+}

@@ -1,0 +1,308 @@
+package dev.millrace.engine.recovery;
+
+import dev.millrace.aof.FileSegmentStore;
+import dev.millrace.aof.SegmentFile;
+import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.TypedNames;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.memory.KeyHashing;
+import dev.millrace.engine.protocol.CommandLookup;
+import dev.millrace.engine.protocol.KnownCommand;
+import dev.millrace.engine.snapshot.RdbFormat;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The append-only log that a redis-server has left: of version 7 in the log's directory, or of one
+ * before in the directory above. It is only ever read; what to do with it afterwards is up to
+ * {@code RedisLogImport}.
+ *
+ * @param place the directory, or the single file
+ * @param check what redis-check-aof is to be given
+ * @param files the base, if there is one, and what came after it, in order
+ * @param bytes length of all of them
+ */
+public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
+  private static final Logger LOG = LoggerFactory.getLogger(RedisLog.class);
+
+  /**
+   * Finds the log that a redis-server would start on.
+   *
+   * @return null when there is none, or our own
+   * @throws IOException when there is one that a redis-server would refuse: what and where
+   */
+  public static @Nullable RedisLog find(Config config) throws IOException {
+    Path single = singleFile(config);
+    if (single != null) {
+      return of(single, single, List.of(single));
+    }
+    Path directory = config.persistence.logDirectory();
+    String name = config.persistence.appendfilename.value();
+    Path manifest = manifest(directory, name);
+    if (isIn(directory, name)) {
+      if (!Files.exists(manifest)) {
+        throw new IOException(
+            directory
+                + " holds the log of a redis-server, but "
+                + manifest.getFileName()
+                + " is missing, which says what belongs to it. Restore it from a copy, or move the"
+                + " directory away to start without the log");
+      }
+      return listed(config);
+    }
+    return null;
+  }
+
+  /**
+   * The one file that is the log of a redis-server before version 7; null when there is none, or
+   * another log in the log's directory. A version 7 that was interrupted while it took the file
+   * over may have left there a temporary file, or a manifest that lists it, and the file where it
+   * was.
+   */
+  public static @Nullable Path singleFile(Config config) throws IOException {
+    Path directory = config.persistence.logDirectory();
+    String name = config.persistence.appendfilename.value();
+    Path single = config.persistence.directory().resolve(name);
+    if (!Files.isRegularFile(single) || Files.size(single) == 0) {
+      return null;
+    }
+    Path manifest = manifest(directory, name);
+    boolean isListed =
+        Files.exists(manifest)
+            && !Files.exists(directory.resolve(name))
+            && Files.readString(manifest, StandardCharsets.ISO_8859_1).lines().count() == 1
+            && RedisManifest.read(manifest).files().equals(List.of(name));
+    boolean isOther =
+        Files.exists(manifest)
+            || isIn(directory, name)
+            || namesIn(directory).stream().anyMatch(RedisManifest::isOurs);
+    return isListed || !isOther ? single : null;
+  }
+
+  /** The log of the log's directory, whoever wrote it, to be read as a redis-server does. */
+  public static RedisLog listed(Config config) throws IOException {
+    Path directory = config.persistence.logDirectory();
+    Path manifest = manifest(directory, config.persistence.appendfilename.value());
+    List<String> files = RedisManifest.read(manifest).files();
+    return of(directory, manifest, files.stream().map(directory::resolve).toList());
+  }
+
+  /** Whether a redis-server wrote what a log's directory holds. */
+  public static boolean isIn(Path directory, String logName) throws IOException {
+    List<String> names = namesIn(directory);
+    Path manifest = manifest(directory, logName);
+    if (Files.exists(manifest)) {
+      try {
+        return !RedisManifest.read(manifest).files().stream().allMatch(RedisManifest::isOurs);
+      } catch (IOException e) {
+        return names.stream().noneMatch(RedisManifest::isOurs);
+      }
+    }
+    Pattern written = Pattern.compile(Pattern.quote(logName) + "\\.\\d+\\.(base|incr)\\.(rdb|aof)");
+    return names.stream().noneMatch(RedisManifest::isOurs)
+        && names.stream().anyMatch(each -> written.matcher(each).matches());
+  }
+
+  private static Path manifest(Path directory, String logName) {
+    return directory.resolve(logName + ".manifest");
+  }
+
+  /** Whether a directory holds nothing, or is not there. */
+  public static boolean isEmpty(Path directory) throws IOException {
+    return namesIn(directory).isEmpty();
+  }
+
+  private static List<String> namesIn(Path directory) throws IOException {
+    if (!Files.exists(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> String.valueOf(file.getFileName())).toList();
+    }
+  }
+
+  private static RedisLog of(Path place, Path check, List<Path> files) throws IOException {
+    long bytes = 0;
+    for (Path file : files) {
+      if (!Files.isRegularFile(file)) {
+        throw new IOException(
+            "Unable to obtain the AOF file "
+                + file.getFileName()
+                + " length. stat: No such file or directory. "
+                + check
+                + " lists it: restore it from a copy");
+      }
+      bytes += Files.size(file);
+    }
+    return new RedisLog(place, check, List.copyOf(files), bytes);
+  }
+
+  /**
+   * Loads it into an empty dataset, as a redis-server does.
+   *
+   * @throws IOException when it is damaged: which file, where, and what to do
+   */
+  public void load(Config config, Dataset dataset, CommandTable commands, LoadProgress progress)
+      throws IOException {
+    long started = System.nanoTime();
+    LOG.info("loading the log of a redis-server, {} ({} bytes)", place, bytes);
+    DatasetLoader loader = new DatasetLoader(config, dataset, commands, progress);
+    loader.replay(
+        lookup(commands),
+        replay -> {
+          Loading loading = new Loading(config, dataset, loader, progress, replay);
+          for (Path file : files) {
+            loading.load(file, file.equals(files.getLast()));
+          }
+          LOG.info(
+              "loaded {} keys from the base and {} commands from the log in {} ms",
+              loading.keys,
+              replay.commands(),
+              (System.nanoTime() - started) / 1_000_000);
+        });
+  }
+
+  /** A redis-server logs a renamed command as it was typed. */
+  private static CommandLookup lookup(CommandTable commands) {
+    TypedNames typed = commands.typed();
+    if (!typed.any()) {
+      return commands;
+    }
+    return new CommandLookup() {
+      @Override
+      public @Nullable KnownCommand find(long nameAddress, int nameLength) {
+        KnownCommand found = typed.find(nameAddress, nameLength);
+        return found == null ? commands.find(nameAddress, nameLength) : found;
+      }
+
+      @Override
+      public KeyHashing hashing() {
+        return commands.hashing();
+      }
+    };
+  }
+
+  /** One loading of all files. */
+  private final class Loading implements LoadProgress {
+    private final Config config;
+    private final Dataset dataset;
+    private final DatasetLoader loader;
+    private final LoadProgress progress;
+    private final LogReplay replay;
+    private long before;
+    private long keys;
+
+    Loading(
+        Config config,
+        Dataset dataset,
+        DatasetLoader loader,
+        LoadProgress progress,
+        LogReplay replay) {
+      this.config = config;
+      this.dataset = dataset;
+      this.loader = loader;
+      this.progress = progress;
+      this.replay = replay;
+    }
+
+    public void load(Path file, boolean last) throws IOException {
+      long size = Files.size(file);
+      // Each file says itself which database it means.
+      dataset.internal.select(0);
+      long end;
+      try {
+        long rdb = beginsWithRdb(file) ? loadRdb(file) : 0;
+        long replayed = replay.bytes();
+        replay.tells(all -> progress.read(before + rdb + all - replayed));
+        end = replay(file, size, rdb);
+      } catch (IOException e) {
+        throw new IOException(
+            "Bad file format reading the append only file "
+                + file
+                + ": "
+                + e.getMessage()
+                + ". Make a backup of it, then use redis-check-aof --fix "
+                + check,
+            e);
+      }
+      if (end < size) {
+        cut(file, end, size - end, last);
+      }
+      before += size;
+    }
+
+    private long loadRdb(Path file) throws IOException {
+      DatasetLoader.LoadedRdb rdb = loader.loadBase(file, this);
+      keys += rdb.loader().keysLoaded();
+      return rdb.bytes();
+    }
+
+    private long replay(Path file, long size, long from) throws IOException {
+      if (from == size) {
+        return size;
+      }
+      Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
+      String name = String.valueOf(file.getFileName());
+      try (SegmentFile log = FileSegmentStore.existing(directory).openToRead(name);
+          Arena arena = Arena.ofShared()) {
+        return RedisLogFile.replay(replay, log.map(arena, size), from);
+      }
+    }
+
+    private void cut(Path file, long end, long lost, boolean last) throws IOException {
+      if (last && config.persistence.aofLoadTruncated.value()) {
+        LOG.warn(
+            "the append only file {} ends within a command or transaction: its last {} bytes, from"
+                + " offset {} on, are left out, as aof-load-truncated is yes",
+            file,
+            lost,
+            end);
+        return;
+      }
+      throw new IOException(
+          "Unexpected end of file reading the append only file "
+              + file
+              + ": the command or transaction at offset "
+              + end
+              + " is not whole"
+              + (last ? "" : ", and this is not the last file")
+              + ". Make a backup of it, then use redis-check-aof --fix "
+              + check
+              + (last ? "; or set aof-load-truncated to yes and start again" : ""));
+    }
+
+    @Override
+    public void read(long bytesOfFile) {
+      progress.read(before + bytesOfFile);
+    }
+
+    @Override
+    public void afterEach() {
+      progress.afterEach();
+    }
+  }
+
+  private static boolean beginsWithRdb(Path file) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      ByteBuffer begin = ByteBuffer.allocate(RdbFormat.MAGIC_BYTES);
+      while (begin.hasRemaining() && channel.read(begin) > 0) {
+        // Short reads are possible, if only in theory.
+      }
+      return RdbFormat.isMagic(begin.flip());
+    }
+  }
+}

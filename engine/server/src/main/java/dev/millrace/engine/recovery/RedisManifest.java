@@ -1,0 +1,123 @@
+package dev.millrace.engine.recovery;
+
+import dev.millrace.aof.BaseName;
+import dev.millrace.aof.SegmentName;
+import dev.millrace.engine.config.Words;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The manifest of a log's directory as redis-server 7 reads it: one line for each file, {@code file
+ * <name> seq <number> type <b, i or h>}. Ours is of the same form; the names of the files tell
+ * whose it is.
+ *
+ * @param files the base, if there is one, and the files after it, in order
+ */
+public record RedisManifest(List<String> files) {
+  private static final int LINE_CHARS_MAX = 1024;
+  private static final String WRONG_FORMAT = "Invalid AOF manifest file format";
+
+  /** Whether a file of this name is a part of our own log. */
+  public static boolean isOurs(String file) {
+    return BaseName.parse(file).isPresent() || SegmentName.parse(file).isPresent();
+  }
+
+  /**
+   * Reads a manifest.
+   *
+   * @throws IOException when redis-server would not start on it: with the line
+   */
+  static RedisManifest read(Path manifest) throws IOException {
+    // A name may have any bytes.
+    String text = Files.readString(manifest, StandardCharsets.ISO_8859_1);
+    if (text.isEmpty()) {
+      throw damaged(manifest, "Found an empty AOF manifest");
+    }
+    Reading reading = new Reading();
+    int number = 0;
+    for (String line : text.lines().toList()) {
+      number++;
+      String mistake = line.startsWith("#") ? null : reading.add(line);
+      if (mistake != null) {
+        throw damaged(manifest, mistake + ", at line " + number + ": '" + line + "'");
+      }
+    }
+    if (!text.endsWith("\n")) {
+      throw damaged(manifest, "Invalid AOF manifest file format, its last line is cut short");
+    }
+    return reading.result();
+  }
+
+  private static IOException damaged(Path manifest, String how) {
+    return new IOException(
+        "Reading the manifest file " + manifest + ": " + how + ". Restore it from a copy");
+  }
+
+  /** What the lines so far have said. */
+  private static final class Reading {
+    private final List<String> later = new ArrayList<>();
+    private @Nullable String base;
+    private long lastSequence;
+
+    /** Takes a line; returns what is wrong with it, in the words of redis-server. */
+    @Nullable String add(String line) {
+      List<String> words = Words.split(line);
+      if (line.length() > LINE_CHARS_MAX) {
+        return "The AOF manifest file contains too long line";
+      }
+      if (words == null || words.size() < 6 || words.size() % 2 != 0) {
+        return WRONG_FORMAT;
+      }
+      byte[] name = valueOf("file", words).getBytes(StandardCharsets.ISO_8859_1);
+      String file = new String(name, StandardCharsets.UTF_8);
+      String sequence = valueOf("seq", words);
+      String type = valueOf("type", words);
+      if (file.isEmpty() || file.contains("/") || !sequence.matches("[1-9]\\d{0,17}")) {
+        return WRONG_FORMAT;
+      }
+      switch (type) {
+        case "h" -> {}
+        case "b" -> {
+          if (base != null) {
+            return "Found duplicate base file information";
+          }
+          base = file;
+        }
+        case "i" -> {
+          if (Long.parseLong(sequence) <= lastSequence) {
+            return "Found a non-monotonic sequence number";
+          }
+          lastSequence = Long.parseLong(sequence);
+          later.add(file);
+        }
+        default -> {
+          return "Unknown AOF file type";
+        }
+      }
+      return null;
+    }
+
+    /** Later versions may have more than these three in a line. */
+    private static String valueOf(String name, List<String> words) {
+      for (int i = 0; i + 1 < words.size(); i += 2) {
+        if (words.get(i).equalsIgnoreCase(name)) {
+          return words.get(i + 1);
+        }
+      }
+      return "";
+    }
+
+    RedisManifest result() {
+      List<String> all = new ArrayList<>(later);
+      if (base != null) {
+        all.addFirst(base);
+      }
+      return new RedisManifest(List.copyOf(all));
+    }
+  }
+}

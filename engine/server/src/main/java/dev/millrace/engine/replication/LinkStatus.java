@@ -1,0 +1,27 @@
+package dev.millrace.engine.replication;
+
+import java.util.concurrent.TimeUnit;
+
+/** The state of the link to a master. Any thread. */
+public interface LinkStatus {
+  /** The state as ROLE names it. */
+  String stateWord();
+
+  /** Whether the replication stream is flowing. */
+  boolean isConnected();
+
+  /** Nanoseconds since the master last sent anything; -1 while not connected. */
+  long silentNanos();
+
+  /** The same in seconds. */
+  default long silentSeconds() {
+    long nanos = silentNanos();
+    return nanos < 0 ? -1 : TimeUnit.NANOSECONDS.toSeconds(nanos);
+  }
+
+  /** When the link was lost, in milliseconds since the epoch; 0 if it was never up. */
+  long downSinceMillis();
+
+  /** When the last acknowledgement was sent, by {@code System.nanoTime()}; 0 for never. */
+  long toldNanos();
+}

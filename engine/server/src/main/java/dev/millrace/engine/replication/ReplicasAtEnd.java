@@ -1,0 +1,61 @@
+package dev.millrace.engine.replication;
+
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * How far the replicas are that a server which ends would leave behind.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class ReplicasAtEnd {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicasAtEnd.class);
+
+  private final Replicas replicas;
+  private final LongSupplier streamEnd;
+
+  /**
+   * Of these.
+   *
+   * @param streamEnd the offset that they are to acknowledge
+   */
+  public ReplicasAtEnd(Replicas replicas, LongSupplier streamEnd) {
+    this.replicas = replicas;
+    this.streamEnd = streamEnd;
+  }
+
+  /** Whether every replica has acknowledged all there is. */
+  public boolean haveAllCaughtUp() {
+    long offset = streamEnd.getAsLong();
+    for (Replica replica : replicas.attached()) {
+      if (replica.ackOffset() != offset) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Logs who has and who has not. */
+  public void tell() {
+    long offset = streamEnd.getAsLong();
+    int all = 0;
+    int inSync = 0;
+    for (Replica replica : replicas.attached()) {
+      all++;
+      if (replica.ackOffset() == offset) {
+        inSync++;
+      } else {
+        LOG.warn(
+            "Lagging replica {}:{} reported offset {} behind master, state={}",
+            replica.address(),
+            replica.listeningPort(),
+            offset - replica.ackOffset(),
+            replica.state().word());
+      }
+    }
+    if (all > 0) {
+      LOG.info("{} of {} replicas are in sync when shutting down.", inSync, all);
+    }
+  }
+}

@@ -1,0 +1,138 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.InfoSection;
+import dev.millrace.engine.admin.InfoWriter;
+import dev.millrace.engine.admin.ReplicationStatus;
+import dev.millrace.engine.persistence.DiskLog;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * What INFO REPLICATION tells: of the stream, of the replicas, of the log they are served from.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class ReplicationFacts implements ReplicationStatus {
+  private static final String NO_ID = "0".repeat(ReplicationId.LENGTH);
+
+  private final Replication replication;
+  private final Failover failover;
+  private final DiskLog log;
+  private final Role role;
+  private final InfoSection.Fields master;
+  private final LongSupplier clockMillis;
+
+  ReplicationFacts(
+      Replication replication,
+      Failover failover,
+      DiskLog log,
+      Role role,
+      InfoSection.Fields master,
+      LongSupplier clockMillis) {
+    this.replication = replication;
+    this.failover = failover;
+    this.log = log;
+    this.role = role;
+    this.master = master;
+    this.clockMillis = clockMillis;
+  }
+
+  @Override
+  public boolean isReplica() {
+    return role.link() != null;
+  }
+
+  @Override
+  public void writeMaster(InfoWriter out) {
+    master.write(out);
+  }
+
+  @Override
+  public List<String> replicas() {
+    List<String> lines = new ArrayList<>();
+    long now = clockMillis.getAsLong();
+    for (Replica replica : replication.replicas().attached()) {
+      lines.add(
+          "ip="
+              + replica.address()
+              + ",port="
+              + replica.listeningPort()
+              + ",state="
+              + replica.state().word()
+              + ",offset="
+              + replica.ackOffset()
+              + ",lag="
+              + replica.lagSeconds(now)
+              + ",source="
+              + replica.source());
+    }
+    return lines;
+  }
+
+  @Override
+  public String failoverState() {
+    return failover.state().word();
+  }
+
+  @Override
+  public String id() {
+    return replication.history().id().toString();
+  }
+
+  @Override
+  public String secondId() {
+    ReplicationId previous = replication.history().previousId();
+    return previous == null ? NO_ID : previous.toString();
+  }
+
+  @Override
+  public long offset() {
+    return replication.offset();
+  }
+
+  @Override
+  public long secondOffset() {
+    ReplicationHistory history = replication.history();
+    return history.previousId() == null ? -1 : history.previousValidUpTo() + 1;
+  }
+
+  @Override
+  public long backlogFirstByte() {
+    return replication.held().start() + 1;
+  }
+
+  @Override
+  public long backlogBytes() {
+    return replication.held().lengthBytes();
+  }
+
+  @Override
+  public void writeLog(InfoWriter out) {
+    ReplicationCounters sent = replication.counters();
+    out.field(ReplicationStatus.IDS_FIELD, 1 + replication.history().earlier().size());
+    SegmentedLog open = log.log();
+    if (open != null) {
+      OffsetRange held = open.held();
+      out.field("log_first_byte_offset", held.start() + 1);
+      out.field("log_written_offset", open.writtenOffset());
+      out.field("log_durable_offset", open.durableOffset());
+      out.field("log_segments", open.segments().size());
+    }
+    out.field("repl_bytes_from_backlog", sent.backlogBytes());
+    out.field("repl_bytes_from_log", sent.logBytes());
+    out.field("repl_bytes_from_base", sent.baseBytes());
+    out.field("repl_transfers", sent.transfers());
+    out.field("repl_transfer_microseconds", sent.transferNanos() / 1000);
+    out.field("repl_demotions", sent.demotions());
+    ResyncAudit.Entry last = replication.audit().last();
+    if (last != null) {
+      out.field("last_resync", last.decision().explanation());
+      out.field("last_resync_result", MillraceCommand.summary(last));
+    }
+  }
+}

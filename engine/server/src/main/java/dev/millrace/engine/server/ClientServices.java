@@ -1,0 +1,83 @@
+package dev.millrace.engine.server;
+
+import dev.millrace.engine.acl.AccessControl;
+import dev.millrace.engine.admin.ClientDescription;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.pubsub.Messaging;
+import dev.millrace.engine.tracking.Tracking;
+import java.time.Instant;
+import java.util.SplittableRandom;
+
+/**
+ * What the server keeps for its clients beside the dataset: subscriptions, tracked keys and users.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class ClientServices implements AutoCloseable {
+  private final Messaging messaging;
+  private final Tracking tracking;
+  private final AccessControl access;
+
+  ClientServices(Core core) {
+    Config config = core.config();
+    Dataset dataset = core.dataset();
+    Clients clients = core.clients();
+    messaging = new Messaging(dataset.clientMemory, clients, config, ClientServices::microsNow);
+    messaging.listenTo(dataset.call, dataset.keyspace);
+    tracking =
+        new Tracking(
+            dataset.clientMemory,
+            clients,
+            dataset.call,
+            messaging.outbox(),
+            config.network.trackingTableMaxKeys::value,
+            new SplittableRandom());
+    dataset.call.onKeyChange(tracking);
+    access =
+        new AccessControl(
+            config.server,
+            core.commands(),
+            dataset.clientMemory,
+            clients,
+            messaging.pubSub(),
+            dataset.clock,
+            client -> ClientDescription.line(client, dataset.clock.getAsLong()));
+    config.server.requirepass.onChange(
+        () -> access.defaultPassword(config.server.requirepass.bytes()));
+  }
+
+  Messaging messaging() {
+    return messaging;
+  }
+
+  Tracking tracking() {
+    return tracking;
+  }
+
+  AccessControl access() {
+    return access;
+  }
+
+  /** Ends the subscriptions and the tracking of a client. */
+  void forget(Client client) {
+    messaging.forget(client);
+    tracking.disable(client);
+  }
+
+  /** The time of day in microseconds since the epoch. */
+  static long microsNow() {
+    Instant now = Instant.now();
+    return now.getEpochSecond() * 1_000_000 + now.getNano() / 1_000;
+  }
+
+  @Override
+  public void close() {
+    messaging.close();
+    tracking.close();
+    access.close();
+  }
+}

@@ -1,0 +1,83 @@
+package dev.millrace.engine.server;
+
+import dev.millrace.engine.admin.ClientsInfo;
+import dev.millrace.engine.admin.CommandsInfo;
+import dev.millrace.engine.admin.InfoSection;
+import dev.millrace.engine.admin.InfoSections;
+import dev.millrace.engine.admin.KeyspaceInfo;
+import dev.millrace.engine.admin.ServerInfo;
+import dev.millrace.engine.admin.StatsInfo;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.process.Supervision;
+import dev.millrace.engine.replication.Replication;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Collects the sections of INFO from the subsystems, and resets their counters.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class ServerStatistics {
+  private final Subsystems server;
+  private final StatsInfo stats;
+  private final List<InfoSection> own;
+
+  ServerStatistics(Subsystems server, ServerLifecycle lifecycle, Supervision supervision) {
+    this.server = server;
+    Core core = server.core();
+    Config config = core.config();
+    ClientServices clients = server.clients();
+    Replication replication = server.master().replication();
+    ServerFacts facts =
+        new ServerFacts(
+            core.startedMillis(),
+            supervision,
+            server.entrances(),
+            replication,
+            server.storage().snapshots(),
+            lifecycle,
+            server.plugins().membership());
+    stats =
+        new StatsInfo(
+            facts,
+            core.statistics(),
+            core.dataset().keyspace,
+            clients.messaging(),
+            clients.tracking());
+    List<InfoSection> sections = new ArrayList<>();
+    sections.add(new ServerInfo(config, facts, core.clock()).section());
+    sections.add(new ClientsInfo(config, facts, core.clients(), clients.tracking()).section());
+    sections.add(server.limits().infoSection(facts::nodeConnectionBytes));
+    sections.add(server.storage().infoSection(replication.replicas()::awaitBase));
+    sections.add(stats.section());
+    sections.add(server.following().infoSection());
+    sections.addAll(
+        new CommandsInfo(config, core.commands(), core.statistics(), server.observers().latency())
+            .sections());
+    sections.add(new KeyspaceInfo(core.dataset().keyspace).section());
+    own = InfoSections.inOrder(config, sections);
+  }
+
+  /** All sections: the server's, then those of the plugins. */
+  List<InfoSection> sections() {
+    return server.plugins().sections(own);
+  }
+
+  /** The job that samples the instantaneous rates. */
+  Periodic rates() {
+    return stats.rates();
+  }
+
+  /** CONFIG RESETSTAT. */
+  void reset() {
+    stats.reset();
+    server.observers().latency().reset();
+    server.limits().memoryPeak().reset();
+    server.entrances().network().resetStatistics();
+    server.master().replication().resetStatistics();
+    server.storage().snapshots().resetStatistics();
+  }
+}

@@ -1,0 +1,119 @@
+package dev.millrace.engine.server;
+
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigRewriter;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.following.CurrentLink;
+import dev.millrace.engine.following.Following;
+import dev.millrace.engine.limits.Limits;
+import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.pipeline.Dispatcher;
+import dev.millrace.engine.pipeline.ReplyGate;
+import dev.millrace.engine.replication.MasterSide;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * The subsystems of one server, each built from those before it. Building them touches no file,
+ * opens no socket and starts no thread.
+ */
+record Subsystems(
+    Core core,
+    ServerParts plugins,
+    ClientServices clients,
+    OwnObservers observers,
+    Storage storage,
+    MasterSide master,
+    Following following,
+    Limits limits,
+    Entrances entrances) {
+
+  /**
+   * Builds them, and the dispatcher that serves clients.
+   *
+   * @param link is set whenever a master is followed
+   * @param roleChanged called after each change of role
+   * @param fatal ends the server
+   */
+  static Subsystems build(
+      Core core, ServerParts plugins, CurrentLink link, Runnable roleChanged, Runnable fatal) {
+    Config config = core.config();
+    Dataset dataset = core.dataset();
+    ClientServices clients = new ClientServices(core);
+    OwnObservers observers = new OwnObservers(core, clients);
+    Storage storage = new Storage(core, fatal);
+    MasterSide master = new MasterSide(core, storage);
+    Limits limits = new Limits(core, storage, master.replication(), link, clients.tracking());
+    dataset.dispatching.serveBy(
+        plugins.guided(
+            new Dispatcher(
+                dataset.call,
+                dataset.effects,
+                storage.store().stream(),
+                core.statistics(),
+                plugins.gatekeepers(List.of(limits.gatekeeper())),
+                plugins.observers(List.of(observers)))));
+    Entrances entrances =
+        new Entrances(config, new TlsDirectives(config), clients.access(), storage.directories());
+    Following following =
+        new Following(
+            core,
+            storage,
+            master,
+            link,
+            new LinkSettings(config, entrances, plugins::nodeName),
+            plugins,
+            new Following.Listeners(clients.tracking(), roleChanged, fatal));
+    return new Subsystems(
+        core, plugins, clients, observers, storage, master, following, limits, entrances);
+  }
+
+  /** What the plugins may use of them. */
+  PartContext contextForPlugins(ReplyGate gate) {
+    Config config = core.config();
+    TlsDirectives tls = entrances.tls();
+    return new PartContext(
+        config,
+        core.clients(),
+        clients.messaging().pubSub(),
+        core.requests()::submit,
+        tls.layer(config.tls.replication),
+        new PartContext.NodeLayers(tls.layer(config.tls.cluster), tls.entrance(config.tls.cluster)),
+        () -> new ConfigRewriter(config, Users.lines(config, clients.access()), false),
+        core.dataset().keyspace,
+        new OwnClient(core.dataset(), core.commands()),
+        following.role(),
+        master.replication(),
+        gate,
+        () -> new DatasetOfPart(config));
+  }
+
+  /** A client has disconnected. */
+  void forget(Client client) {
+    clients.forget(client);
+    limits.forget(client);
+    master.replication().disconnected(client);
+  }
+
+  /** Applies what CONFIG SET can change, now and whenever it changes. */
+  void watchDirectives(ReplyGate gate) {
+    storage.watchDirectives(gate);
+    following.watchDirectives();
+    limits.watchDirectives();
+    entrances.watch(clients.messaging().outbox());
+  }
+
+  /** Releases memory, files and directories; the executor has ended. */
+  void close() throws IOException {
+    master.close();
+    storage.store().close();
+    following.close();
+    clients.close();
+    core.close();
+    storage.directories().close();
+  }
+}

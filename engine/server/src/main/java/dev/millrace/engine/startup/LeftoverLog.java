@@ -1,0 +1,134 @@
+package dev.millrace.engine.startup;
+
+import dev.millrace.aof.FileSegmentStore;
+import dev.millrace.aof.LedgerRecord;
+import dev.millrace.aof.LogInspector;
+import dev.millrace.aof.SegmentName;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.persistence.OldLogs;
+import dev.millrace.engine.recovery.RdbAux;
+import dev.millrace.engine.recovery.RedisLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A log that is not what the last server of this directory wrote. Where nothing is said of {@code
+ * appendonly}, a redis-server keeps its dataset in the RDB file and leaves a log of other times as
+ * it is: the newer of the two is the one to start on. Where {@code appendonly yes} is said, the log
+ * is, as with Redis.
+ *
+ * <p>Owned by: the thread that starts the server.
+ */
+final class LeftoverLog {
+  private static final Logger LOG = LoggerFactory.getLogger(LeftoverLog.class);
+
+  private LeftoverLog() {}
+
+  /**
+   * Puts the log aside, whole and unchanged, when the RDB file is newer and no part of its history.
+   * A crash before the next log begins leaves no log: then the start loads the RDB file, too.
+   */
+  static void putAside(Config config) throws IOException {
+    Path rdb = config.persistence.rdbFile();
+    Path log = place(config);
+    if (config.persistence.appendonly.isNamed()
+        || !Files.isRegularFile(rdb)
+        || !Files.exists(log)) {
+      return;
+    }
+    Map<String, String> told;
+    try {
+      told = RdbAux.of(rdb, config);
+    } catch (IOException e) {
+      LOG.warn("{} cannot be read, and is left alone: {}", rdb, e.getMessage());
+      return;
+    }
+    long saved = savedSeconds(rdb, told);
+    long written = writtenSeconds(log);
+    if (saved <= written || isPastOf(log, told)) {
+      return;
+    }
+    Path aside = OldLogs.aside(log, OldLogs.OLDER);
+    Files.move(log, aside, StandardCopyOption.ATOMIC_MOVE);
+    LOG.warn(
+        "{} of {} is loaded, for it is newer than the log that was here, of {}. That one is now {},"
+            + " unchanged. With appendonly yes in the configuration a log is always what is loaded",
+        rdb,
+        Instant.ofEpochSecond(saved),
+        Instant.ofEpochSecond(written),
+        aside);
+  }
+
+  /** The log's directory, or the one file of a redis-server before version 7. */
+  private static Path place(Config config) throws IOException {
+    Path single = RedisLog.singleFile(config);
+    return single == null ? config.persistence.logDirectory() : single;
+  }
+
+  /** As of when the RDB file is: a copy of it may have a newer date. */
+  private static long savedSeconds(Path rdb, Map<String, String> told) throws IOException {
+    String created = told.getOrDefault("ctime", "");
+    return created.matches("\\d{1,18}") ? Long.parseLong(created) : seconds(rdb);
+  }
+
+  private static long writtenSeconds(Path log) throws IOException {
+    if (Files.isRegularFile(log)) {
+      return seconds(log);
+    }
+    long newest = 0;
+    try (Stream<Path> files = Files.list(log)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        newest = Math.max(newest, seconds(file));
+      }
+    }
+    return newest;
+  }
+
+  private static long seconds(Path file) throws IOException {
+    return Files.getLastModifiedTime(file).to(TimeUnit.SECONDS);
+  }
+
+  /** Whether the RDB file is only what SAVE has written beside our log. */
+  private static boolean isPastOf(Path log, Map<String, String> told) throws IOException {
+    ReplicationId id = ReplicationId.tryParse(told.getOrDefault("repl-id", ""));
+    String offset = told.getOrDefault("repl-offset", "");
+    if (id == null || !offset.matches("\\d{1,18}") || !Files.isDirectory(log)) {
+      return false;
+    }
+    FileSegmentStore store = FileSegmentStore.existing(log);
+    long end = -1;
+    for (String name : store.list()) {
+      if (SegmentName.parse(name).isPresent()) {
+        long start = SegmentName.parse(name).get().startOffset();
+        end = Math.max(end, start + Files.size(log.resolve(name)));
+      }
+    }
+    long stands = Long.parseLong(offset);
+    return stands <= end && historyOf(store).stream().anyMatch(h -> h.covers(id, stands));
+  }
+
+  /** The history of our log; empty when it is not ours, or its ledger cannot be read. */
+  private static List<ReplicationHistory> historyOf(FileSegmentStore store) {
+    try {
+      return LogInspector.ledgerOf(store).reversed().stream()
+          .filter(LedgerRecord.HistoryChanged.class::isInstance)
+          .map(record -> ((LedgerRecord.HistoryChanged) record).history())
+          .limit(1)
+          .toList();
+    } catch (IOException e) {
+      LOG.debug("the ledger cannot be read", e);
+      return List.of();
+    }
+  }
+}

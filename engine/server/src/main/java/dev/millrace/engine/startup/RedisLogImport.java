@@ -1,0 +1,146 @@
+package dev.millrace.engine.startup;
+
+import dev.millrace.aof.BaseName;
+import dev.millrace.aof.FileSegmentStore;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.persistence.Bases;
+import dev.millrace.engine.persistence.DatasetPosition;
+import dev.millrace.engine.persistence.DiskLogSettings;
+import dev.millrace.engine.persistence.LogKeeper;
+import dev.millrace.engine.persistence.OldLogs;
+import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.pipeline.Clock;
+import dev.millrace.engine.recovery.RedisLog;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes over the log of a redis-server: our own begins with a base of its dataset, and it is put
+ * aside, whole and unchanged. No command that writes is served before.
+ *
+ * <pre>
+ * 1. the dataset is loaded from it
+ * 2. and written as a log of one base, forced, in a
+ *    directory ‹aside›.import                          crash: that is deleted, and all begins again
+ * 3. the redis-server's log is renamed to ‹aside›,
+ *    force the directory                               crash: the next start does what follows
+ * 4. ‹aside›.import takes its place, force the
+ *    directory
+ * </pre>
+ *
+ * <p>So whether ‹aside› exists tells which of the two logs is the one to go on with.
+ *
+ * <p>Owned by: executor thread, before its first round.
+ */
+final class RedisLogImport {
+  private static final Logger LOG = LoggerFactory.getLogger(RedisLogImport.class);
+  private static final String IN_THE_MAKING = ".import";
+  private static final long REST_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+
+  private final Config config;
+  private final Clock clock;
+  private final Bases bases;
+  private final Snapshots snapshots;
+  private final DatasetPosition position;
+  private final LogKeeper keeper;
+
+  RedisLogImport(Config config, Clock clock, Storage storage) {
+    this.config = config;
+    this.clock = clock;
+    this.bases = storage.bases();
+    this.snapshots = storage.snapshots();
+    this.position = storage.store().position();
+    this.keeper = storage.keeper();
+  }
+
+  /**
+   * Makes the dataset that was loaded from {@code found} our log, and goes on there.
+   *
+   * @param between done all the time in between; what it throws ends it
+   */
+  void run(RedisLog found, Runnable between) throws IOException {
+    Path aside = OldLogs.aside(found.place(), OldLogs.OF_REDIS);
+    Path made = aside.resolveSibling(aside.getFileName() + IN_THE_MAKING);
+    write(made, between);
+    Path directory = config.persistence.logDirectory();
+    if (!found.place().equals(directory) && !RedisLog.isEmpty(directory)) {
+      // What a redis-server has left there that was interrupted while it took the same file over.
+      OldLogs.putAside(directory, config.persistence.appendfilename.value());
+    }
+    Files.move(found.place(), aside, StandardCopyOption.ATOMIC_MOVE);
+    force(aside);
+    takePlace(made, directory);
+    LOG.warn(
+        "the log of a redis-server was taken over. It is now {}, unchanged, and can be deleted",
+        aside);
+    SegmentedLog log = DiskLogSettings.open(config);
+    position.history(log.history());
+    keeper.goOn(log);
+  }
+
+  private void write(Path made, Runnable between) throws IOException {
+    bases.takeApart(() -> DiskLogSettings.open(config, made), position.history(), clock.refresh());
+    while (bases.isUnderWay()) {
+      if (!snapshots.run(clock.getAsLong())) {
+        LockSupport.parkNanos(REST_NANOS);
+      }
+      between.run();
+    }
+    // One that was given up is none that failed.
+    if (bases.lastFailed() || !Files.exists(made.resolve(new BaseName(0).fileName()))) {
+      throw new IOException(
+          "the dataset of the redis-server's log could not be written as a log of our own, see"
+              + " above; that log is as it was");
+    }
+  }
+
+  private static void takePlace(Path made, Path directory) throws IOException {
+    // It may be there, and empty.
+    Files.deleteIfExists(directory);
+    Files.move(made, directory, StandardCopyOption.ATOMIC_MOVE);
+    force(directory);
+  }
+
+  private static void force(Path renamed) throws IOException {
+    FileSegmentStore.syncDirectory(renamed.resolveSibling(""));
+  }
+
+  /** Finishes what a crash has interrupted, or removes what is left of it. */
+  static void finishInterrupted(Config config) throws IOException {
+    Path directory = config.persistence.logDirectory();
+    for (Path made : inTheMaking(config.persistence.directory())) {
+      String name = String.valueOf(made.getFileName());
+      Path aside = made.resolveSibling(name.substring(0, name.length() - IN_THE_MAKING.length()));
+      if (Files.exists(aside) && RedisLog.isEmpty(directory)) {
+        takePlace(made, directory);
+        LOG.warn(
+            "the log of a redis-server was taken over before a crash. It is now {}, unchanged, and"
+                + " can be deleted",
+            aside);
+      } else {
+        OldLogs.delete(made);
+        LOG.info("removed {}, which was not finished", made);
+      }
+    }
+  }
+
+  private static List<Path> inTheMaking(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .filter(file ->
+              String.valueOf(file.getFileName())
+                  .matches(".*" + OldLogs.OF_REDIS + "\\d+\\" + IN_THE_MAKING))
+          .toList();
+    }
+  }
+}

@@ -1,0 +1,39 @@
+package dev.millrace.engine.core;
+
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Region;
+
+/** A dataset without a server: keys are numbers, and closing it fails when anything leaks. */
+public final class DatasetFixture implements AutoCloseable {
+  public final Config config = new Config();
+  public final Clients clients = new Clients();
+  public final Dataset dataset = new Dataset(config, clients);
+  private final Region name = new Region(Long.BYTES);
+
+  /** Sets keys 0 to {@code count}, which expire at a time, or never. */
+  public void fill(int count, long expireAtMillis) {
+    for (int key = 0; key < count; key++) {
+      Memory.putLong(name.address(), key);
+      long hash = Memory.hash(name.address(), Long.BYTES);
+      keys().setLong(name.address(), Long.BYTES, hash, key, expireAtMillis);
+    }
+  }
+
+  /** The same for ever. */
+  public void fill(int count) {
+    fill(count, Database.NO_EXPIRY);
+  }
+
+  public Database keys() {
+    return dataset.keyspace.database(0);
+  }
+
+  @Override
+  public void close() {
+    name.close();
+    dataset.close();
+  }
+}

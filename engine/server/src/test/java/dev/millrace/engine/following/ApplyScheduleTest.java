@@ -1,0 +1,93 @@
+package dev.millrace.engine.following;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.persistence.ArrivalTimes;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What of a stream is due: 100 bytes of it have come by each second, up to offset 1000. */
+class ApplyScheduleTest {
+  private static final long START = 1_700_000_000_000L;
+  private static final long END = 1000;
+  private static final long ALL_HERE = START + 10_000;
+
+  private final Config config = new Config();
+  private final ApplySchedule schedule =
+      new ApplySchedule(config.replication, ArrivalTimes.of(List.of(), 0, START));
+
+  @BeforeEach
+  void receive() {
+    config.replication.replApplyDelay.value(60);
+    for (int second = 1; second <= 10; second++) {
+      schedule.arrived(second * 100L, START + second * 1000L);
+    }
+  }
+
+  private long due(long afterStartMillis) {
+    return schedule.due(END, START + afterStartMillis);
+  }
+
+  @Test
+  void shouldBeDueWhenTheDelayIsOver() {
+    assertThat(due(60_999)).isZero();
+    assertThat(due(61_000)).isEqualTo(100);
+    assertThat(due(69_999)).isEqualTo(900);
+    assertThat(due(70_000)).isEqualTo(END);
+  }
+
+  @Test
+  void shouldFollowADelayThatIsChangedMeanwhile() {
+    config.replication.replApplyDelay.value(5);
+    assertThat(due(10_000)).isEqualTo(500);
+    config.replication.replApplyDelay.value(0);
+    assertThat(due(10_000)).isEqualTo(END);
+  }
+
+  @Test
+  void shouldBeDueAtOnceWhileItCatchesUpAndAtItsTimeAgainAfterwards() {
+    schedule.catchUp();
+    assertThat(due(10_000)).isEqualTo(END);
+    schedule.resume();
+    assertThat(due(10_000)).isLessThanOrEqualTo(0);
+  }
+
+  @Test
+  void shouldEndAtTheOffsetItWasTold() {
+    schedule.until(250);
+    assertThat(due(61_000)).isEqualTo(100);
+    assertThat(schedule.isHeld(100, END, START + 61_000)).isFalse();
+    assertThat(due(80_000)).isEqualTo(250);
+    assertThat(schedule.isHeld(250, END, START + 80_000)).isTrue();
+    schedule.catchUp();
+    assertThat(due(80_000)).isEqualTo(250);
+    schedule.resume();
+    assertThat(schedule.isHeld(250, END, START + 80_000)).isFalse();
+    assertThat(due(80_000)).isEqualTo(END);
+  }
+
+  @Test
+  void shouldEndWithWhatHadComeByTheTimeItWasTold() {
+    assertThat(schedule.untilTime(START + 3_500, 0, ALL_HERE)).isTrue();
+    schedule.catchUp();
+    assertThat(due(10_000)).isEqualTo(300);
+    assertThat(schedule.isHeld(299, END, ALL_HERE)).isFalse();
+    assertThat(schedule.isHeld(300, END, ALL_HERE)).isTrue();
+  }
+
+  @Test
+  void shouldRefuseATimeAfterWhichSomethingAppliedCame() {
+    assertThat(schedule.untilTime(START + 3_500, 400, ALL_HERE)).isFalse();
+    schedule.catchUp();
+    assertThat(due(10_000)).as("as if nothing had been said").isEqualTo(END);
+  }
+
+  @Test
+  void shouldNotBeHeldBeforeTheTimeItWasToldHasCome() {
+    assertThat(schedule.untilTime(ALL_HERE + 1, 0, ALL_HERE)).isTrue();
+    assertThat(schedule.isHeld(END, END, ALL_HERE)).isFalse();
+    assertThat(schedule.isHeld(END, END, ALL_HERE + 1)).isTrue();
+  }
+}

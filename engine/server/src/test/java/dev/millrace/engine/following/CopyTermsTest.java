@@ -1,0 +1,57 @@
+package dev.millrace.engine.following;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.config.ReplicationSettings.DisklessLoad;
+import dev.millrace.engine.keyspace.EvictionPolicy;
+import org.junit.jupiter.api.Test;
+
+/** Whether a master's dataset is loaded beside ours or in its place. */
+class CopyTermsTest {
+  private static final long USED = 1 << 30;
+  private static final long UNKNOWN = -1;
+
+  private long available = Long.MAX_VALUE;
+  private final SecondDatasetRoom room = new SecondDatasetRoom(() -> available);
+
+  private boolean beside(DisklessLoad mode, long keys, long rdbBytes) {
+    return new CopyTerms(mode, keys, USED, EvictionPolicy.NOEVICTION, true, null)
+        .beside(rdbBytes, room);
+  }
+
+  @Test
+  void shouldBeLoadedBesideOursAsConfigured() {
+    assertThat(beside(DisklessLoad.DISABLED, 0, 1)).isFalse();
+    assertThat(beside(DisklessLoad.ON_EMPTY_DB, 0, 1)).isTrue();
+    assertThat(beside(DisklessLoad.ON_EMPTY_DB, 1, 1)).isFalse();
+    assertThat(beside(DisklessLoad.SWAPDB, 1, 1)).isTrue();
+  }
+
+  @Test
+  void shouldTakeThePlaceOfOursWhereMemoryHasNoRoomForTwo() {
+    long rdbBytes = 100L << 20;
+    available = 3 * rdbBytes + SecondDatasetRoom.RESERVE_BYTES;
+    assertThat(beside(DisklessLoad.SWAPDB, 1, rdbBytes)).isTrue();
+    assertThat(beside(DisklessLoad.SWAPDB, 1, rdbBytes + 1)).isFalse();
+    assertThat(beside(DisklessLoad.SWAPDB, 1, UNKNOWN)).as("as large as ours, then").isFalse();
+    available = USED + SecondDatasetRoom.RESERVE_BYTES;
+    assertThat(beside(DisklessLoad.SWAPDB, 1, UNKNOWN)).isTrue();
+  }
+
+  @Test
+  void shouldTakeThePlaceOfOursOnceMemoryHasNotSufficedUntilOneWasTakenOver() {
+    room.lacked();
+    assertThat(beside(DisklessLoad.SWAPDB, 1, 1)).isFalse();
+    assertThat(beside(DisklessLoad.SWAPDB, 0, 1)).as("there is no other").isTrue();
+    room.sufficed();
+    assertThat(beside(DisklessLoad.SWAPDB, 1, 1)).isTrue();
+  }
+
+  @Test
+  void shouldBeGivenUpWhenMemoryRunsShortMeanwhile() {
+    available = SecondDatasetRoom.RESERVE_BYTES + 1;
+    assertThat(room.isLeft()).isTrue();
+    available--;
+    assertThat(room.isLeft()).isFalse();
+  }
+}

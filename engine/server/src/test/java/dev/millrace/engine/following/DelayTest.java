@@ -1,0 +1,143 @@
+package dev.millrace.engine.following;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.millrace.engine.command.CommandError;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A replica that applies later than it journals, of which only time and the reading are missing.
+ */
+class DelayTest {
+  private static final long DELAY_MILLIS = 60_000;
+
+  private final FollowerParts parts = new FollowerParts();
+  private final Delay delay = parts.delay;
+
+  @BeforeEach
+  void wish() {
+    parts.config.persistence.appendonly.value(true);
+    parts.config.replication.replApplyDelay.value(DELAY_MILLIS / 1000);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    parts.close();
+  }
+
+  private void pass(long millis) {
+    parts.nowMillis += millis;
+    while (delay.run(parts.nowMillis)) {
+      // A round of the executor each.
+    }
+  }
+
+  private DelayedApply applying() {
+    return Objects.requireNonNull(delay.applying());
+  }
+
+  @Test
+  void shouldJournalAtOnceAndApplyEachCommandWhenItsTimeHasCome() throws IOException {
+    delay.adapt(true);
+    parts.journal("NOTE first", "NOTE second");
+    long journaled = parts.stream.offset();
+    pass(1000);
+    parts.journal("NOTE later");
+    pass(DELAY_MILLIS - 1001);
+    assertThat(parts.applied).isEmpty();
+    assertThat(applying().state()).isEqualTo("delayed");
+    pass(1);
+    assertThat(parts.applied).containsExactly("first", "second");
+    assertThat(applying().appliedOffset()).isEqualTo(journaled);
+    pass(1000);
+    assertThat(parts.applied).containsExactly("first", "second", "later");
+    assertThat(applying().state()).isEqualTo("level");
+  }
+
+  @Test
+  void shouldNotApplyATransactionOfWhichOnlyAPartIsToBeApplied() throws IOException {
+    delay.adapt(true);
+    parts.journal("NOTE before");
+    long before = parts.stream.offset();
+    parts.journal("MULTI", "NOTE a", "NOTE b", "EXEC");
+    applying().until(parts.stream.offset() - 1);
+    applying().catchUp();
+    pass(0);
+    assertThat(parts.applied).containsExactly("before");
+    assertThat(applying().appliedOffset()).isEqualTo(before);
+    assertThat(applying().state()).isEqualTo("held");
+    applying().until(-1);
+    pass(0);
+    assertThat(parts.applied).containsExactly("before", "a", "b");
+  }
+
+  @Test
+  void shouldBeNoMastersDatasetBeforeItIsWhereItWasToldToEnd() throws IOException {
+    delay.requireEndReached();
+    delay.adapt(true);
+    parts.journal("NOTE wanted");
+    long wanted = parts.stream.offset();
+    parts.journal("NOTE mistake");
+    assertThatThrownBy(delay::requireEndReached).isInstanceOf(CommandError.class);
+    applying().until(wanted);
+    assertThatThrownBy(delay::requireEndReached).isInstanceOf(CommandError.class);
+    applying().catchUp();
+    pass(0);
+    assertThatCode(delay::requireEndReached).doesNotThrowAnyException();
+    assertThat(parts.applied).containsExactly("wanted");
+    assertThat(delay.isLevel()).isFalse();
+  }
+
+  @Test
+  void shouldBeginWhereTheDatasetIsWhatTheStreamStandsForAndEndWhenAllIsApplied()
+      throws IOException {
+    assertThat(delay.isOutdated(false)).isFalse();
+    delay.adapt(false);
+    assertThat(delay.isOn()).isFalse();
+    delay.adapt(true);
+    assertThat(delay.isOn()).isTrue();
+    parts.journal("NOTE waits");
+    parts.config.replication.replApplyDelay.value(0);
+    delay.adapt(true);
+    assertThat(delay.isOn()).as("while something waits").isTrue();
+    pass(0);
+    assertThat(delay.isOutdated(true)).isTrue();
+    delay.adapt(true);
+    assertThat(delay.isOn()).isFalse();
+    assertThat(delay.holdsLogYet()).as("until the thread that reads has ended").isTrue();
+    assertThat(parts.applied).containsExactly("waits");
+  }
+
+  @Test
+  void anEndThatLiesBehindTheDatasetShouldBeForgotten() throws IOException {
+    byte[] first = FollowerParts.bytes("NOTE first");
+    parts.applier.apply(first, 0, first.length);
+    parts.config.replication.replApplyUntil.value(1);
+    delay.adapt(true);
+    parts.journal("NOTE second");
+    pass(DELAY_MILLIS);
+    assertThat(parts.applied).containsExactly("first", "second");
+    assertThat(parts.config.replication.replApplyUntil.value()).isEqualTo(-1);
+  }
+
+  @Test
+  void shouldStandStillWhereTheLogHoldsNoCommand() throws IOException {
+    delay.adapt(true);
+    byte[] sent = FollowerParts.bytes("NOTE lost");
+    delay.journal(sent, sent.length);
+    byte[] damaged = sent.clone();
+    damaged[1] = 'x';
+    parts.reread.add(ByteBuffer.wrap(damaged));
+    pass(DELAY_MILLIS);
+    assertThat(applying().state()).isEqualTo("failed");
+    assertThat(applying().appliedOffset()).isZero();
+    assertThat(parts.applied).isEmpty();
+  }
+}

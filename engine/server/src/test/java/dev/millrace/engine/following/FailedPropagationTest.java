@@ -1,0 +1,28 @@
+package dev.millrace.engine.following;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.config.ReplicationSettings.PropagationErrorBehavior;
+import org.junit.jupiter.api.Test;
+
+/** Whether a replica goes on after a command of its master has failed. */
+class FailedPropagationTest {
+  private final ReplicationSettings settings = new Config().replication;
+  private int ended;
+  private final FailedPropagation failed = new FailedPropagation(settings, () -> ended++);
+
+  @Test
+  void shouldEndTheServerOnlyWhereThatIsWantedAndNobodyElseWrites() {
+    failed.run();
+    assertThat(ended).as("by default").isZero();
+    settings.propagationErrorBehavior.value(PropagationErrorBehavior.PANIC);
+    settings.replicaReadOnly.value(false);
+    failed.run();
+    assertThat(ended).as("where clients may write").isZero();
+    settings.replicaReadOnly.value(true);
+    failed.run();
+    assertThat(ended).isOne();
+  }
+}

@@ -1,0 +1,142 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandRunner;
+import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.transaction.TransactionCommands;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.pipeline.Dispatcher;
+import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.pipeline.Statistics;
+import dev.millrace.engine.replication.MasterSide;
+import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.ReplicationCounters;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What follows a master, without a server, a thread or a file: the master's stream has the command
+ * {@code NOTE word}, and time is what the test says.
+ */
+final class FollowerParts implements AutoCloseable {
+  final Config config = new Config();
+  final Core core = Core.of(config);
+  final Clients clients = core.clients();
+  final CommandTable commands = core.commands();
+  final RequestRing requests = core.requests();
+  final Dataset dataset = core.dataset();
+  final Storage storage = new Storage(core, () -> {});
+  final StreamStore store = storage.store();
+  private final MasterSide master = new MasterSide(core, storage);
+  final Replication replication = master.replication();
+  final ReplicationStream stream;
+  final Dispatcher dispatcher;
+  final MasterStream applier;
+  final Delay delay;
+  final CurrentLink link = new CurrentLink();
+  final ReplicaPosition position;
+  final MasterStreamQueue queue;
+
+  /** The words that were applied, in order. */
+  final List<String> applied = new ArrayList<>();
+
+  /** What reads our log again for the delay that began last. */
+  LogReread reread;
+
+  long nowMillis = CommandRunner.START_MILLIS;
+
+  /** A replica whose stream is empty. */
+  FollowerParts() {
+    stream = store.stream();
+    stream.following(true);
+    dispatcher =
+        new Dispatcher(
+            dataset.call, dataset.effects, stream, new Statistics(), List.of(), List.of());
+    dataset.dispatching.serveBy(dispatcher);
+    commands.add(Command.named("note").arity(2).handledBy(call -> applied.add(call.text(1))));
+    commands.addAll(new TransactionCommands(dispatcher.transactions()));
+    Client client = dataset.newObeyedClient(1);
+    applier =
+        new MasterStream(
+            dispatcher,
+            stream,
+            dataset.keyspace,
+            client,
+            commands,
+            () -> nowMillis,
+            () -> {},
+            () -> {});
+    reread = new LogReread(store.log(), requests);
+    delay =
+        new Delay(
+            config,
+            store,
+            applier,
+            new StreamIntake(stream, commands, () -> {}),
+            offset -> {
+              reread = new LogReread(store.log(), requests);
+              return reread;
+            },
+            () -> nowMillis,
+            () -> false);
+    position = new ReplicaPosition(store.position(), applier, delay);
+    queue = new MasterStreamQueue(link, applier, delay, position, stream, clients);
+  }
+
+  /** A link that is never started, and so asks nobody for anything. */
+  static MasterLink newLink() {
+    return new MasterLink(
+        new ReplicaOf("nowhere", 1),
+        unused(MasterLink.Follower.class),
+        unused(MasterLinkSettings.class),
+        new ReplicationCounters());
+  }
+
+  private static <T> T unused(Class<T> type) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, arguments) -> {
+              throw new AssertionError(method);
+            }));
+  }
+
+  /** Commands as a master sends them, each of words with spaces between. */
+  static byte[] bytes(String... commands) {
+    ByteBuffer all = ByteBuffer.allocate(4096);
+    for (String command : commands) {
+      all.put(CommandRunner.encode((Object[]) command.split(" ")));
+    }
+    byte[] bytes = new byte[all.position()];
+    all.flip().get(bytes);
+    return bytes;
+  }
+
+  /** Journals commands of the master that are to be applied later, and reads them again at once. */
+  void journal(String... sent) throws IOException {
+    byte[] bytes = bytes(sent);
+    delay.journal(bytes, bytes.length);
+    reread.add(ByteBuffer.wrap(bytes));
+  }
+
+  @Override
+  public void close() throws IOException {
+    applier.close();
+    delay.close();
+    master.close();
+    store.close();
+    core.close();
+  }
+}

@@ -1,0 +1,147 @@
+package dev.millrace.engine.following;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.backlog.StreamEvent;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What becomes of the bytes that a master has sent. */
+class MasterStreamQueueTest {
+  private final FollowerParts parts = new FollowerParts();
+  private final MasterStreamQueue queue = parts.queue;
+  private final MasterLink link = FollowerParts.newLink();
+  private int done;
+
+  @BeforeEach
+  void follow() {
+    parts.link.set(link);
+    queue.restart();
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    parts.close();
+  }
+
+  private void receive(MasterLink from, byte[] bytes) {
+    queue.add(from, bytes, bytes.length, () -> done++);
+  }
+
+  private void receive(String... commands) {
+    receive(link, FollowerParts.bytes(commands));
+  }
+
+  private boolean run() {
+    return queue.run(parts.nowMillis);
+  }
+
+  @Test
+  void shouldApplyAFewChunksARoundInTheirOrder() {
+    List<String> words = IntStream.range(0, 7).mapToObj(i -> "word" + i).toList();
+    words.forEach(word -> receive("NOTE " + word));
+    long waiting = queue.waitingBytes();
+    assertThat(run()).isTrue();
+    assertThat(done).isEqualTo(MasterStreamQueue.CHUNKS_PER_ROUND);
+    assertThat(parts.applied).isEqualTo(words.subList(0, done));
+    assertThat(parts.stream.offset() + queue.waitingBytes()).isEqualTo(waiting);
+    assertThat(run()).isFalse();
+    assertThat(parts.applied).isEqualTo(words);
+    assertThat(done).isEqualTo(words.size());
+  }
+
+  @Test
+  void shouldFindTheCommandsWhereverTheirBytesWereCut() {
+    long seed = 20261219;
+    SplittableRandom random = new SplittableRandom(seed);
+    byte[] sent = FollowerParts.bytes("NOTE first", "MULTI", "NOTE a", "NOTE b", "EXEC", "NOTE z");
+    for (int from = 0; from < sent.length; ) {
+      int to = Math.min(sent.length, from + random.nextInt(1, 12));
+      receive(link, Arrays.copyOfRange(sent, from, to));
+      from = to;
+    }
+    queue.applyAll();
+    assertThat(parts.applied).as("seed %d", seed).containsExactly("first", "a", "b", "z");
+    assertThat(parts.stream.offset()).isEqualTo(sent.length);
+  }
+
+  @Test
+  void shouldDropWhatFollowsSomethingThatIsNoCommandUntilAnotherConnectionBegins() {
+    receive("NOTE good", "NONESUCH x", "NOTE same-chunk");
+    receive("NOTE next-chunk");
+    queue.applyAll();
+    assertThat(parts.applied).containsExactly("good");
+    assertThat(parts.stream.offset()).isEqualTo(FollowerParts.bytes("NOTE good").length);
+    assertThat(done).as("the link may hand over more").isEqualTo(2);
+    queue.restart();
+    receive("NOTE again");
+    queue.applyAll();
+    assertThat(parts.applied).containsExactly("good", "again");
+  }
+
+  @Test
+  void shouldForgetHalfACommandWhenAnotherConnectionBegins() {
+    byte[] sent = FollowerParts.bytes("NOTE whole");
+    receive(link, Arrays.copyOf(sent, sent.length - 3));
+    queue.applyAll();
+    queue.restart();
+    receive(link, sent);
+    queue.applyAll();
+    assertThat(parts.applied).containsExactly("whole");
+    assertThat(parts.stream.offset()).isEqualTo(sent.length);
+  }
+
+  @Test
+  void shouldDropWhatALinkBringsThatIsNotFollowedAnyMore() {
+    receive("NOTE former");
+    parts.link.set(FollowerParts.newLink());
+    queue.applyAll();
+    parts.link.set(null);
+    receive("NOTE late");
+    queue.applyAll();
+    assertThat(parts.applied).isEmpty();
+    assertThat(parts.stream.offset()).isZero();
+    assertThat(done).isEqualTo(2);
+  }
+
+  @Test
+  void shouldWaitWhileClientsArePaused() {
+    parts.clients.pause(parts.nowMillis + 1000, true, parts.nowMillis);
+    receive("NOTE later");
+    assertThat(run()).isFalse();
+    assertThat(parts.applied).isEmpty();
+    parts.nowMillis += 1000;
+    run();
+    assertThat(parts.applied).containsExactly("later");
+  }
+
+  @Test
+  void l7_shouldWaitWhileTheJournalIsBehind() {
+    while (parts.stream.hasRoom()) {
+      parts.stream.control(StreamEvent.Kind.CONTROL, null);
+    }
+    receive("NOTE later");
+    assertThat(run()).as("whether the executor should come back at once").isFalse();
+    assertThat(parts.applied).isEmpty();
+    assertThat(done).isZero();
+  }
+
+  @Test
+  void shouldOnlyJournalWhileThereIsADelay() {
+    parts.config.persistence.appendonly.value(true);
+    parts.config.replication.replApplyDelay.value(60);
+    parts.position.adaptDelay();
+    receive("NOTE waits");
+    long sent = queue.waitingBytes();
+    run();
+    assertThat(parts.applied).isEmpty();
+    assertThat(parts.stream.offset()).isEqualTo(sent);
+    assertThat(parts.store.position().offset()).isZero();
+  }
+}

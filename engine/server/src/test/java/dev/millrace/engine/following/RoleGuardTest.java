@@ -1,0 +1,63 @@
+package dev.millrace.engine.following;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import org.junit.jupiter.api.Test;
+
+/** What a replica refuses, and any server while its dataset is being loaded. */
+class RoleGuardTest {
+  private static final Command SET = command("set", CommandFlag.WRITE);
+  private static final Command GET = command("get", CommandFlag.READONLY);
+  private static final Command INFO = command("info", CommandFlag.STALE, CommandFlag.LOADING);
+  private static final Command SAVE = command("save", CommandFlag.NO_ASYNC_LOADING);
+
+  private final Config config = new Config();
+  private final CurrentLink link = new CurrentLink();
+  private final Loading loading = new Loading();
+  private final RoleGuard guard = new RoleGuard(link, loading, config.replication);
+
+  private static Command command(String name, CommandFlag... flags) {
+    return Command.named(name).arity(1).flags(flags).handledBy(call -> {}).build();
+  }
+
+  private String answer(Command command) {
+    String refusal = guard.refusal(command, Asked.TO_RUN);
+    return refusal == null ? "" : refusal.split(" ", 2)[0];
+  }
+
+  @Test
+  void shouldRefuseWritesToAReplicaUnlessTheyAreAllowed() {
+    assertThat(answer(SET)).isEmpty();
+    link.set(FollowerParts.newLink());
+    assertThat(answer(SET)).isEqualTo("READONLY");
+    assertThat(answer(GET)).isEmpty();
+    config.replication.replicaReadOnly.value(false);
+    assertThat(answer(SET)).isEmpty();
+  }
+
+  @Test
+  void shouldRefuseToReadOldDataWhereThatIsForbidden() {
+    config.replication.replicaServeStaleData.value(false);
+    assertThat(answer(GET)).as("a master's").isEmpty();
+    link.set(FollowerParts.newLink());
+    assertThat(answer(GET)).isEqualTo("MASTERDOWN");
+    assertThat(answer(INFO)).isEmpty();
+  }
+
+  @Test
+  void shouldRefuseNearlyAllWhileADatasetIsLoadedInThePlaceOfOurs() {
+    loading.begin(Loading.Kind.BLOCKING, 1, 0);
+    assertThat(answer(GET)).isEqualTo("LOADING");
+    assertThat(answer(INFO)).isEmpty();
+    loading.begin(Loading.Kind.ASYNC, 1, 0);
+    assertThat(answer(GET)).isEmpty();
+    assertThat(answer(SAVE)).isEqualTo("LOADING");
+    loading.end();
+    assertThat(answer(SAVE)).isEmpty();
+  }
+}

@@ -1,0 +1,130 @@
+package dev.millrace.engine.following;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.config.ConfigException;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.core.Scripting;
+import dev.millrace.engine.persistence.DiskLogSettings;
+import dev.millrace.engine.persistence.LogKeeper;
+import dev.millrace.engine.persistence.StreamOnDisk;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.pubsub.Messaging;
+import dev.millrace.engine.tracking.Tracking;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A replica whose dataset, stream and log are to be replaced, without a server: the test is the
+ * executor, and a thread of its own the link's.
+ */
+abstract class TakeoverFixture {
+  @TempDir Path directory;
+  final FollowerParts parts = new FollowerParts();
+  final Loading loading = parts.core.loading();
+  final Scripting scripts = parts.core.scripts();
+  private final Messaging messaging =
+      new Messaging(parts.dataset.clientMemory, parts.clients, parts.config, () -> 0);
+  private final Tracking tracking =
+      new Tracking(
+          parts.dataset.clientMemory,
+          parts.clients,
+          parts.dataset.call,
+          messaging.outbox(),
+          () -> 0,
+          new SplittableRandom(1));
+  final LogKeeper keeper = parts.storage.keeper();
+  final MasterLink link = FollowerParts.newLink();
+  boolean isLogInUse;
+  int looks;
+  volatile boolean isFatal;
+  final ExecutorCalls executor = new ExecutorCalls(parts.requests);
+  CopyTakeover takeover;
+  DatasetSwitch switching;
+
+  private boolean isLogInUse() {
+    looks++;
+    return isLogInUse;
+  }
+
+  final ReplicationHistory history() {
+    return parts.replication.history();
+  }
+
+  @BeforeEach
+  void follow() throws ConfigException {
+    parts.config.set(List.of("dir", directory.toString()), true);
+    parts.replication.history(StreamOnDisk.HISTORY);
+    parts.store.start();
+    parts.link.set(link);
+    DatasetExchange datasets =
+        new DatasetExchange(
+            parts.dataset,
+            parts.dispatcher,
+            parts.stream,
+            parts.storage.snapshots(),
+            scripts,
+            tracking);
+    takeover =
+        new CopyTakeover(
+            parts.link,
+            loading,
+            parts.queue,
+            parts.position,
+            datasets,
+            keeper,
+            this::isLogInUse,
+            parts.replication,
+            () -> parts.nowMillis);
+    switching = new DatasetSwitch(executor, takeover, parts.store.log(), () -> isFatal = true);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    messaging.close();
+    tracking.close();
+    parts.close();
+  }
+
+  final SegmentedLog openLog() throws IOException {
+    SegmentedLog log = DiskLogSettings.open(parts.config);
+    keeper.goOn(log);
+    return log;
+  }
+
+  final void hear(String word) throws IOException {
+    byte[] sent = FollowerParts.bytes("NOTE " + word);
+    parts.applier.apply(sent, 0, sent.length);
+    parts.stream.publish();
+  }
+
+  final void round() {
+    parts.requests.runControl();
+    parts.stream.publish();
+  }
+
+  final void roundsUntil(BooleanSupplier reached) {
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> {
+          round();
+          return reached.getAsBoolean();
+        });
+  }
+
+  final void finish(CompletableFuture<?> work) {
+    roundsUntil(work::isDone);
+    round();
+  }
+}

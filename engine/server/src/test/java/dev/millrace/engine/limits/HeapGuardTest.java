@@ -1,0 +1,85 @@
+package dev.millrace.engine.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import org.junit.jupiter.api.Test;
+
+/** A heap that fills with what clients have the server remember is kept from being full. */
+class HeapGuardTest {
+  private static final long MAX = 1000;
+
+  private long kept;
+  private long garbage;
+  private int collections;
+  private long nowMillis;
+
+  private final HeapGuard guard =
+      new HeapGuard(
+          new HeapGuard.Heap() {
+            @Override
+            public long maxBytes() {
+              return MAX;
+            }
+
+            @Override
+            public long usedBytes() {
+              return kept + garbage;
+            }
+
+            @Override
+            public void collectGarbage() {
+              garbage = 0;
+              collections++;
+            }
+          });
+
+  @Test
+  void shouldLookPastTheGarbageBeforeItRefusesAnything() {
+    garbage = 900;
+    guard.tick(nowMillis);
+    assertThat(collections).isOne();
+    assertThat(refuses("subscribe")).isFalse();
+    assertThat(guard.admitsClients()).isTrue();
+  }
+
+  @Test
+  void shouldRefuseWhatAddsToItThenNewClientsToo() {
+    kept = 810;
+    guard.tick(nowMillis);
+    assertThat(refuses("subscribe")).isTrue();
+    assertThat(refuses("unsubscribe")).isFalse();
+    assertThat(refuses("get")).isFalse();
+    assertThat(guard.refusal(command("get"), Asked.TO_QUEUE)).startsWith("OOM ");
+    assertThat(guard.admitsClients()).isTrue();
+    kept = 860;
+    nowMillis += 10_000;
+    guard.tick(nowMillis);
+    assertThat(guard.admitsClients()).isFalse();
+  }
+
+  @Test
+  void shouldGoOnWhenThereIsRoomAgainAndNotCollectAtEveryTickMeanwhile() {
+    kept = 900;
+    guard.tick(nowMillis);
+    kept = 100;
+    for (int i = 0; i < 99; i++) {
+      nowMillis += 100;
+      guard.tick(nowMillis);
+    }
+    assertThat(collections).isOne();
+    nowMillis += 100;
+    guard.tick(nowMillis);
+    assertThat(refuses("subscribe")).isFalse();
+    assertThat(guard.admitsClients()).isTrue();
+  }
+
+  private boolean refuses(String name) {
+    return guard.refusal(command(name), Asked.TO_RUN) != null;
+  }
+
+  private static Command command(String name) {
+    return Command.named(name).arity(1).handledBy(call -> {}).build();
+  }
+}

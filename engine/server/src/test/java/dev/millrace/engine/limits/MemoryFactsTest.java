@@ -1,0 +1,86 @@
+package dev.millrace.engine.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.admin.MemoryPeak;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.script.Libraries;
+import dev.millrace.engine.command.script.ScriptEngine;
+import dev.millrace.engine.command.script.Scripts;
+import dev.millrace.engine.core.DatasetFixture;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.core.ScriptFootprint;
+import dev.millrace.engine.pipeline.Statistics;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What is told of memory, for each thing that takes some. */
+class MemoryFactsTest {
+  private final DatasetFixture fixture = new DatasetFixture();
+  private final Loading loading = new Loading();
+  private final ScriptEngine engine =
+      new ScriptEngine(
+          new CommandTable(),
+          fixture.dataset.replies,
+          () -> {
+            throw new AssertionError("no script runs here");
+          },
+          () -> 0,
+          List::of);
+  private final Scripts scripts = new Scripts(engine);
+  private final Libraries libraries = new Libraries(engine);
+  private long streamBytes;
+  private final MemoryFacts facts =
+      new MemoryFacts(
+          fixture.dataset,
+          loading,
+          new ClientEviction(fixture.config, fixture.clients, new Statistics()),
+          new ScriptFootprint(scripts, libraries),
+          () -> streamBytes);
+  private final MemoryPeak peak = new MemoryPeak(facts);
+
+  @AfterEach
+  void closeWithoutLeaks() {
+    scripts.close();
+    libraries.close();
+    engine.close();
+    fixture.close();
+  }
+
+  @Test
+  void shouldCountKeysAndThoseBeingLoadedBesideThem() {
+    long before = facts.datasetBytes();
+    fixture.fill(100);
+    long filled = facts.datasetBytes();
+    assertThat(filled).isGreaterThan(before);
+    loading.begin(Loading.Kind.ASYNC, -1, 0);
+    loading.progressed(10, 5_000);
+    assertThat(facts.datasetBytes()).isEqualTo(filled + 5_000);
+    loading.end();
+    assertThat(facts.datasetBytes()).isEqualTo(filled);
+  }
+
+  @Test
+  void shouldTellReplicasFromOtherClients() {
+    Client client = fixture.dataset.newObeyedClient(1);
+    fixture.clients.add(client);
+    long bytes = facts.clientBytes();
+    assertThat(bytes).isPositive();
+    assertThat(facts.replicaBytes()).isZero();
+    client.replyMode(Client.ReplyMode.STREAM);
+    assertThat(facts.clientBytes()).isZero();
+    assertThat(facts.replicaBytes()).isEqualTo(bytes);
+  }
+
+  @Test
+  void shouldRememberTheMostThatAllOfItTook() {
+    long before = peak.usedBytes();
+    streamBytes = 70_000;
+    peak.look();
+    streamBytes = 0;
+    assertThat(peak.usedBytes()).isEqualTo(before);
+    assertThat(peak.peakBytes()).isEqualTo(before + 70_000);
+  }
+}

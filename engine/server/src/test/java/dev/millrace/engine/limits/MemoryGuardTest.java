@@ -1,0 +1,142 @@
+package dev.millrace.engine.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.config.ConfigException;
+import dev.millrace.engine.core.DatasetFixture;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import dev.millrace.engine.pipeline.Statistics;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What is refused and what is evicted over maxmemory, and what else that limit is for. */
+class MemoryGuardTest {
+  private static final int KEYS = 1000;
+  private static final Command WRITING =
+      Command.named("set").arity(1).flags(CommandFlag.DENYOOM).handledBy(call -> {}).build();
+  private static final Command READING =
+      Command.named("get").arity(1).handledBy(call -> {}).build();
+
+  private final DatasetFixture fixture = new DatasetFixture();
+  private final Loading loading = new Loading();
+  private final ClientEviction clients =
+      new ClientEviction(fixture.config, fixture.clients, new Statistics());
+  private long otherBytes;
+  private boolean replica;
+  private boolean streamHasRoom = true;
+  private int timesTold;
+  private final MemoryRoom room =
+      new MemoryRoom(fixture.config, clients, () -> otherBytes, () -> replica, loading);
+  private final MemoryGuard guard =
+      new MemoryGuard(
+          fixture.dataset, room, fixture.clients, () -> streamHasRoom, () -> timesTold++);
+
+  @BeforeEach
+  void fill() {
+    new MemoryDirectives(fixture.config.memory, fixture.dataset.keyspace)
+        .watch(guard::limitChanged);
+    fixture.fill(KEYS);
+  }
+
+  @AfterEach
+  void closeWithoutLeaks() {
+    fixture.close();
+  }
+
+  @Test
+  void shouldRefuseWhatMayNeedMemoryWhenNoKeyMayGo() throws ConfigException {
+    set("maxmemory", used());
+    assertThat(guard.refusal(WRITING, Asked.TO_RUN)).as("at the limit").isNull();
+    set("maxmemory", used() - 1);
+    assertThat(guard.refusal(WRITING, Asked.TO_RUN)).startsWith("OOM ");
+    assertThat(guard.refusal(READING, Asked.TO_RUN)).isNull();
+    assertThat(guard.refusal(READING, Asked.TO_QUEUE)).as("the queue grows").startsWith("OOM ");
+    assertThat(fixture.keys().size()).isEqualTo(KEYS);
+  }
+
+  @Test
+  void shouldMakeRoomBeforeTheCommandAndSayWhatWent() throws ConfigException {
+    set("maxmemory-policy", "allkeys-random");
+    set("maxmemory", used() * 9 / 10);
+    assertThat(guard.refusal(WRITING, Asked.TO_RUN)).isNull();
+    assertThat(timesTold).isOne();
+    finish();
+    assertThat(used()).isLessThanOrEqualTo(room.bytes());
+    assertThat(fixture.keys().size()).isBetween(KEYS / 2L, KEYS - 1L);
+  }
+
+  @Test
+  void shouldMakeRoomUnderALowerLimitThoughNoCommandComes() throws ConfigException {
+    set("maxmemory-policy", "allkeys-random");
+    finish();
+    assertThat(fixture.keys().size()).as("without a limit").isEqualTo(KEYS);
+    set("maxmemory", used() * 9 / 10);
+    streamHasRoom = false;
+    finish();
+    assertThat(fixture.keys().size()).as("journal or replicas are behind").isEqualTo(KEYS);
+    streamHasRoom = true;
+    finish();
+    assertThat(used()).isLessThanOrEqualTo(room.bytes());
+    assertThat(fixture.keys().size()).isPositive();
+  }
+
+  @Test
+  void shouldLeaveTheDatasetToPausedClientsAsItIs() throws ConfigException {
+    set("maxmemory-policy", "allkeys-random");
+    set("maxmemory", 1);
+    long now = fixture.dataset.clock.getAsLong();
+    fixture.clients.pause(now + 1, true, now);
+    assertThat(guard.refusal(WRITING, Asked.TO_RUN)).isNull();
+    finish();
+    assertThat(fixture.keys().size()).isEqualTo(KEYS);
+    fixture.clients.unpause();
+    finish();
+    assertThat(fixture.keys().size()).isZero();
+  }
+
+  @Test
+  void shouldCountClientsAndWhatTheServerKeepsForThemToo() throws ConfigException {
+    set("maxmemory", 1_000_000);
+    assertThat(room.bytes()).isEqualTo(1_000_000);
+    otherBytes = 300_000;
+    assertThat(room.bytes()).isEqualTo(700_000);
+    fixture.clients.add(fixture.dataset.newObeyedClient(7));
+    clients.tick(0);
+    assertThat(room.bytes()).isEqualTo(700_000 - clients.bytesNow(false)).isLessThan(700_000);
+    otherBytes = 2_000_000;
+    assertThat(room.bytes()).isZero();
+  }
+
+  @Test
+  void shouldLimitNeitherAReplicaNorWhatIsBeingLoaded() throws ConfigException {
+    set("maxmemory", 1);
+    replica = true;
+    assertThat(room.bytes()).isEqualTo(Long.MAX_VALUE);
+    set("replica-ignore-maxmemory", "no");
+    assertThat(room.bytes()).isLessThanOrEqualTo(1);
+    loading.begin(Loading.Kind.BLOCKING, -1, 0);
+    assertThat(room.bytes()).isEqualTo(Long.MAX_VALUE);
+    loading.end();
+    assertThat(room.bytes()).isLessThanOrEqualTo(1);
+  }
+
+  private void finish() {
+    boolean more;
+    do {
+      more = guard.run(0);
+    } while (more);
+  }
+
+  private long used() {
+    return fixture.dataset.keyspace.usedBytes();
+  }
+
+  private void set(String directive, Object value) throws ConfigException {
+    fixture.config.set(List.of(directive, value.toString()), false);
+  }
+}

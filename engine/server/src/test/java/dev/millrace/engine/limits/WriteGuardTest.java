@@ -1,0 +1,45 @@
+package dev.millrace.engine.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.aof.JournalState;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.command.Trait;
+import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** What is refused for want of a disk, in the words of Redis 7.0.15 on a full volume. */
+class WriteGuardTest {
+  private static final Command SET = built(Command.named("set").flags(CommandFlag.WRITE));
+  private static final Command GET = built(Command.named("get"));
+  private static final Command PING = built(Command.named("ping").traits(Trait.TELLS_HEALTH));
+
+  private JournalState journal = JournalState.RUNNING;
+  private final WriteGuard guard =
+      new WriteGuard(() -> journal, () -> false, now -> "NOREPLICAS", () -> 0);
+
+  private static Command built(Command.Builder command) {
+    return command.arity(1).handledBy(call -> {}).build();
+  }
+
+  @Test
+  void shouldAnswerPingAsWritesWhileTheDiskIsFull() {
+    assertThat(guard.refusal(PING, Asked.TO_RUN)).as("for want of replicas").isNull();
+    journal = JournalState.DISK_FULL;
+    String full = "MISCONF Errors writing to the AOF file: No space left on device";
+    for (Asked asked : List.of(Asked.TO_RUN, Asked.TO_QUEUE)) {
+      assertThat(guard.refusal(SET, asked)).isEqualTo(full);
+      assertThat(guard.refusal(PING, asked)).isEqualTo(full);
+      assertThat(guard.refusal(GET, asked)).isNull();
+    }
+  }
+
+  @Test
+  void shouldLetScriptsAndQueuedCommandsSayPing() {
+    journal = JournalState.DISK_FULL;
+    assertThat(guard.refusal(PING, Asked.INDIRECTLY)).isNull();
+    assertThat(guard.refusal(SET, Asked.INDIRECTLY)).startsWith("MISCONF");
+  }
+}

@@ -1,0 +1,44 @@
+package dev.millrace.engine.persistence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** When a new base is due, by growth as in Redis and by the room there is. */
+class BaseRuleTest {
+  private static final long MEGA = 1 << 20;
+  private static final long LARGE_VOLUME = 500_000 * MEGA;
+  private static final BaseRule REDIS = new BaseRule(100, 64 * MEGA);
+
+  private static boolean isDue(long baseMega, long logMega, long datasetMega, long roomBytes) {
+    return REDIS.isDue(baseMega * MEGA, (baseMega + logMega) * MEGA, datasetMega * MEGA, roomBytes);
+  }
+
+  @Test
+  void followsRedisWhereThereIsRoom() {
+    assertThat(isDue(0, 63, 60, LARGE_VOLUME)).as("below the least size").isFalse();
+    assertThat(isDue(0, 64, 60, LARGE_VOLUME)).isTrue();
+    assertThat(isDue(100, 99, 100, LARGE_VOLUME)).as("below the percentage").isFalse();
+    assertThat(isDue(100, 100, 100, LARGE_VOLUME)).isTrue();
+  }
+
+  @Test
+  void comesEarlierOnAVolumeThatWouldBeFullByThen() {
+    assertThat(isDue(150, 30, 150, 220 * MEGA)).isFalse();
+    assertThat(isDue(150, 60, 150, 190 * MEGA)).isTrue();
+    assertThat(isDue(0, 30, 10, 34 * MEGA)).as("messages of PUBLISH for the most part").isTrue();
+  }
+
+  @Test
+  void isNotTriedWhereTheNextBaseHasNoRoomOrWouldFreeNextToNothing() {
+    assertThat(isDue(150, 60, 150, 140 * MEGA)).isFalse();
+    assertThat(isDue(150, 10, 150, 155 * MEGA)).isFalse();
+  }
+
+  @Test
+  void isNeverDueWhenItIsTurnedOff() {
+    BaseRule off = new BaseRule(0, 64 * MEGA);
+    assertThat(off.isDue(0, 1000 * MEGA, 10 * MEGA, LARGE_VOLUME)).isFalse();
+    assertThat(off.isDue(0, 30 * MEGA, 10 * MEGA, 20 * MEGA)).isFalse();
+  }
+}

@@ -1,0 +1,194 @@
+package dev.millrace.engine.persistence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.aof.BaseDraft;
+import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.LogCut;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.ForkPoint;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.persistence.LogKeeper.Change;
+import dev.millrace.engine.persistence.LogKeeper.State;
+import dev.millrace.engine.startup.Startup;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a start finds after a crash behind each of the steps that {@link LogKeeper} names. */
+@Timeout(60)
+class LogChangeCrashTest {
+  private static final String THE_RDB_FILE = "the RDB file";
+
+  @TempDir Path directory;
+  @TempDir Path crashes;
+  private int crash;
+
+  /** What a start goes on from in the directory as it is at this moment. */
+  private String found() throws IOException {
+    crash++;
+    Path copy = crashes.resolve("after-" + crash);
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(directory.relativize(file).toString()));
+      }
+    }
+    Config config = StreamOnDisk.configured("--dir", copy.toString(), "--appendonly", "yes");
+    try (LogDirectories directories = new LogDirectories(config);
+        SegmentedLog log = Objects.requireNonNull(Startup.find(config, directories).log())) {
+      assertThat(copy.resolve("appendonlydir-replicas")).doesNotExist();
+      List<BaseInfo> bases = log.bases();
+      String words = StreamOnDisk.words(log);
+      if (bases.isEmpty()) {
+        return log.recovery().end() == 0 ? THE_RDB_FILE : words;
+      }
+      return Files.readString(bases.getFirst().path()) + ": " + words;
+    }
+  }
+
+  private void leaveOlderLog() throws IOException {
+    try (StreamOnDisk older = new StreamOnDisk(directory)) {
+      older.keeper.goOn(DiskLogSettings.open(older.config));
+      older.say("older");
+      older.awaitWritten();
+    }
+  }
+
+  private static LogPlaces places(StreamOnDisk on) {
+    return new LogPlaces(on.config, new LogDirectories(on.config), () -> StreamOnDisk.HISTORY);
+  }
+
+  @Test
+  void aLogForGoodShouldCountFromItsFirstBaseOn() throws IOException {
+    leaveOlderLog();
+    try (StreamOnDisk on = new StreamOnDisk(directory)) {
+      LogPlaces places = places(on);
+      on.say("unheard");
+      Change change = on.keeper.begin(State.FOR_GOOD);
+      assertThat(found()).isEqualTo("older");
+      change.complete(() -> {
+        assertThat(found()).isEqualTo("older");
+        SegmentedLog next = places.forGood(places.at(change.offset(), on.keeper.options()));
+        assertThat(found()).isEqualTo(THE_RDB_FILE);
+        return next;
+      });
+      change.ended(true);
+      on.say("new");
+      on.awaitWritten();
+      assertThat(found()).isEqualTo(THE_RDB_FILE);
+
+      BaseDraft first = on.disk.require().newBase(change.offset(), 0);
+      StreamOnDisk.write(first, "dataset").adopt();
+      assertThat(found()).isEqualTo("dataset: new");
+    }
+  }
+
+  @Test
+  void aLogForReplicasShouldNeverCount() throws IOException {
+    leaveOlderLog();
+    try (StreamOnDisk on = new StreamOnDisk(directory)) {
+      LogPlaces places = places(on);
+      on.say("unheard");
+      Change change = on.keeper.begin(State.FOR_REPLICAS);
+      change.complete(() -> {
+        SegmentedLog next =
+            places.forReplicas(places.at(change.offset(), on.keeper.options()), true);
+        assertThat(found()).isEqualTo("older");
+        return next;
+      });
+      change.ended(true);
+      on.say("new");
+      on.awaitWritten();
+      assertThat(directory.resolve("appendonlydir-replicas")).isNotEmptyDirectory();
+      assertThat(found()).isEqualTo("older");
+    }
+  }
+
+  @Test
+  void l5_aLogBegunAnewShouldBeTheOneOrTheOther() throws IOException {
+    try (StreamOnDisk on = new StreamOnDisk(directory)) {
+      SegmentedLog log = DiskLogSettings.open(on.config);
+      on.keeper.goOn(log);
+      on.say("old");
+      on.awaitWritten();
+      Change change = on.keeper.begin(State.FOR_GOOD);
+      on.say("meanwhile");
+      BaseDraft draft = StreamOnDisk.write(log.newRestartBase(change.offset()), "dataset");
+      assertThat(found()).isEqualTo("old");
+      change.complete(() -> {
+        assertThat(found()).isEqualTo("old");
+        log.restart(draft, StreamOnDisk.HISTORY);
+        assertThat(found()).isEqualTo("dataset: ");
+        return log;
+      });
+      change.ended(true);
+      on.awaitWritten();
+      assertThat(found()).isEqualTo("dataset: meanwhile");
+    }
+  }
+
+  @Test
+  void l5_aFullCopyShouldLeaveTheLogFromBeforeOrTheMasters() throws Exception {
+    long masters = 1_000_000;
+    try (StreamOnDisk on = new StreamOnDisk(directory)) {
+      SegmentedLog log = DiskLogSettings.open(on.config);
+      on.keeper.goOn(log);
+      on.say("old");
+      on.awaitWritten();
+      try (BaseDraft copy = log.newRestartBase(masters)) {
+        StreamOnDisk.write(copy, "dataset").force();
+        assertThat(found()).isEqualTo("old");
+        Change change = on.keeper.begin(State.FOR_GOOD);
+        assertThat(found()).isEqualTo("old");
+        await().until(change::isFormerWritten);
+        assertThat(found()).isEqualTo("old");
+        log.restart(copy, StreamOnDisk.HISTORY);
+        assertThat(found()).isEqualTo("dataset: ");
+        on.awaitDrained();
+        change.restartStream(masters, 0);
+        on.say("meanwhile");
+        assertThat(found()).isEqualTo("dataset: ");
+        change.carryOn(log);
+        change.ended(true);
+      }
+      on.awaitWritten();
+      assertThat(found()).isEqualTo("dataset: meanwhile");
+    }
+  }
+
+  @Test
+  void l5_aRollbackShouldLeaveTheLogUpToItsEndOrUpToTheFork() throws Exception {
+    try (StreamOnDisk on = new StreamOnDisk(directory)) {
+      SegmentedLog log = DiskLogSettings.open(on.config);
+      on.keeper.goOn(log);
+      on.say("shared");
+      ForkPoint fork = new ForkPoint(log.history().id(), on.stream.offset());
+      on.say("lost");
+      on.awaitWritten();
+      try (LogCut cut = new LogCut(log, fork)) {
+        assertThat(found()).isEqualTo("shared lost");
+        Change change = on.keeper.begin(State.FOR_GOOD);
+        assertThat(found()).isEqualTo("shared lost");
+        await().until(change::isFormerWritten);
+        assertThat(found()).isEqualTo("shared lost");
+        cut.rollBack();
+        assertThat(found()).isEqualTo("shared");
+        on.awaitDrained();
+        change.restartStream(fork.offset(), 0);
+        on.say("masters");
+        assertThat(found()).isEqualTo("shared");
+        change.carryOn(log);
+        change.ended(true);
+      }
+      on.awaitWritten();
+      assertThat(found()).isEqualTo("shared masters");
+    }
+  }
+}

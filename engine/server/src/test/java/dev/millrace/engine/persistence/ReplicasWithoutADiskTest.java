@@ -1,0 +1,64 @@
+package dev.millrace.engine.persistence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.RawReplica;
+import dev.millrace.engine.testing.RespClient;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A cache whose folder takes no files, or no more: its clients and replicas need none. */
+@Timeout(60)
+@Tag("server")
+class ReplicasWithoutADiskTest {
+  // Nobody can create a file there, whoever runs the test.
+  private static final Path NO_PLACE = Path.of("/proc");
+
+  @TempDir Path directory;
+
+  private static InProcessServer cache(Path directory) {
+    return InProcessServer.start(directory, "--appendonly", "no", "--save", "");
+  }
+
+  private static void expectServed(InProcessServer server, String key) {
+    RespClient client = server.client();
+    assertThat(client.text("SET", key, "v")).isEqualTo("OK");
+    try (RawReplica replica = RawReplica.psync(server.port())) {
+      assertThat(text(replica.rdb())).contains(key);
+      assertThat(client.text("SET", "after-" + key, "v")).isEqualTo("OK");
+      await().until(() -> text(replica.stream()).contains("after-" + key));
+    }
+  }
+
+  private static String text(byte[] bytes) {
+    return new String(bytes, StandardCharsets.ISO_8859_1);
+  }
+
+  @Test
+  void shouldBeServedWhereNoFileCanBeWritten() {
+    try (InProcessServer server = cache(NO_PLACE)) {
+      expectServed(server, "one");
+      expectServed(server, "two");
+    }
+  }
+
+  @Test
+  void shouldBeServedWhenTheDiskFailsUnderTheirLog() throws IOException {
+    try (InProcessServer server = cache(directory)) {
+      expectServed(server, "one");
+      await()
+          .ignoreExceptions()
+          .untilAsserted(() -> OldLogs.delete(directory.resolve("appendonlydir-replicas")));
+      // Who asks first finds out.
+      await().ignoreExceptions().untilAsserted(() -> expectServed(server, "two"));
+      expectServed(server, "three");
+    }
+  }
+}

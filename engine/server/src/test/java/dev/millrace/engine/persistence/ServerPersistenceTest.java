@@ -1,0 +1,262 @@
+package dev.millrace.engine.persistence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.admin.Persistence.Answer;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.config.ConfigException;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.core.DatasetFixture;
+import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.recovery.DatasetLoader;
+import dev.millrace.engine.recovery.LoadProgress;
+import dev.millrace.engine.snapshot.KeyspaceLoader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Who gets a snapshot, and when. The test is the executor: a snapshot lasts until the test takes
+ * note of its end.
+ */
+@Timeout(30)
+class ServerPersistenceTest {
+  private static final int KEYS = 1000;
+
+  @TempDir Path directory;
+  private final DatasetFixture fixture = new DatasetFixture();
+  private final Client client = fixture.dataset.call.client();
+  private final RequestRing requests = new RequestRing(16);
+  private final List<String> told = new ArrayList<>();
+  private long nowMillis = 1_000_000;
+  private boolean mayTakeBase = true;
+  private Path file;
+  private StreamOnDisk on;
+  private Snapshots snapshots;
+  private RdbSaves saves;
+  private Bases bases;
+  private SaveRequests saveRequests;
+  private ServerPersistence persistence;
+  private PersistenceFacts facts;
+
+  @BeforeEach
+  void begin() throws ConfigException {
+    file = directory.resolve("dump.rdb");
+    on = new StreamOnDisk(directory);
+    set("appendonly", "no");
+    set("save", "900 1");
+    fixture.fill(KEYS);
+    Dataset dataset = fixture.dataset;
+    DatasetPosition position = new DatasetPosition(on.stream);
+    position.history(StreamOnDisk.HISTORY);
+    RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, on.stream, position);
+    snapshots =
+        new Snapshots(
+            dataset.keyspace, requests, () -> SnapshotSettings.options(on.config.persistence));
+    saves = new RdbSaves(snapshots, () -> file, () -> headers.ofFile(on.stream.offset()), 0);
+    bases = new Bases(snapshots, on.stream::roll, headers::ofBase);
+    LogStarter starter =
+        new LogStarter(
+            on.keeper,
+            on.disk,
+            new LogPlaces(on.config, new LogDirectories(on.config), () -> StreamOnDisk.HISTORY),
+            requests,
+            snapshots::isRunning);
+    saveRequests = new SaveRequests(on.config.persistence, dataset.call, snapshots, saves);
+    BaseRequests baseRequests =
+        new BaseRequests(
+            on.keeper,
+            on.disk,
+            bases,
+            () -> () -> DiskLogSettings.open(on.config),
+            () -> StreamOnDisk.HISTORY,
+            () -> mayTakeBase);
+    persistence =
+        new ServerPersistence(
+            dataset.call, () -> nowMillis, snapshots, saves, saveRequests, baseRequests, starter);
+    facts =
+        new PersistenceFacts(
+            on.config.persistence,
+            dataset,
+            snapshots,
+            saveRequests,
+            baseRequests,
+            on.keeper,
+            starter,
+            () -> false);
+  }
+
+  @AfterEach
+  void closeWithoutLeaks() throws IOException {
+    finish();
+    fixture.close();
+    on.close();
+  }
+
+  private void set(String directive, String value) throws ConfigException {
+    on.config.set(List.of(directive, value), false);
+  }
+
+  private Answer save(boolean mayWait, String name) {
+    return persistence.save(mayWait, saved -> told.add(name + (saved ? " saved" : " not saved")));
+  }
+
+  /** Lets the snapshot under way end; the next one may begin in the next round. */
+  private void finish() {
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> {
+          snapshots.run(nowMillis);
+          requests.runControl();
+          return !snapshots.isRunning();
+        });
+  }
+
+  private void nextRound() {
+    nowMillis++;
+    persistence.run(nowMillis);
+  }
+
+  private long keysInFile() throws IOException {
+    assertThat(file).exists();
+    try (DatasetFixture other = new DatasetFixture()) {
+      new DatasetLoader(on.config, other.dataset, new CommandTable(), LoadProgress.NONE)
+          .loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, source -> {});
+      return other.dataset.keyspace.size();
+    }
+  }
+
+  @Test
+  void shouldTakeOneSnapshotAtATime() throws IOException {
+    assertThat(save(false, "first")).isEqualTo(Answer.STARTED);
+    assertThat(save(true, "second")).isEqualTo(Answer.ALREADY);
+    assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
+    assertThat(facts.saveStartedMillis()).isEqualTo(nowMillis);
+    nextRound();
+    assertThat(bases.isUnderWay()).isFalse();
+    assertThat(facts.isBaseScheduled()).isTrue();
+
+    finish();
+    assertThat(told).containsExactly("first saved");
+    assertThat(keysInFile()).isEqualTo(KEYS);
+    nextRound();
+    assertThat(bases.isUnderWay()).isTrue();
+    assertThat(facts.isBaseScheduled()).isFalse();
+    assertThat(facts.baseStartedMillis()).isEqualTo(nowMillis);
+
+    assertThat(persistence.takeBase()).isEqualTo(Answer.ALREADY);
+    assertThat(save(false, "third")).isEqualTo(Answer.BUSY);
+    assertThat(save(true, "fourth")).isEqualTo(Answer.SCHEDULED);
+    nextRound();
+    assertThat(saves.isSaving()).isFalse();
+    finish();
+    assertThat(facts.lastBaseOk()).isTrue();
+    nextRound();
+    assertThat(saves.isSaving()).isTrue();
+    finish();
+    assertThat(told).containsExactly("first saved", "fourth saved");
+    assertThat(facts.saves()).isEqualTo(2);
+    assertThat(facts.bases()).isOne();
+  }
+
+  @Test
+  void whatATransactionAsksForShouldBeginAfterItAndSavesFirst() {
+    client.executing();
+    assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
+    assertThat(save(false, "its own")).isEqualTo(Answer.SCHEDULED);
+    assertThat(snapshots.isRunning()).isFalse();
+    client.executed(0);
+
+    nextRound();
+    assertThat(saves.isSaving()).isTrue();
+    finish();
+    nextRound();
+    assertThat(bases.isUnderWay()).isTrue();
+  }
+
+  @Test
+  void aBaseShouldWaitForADatasetThatItMayHold() {
+    mayTakeBase = false;
+    assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
+    nextRound();
+    assertThat(snapshots.isRunning()).isFalse();
+    mayTakeBase = true;
+    nextRound();
+    assertThat(bases.isUnderWay()).isTrue();
+  }
+
+  @Test
+  void aBaseShouldBecomeThatOfTheLogThatRuns() throws IOException {
+    on.keeper.goOn(DiskLogSettings.open(on.config));
+    on.say("more");
+    assertThat(persistence.takeBase()).isEqualTo(Answer.STARTED);
+    long offset = bases.cutOffset();
+    finish();
+    assertThat(on.disk.require().bases().getFirst().offset()).isEqualTo(offset);
+    assertThat(facts.baseBytes()).isPositive();
+    on.say("after");
+    assertThat(facts.logBytes()).isEqualTo(facts.baseBytes() + on.stream.offset() - offset);
+  }
+
+  @Test
+  void flushallShouldEndASaveAndReachTheDiskByAnother() throws IOException {
+    assertThat(save(false, "full")).isEqualTo(Answer.STARTED);
+    persistence.flushingAll();
+    fixture.dataset.keyspace.flush(false);
+    nextRound();
+    finish();
+    assertThat(told).containsExactly("full not saved");
+    assertThat(file).doesNotExist();
+    assertThat(saveRequests.forbidWrites()).isFalse();
+
+    nextRound();
+    assertThat(saves.isSaving()).isTrue();
+    assertThat(facts.isSaving()).as("nobody has asked for it").isFalse();
+    assertThat(save(false, "empty")).isEqualTo(Answer.STARTED);
+    assertThat(facts.isSaving()).isTrue();
+    finish();
+    assertThat(keysInFile()).isZero();
+    nextRound();
+    finish();
+    assertThat(told).containsExactly("full not saved", "empty saved");
+  }
+
+  @Test
+  void flushallShouldSaveNothingThatALogHoldsOrNobodyWants() throws ConfigException {
+    set("appendonly", "yes");
+    persistence.flushingAll();
+    nextRound();
+    assertThat(snapshots.isRunning()).isFalse();
+    set("appendonly", "no");
+    set("save", "");
+    persistence.flushingAll();
+    nextRound();
+    assertThat(snapshots.isRunning()).isFalse();
+  }
+
+  @Test
+  void aFailedSaveShouldForbidWritesUntilOneSucceeds() throws ConfigException {
+    file = directory.resolve("missing/dump.rdb");
+    save(false, "nowhere");
+    finish();
+    assertThat(told).containsExactly("nowhere not saved");
+    assertThat(saveRequests.forbidWrites()).isTrue();
+    set("stop-writes-on-bgsave-error", "no");
+    assertThat(saveRequests.forbidWrites()).isFalse();
+    set("stop-writes-on-bgsave-error", "yes");
+    file = directory.resolve("dump.rdb");
+    save(false, "somewhere");
+    finish();
+    assertThat(saveRequests.forbidWrites()).isFalse();
+  }
+}

@@ -1,0 +1,135 @@
+package dev.millrace.engine.persistence;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.aof.BaseDraft;
+import dev.millrace.aof.LogForReplicas;
+import dev.millrace.aof.SegmentReplay;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.AdaptiveWaitStrategy;
+import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.backlog.StreamRing;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigFileException;
+import dev.millrace.engine.config.ConfigLoader;
+import dev.millrace.engine.config.ServerArguments;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.recovery.UnitScanner;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The stream, its journal and the keeper of its log, without a server: the test is the executor.
+ */
+public final class StreamOnDisk implements AutoCloseable {
+  public static final ReplicationHistory HISTORY =
+      ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(1)));
+  private static final int BLOCK_BYTES = 4096;
+  private static final int BACKLOG_BYTES = 1 << 20;
+
+  final Config config;
+  final Backlog backlog = new Backlog(0, 0, BLOCK_BYTES, BACKLOG_BYTES);
+  final DiskLog disk = new DiskLog(backlog, offset -> {});
+  final ReplicationStream stream;
+  final LogKeeper keeper;
+  private final StreamRing ring =
+      new StreamRing(
+          64, new AdaptiveWaitStrategy(TimeUnit.MILLISECONDS.toNanos(1)), (t, e, f) -> {});
+  private final Region bytes = new Region(BLOCK_BYTES);
+
+  StreamOnDisk(Path directory) {
+    config = configured("--dir", directory.toString(), "--appendonly", "yes");
+    ring.addConsumer("journal", disk);
+    stream = new ReplicationStream(backlog, ring, 1, 0);
+    keeper = new LogKeeper(config, disk, backlog, stream, () -> {});
+    ring.start();
+  }
+
+  static Config configured(String... arguments) {
+    Config config = new Config();
+    try {
+      new ConfigLoader(config, "test")
+          .load(ServerArguments.parse(List.of(arguments)), InputStream.nullInputStream());
+    } catch (ConfigFileException e) {
+      throw new IllegalArgumentException(e);
+    }
+    return config;
+  }
+
+  /** A command that says {@code word} enters the stream. */
+  void say(String word) {
+    byte[] text = command(word).getBytes(StandardCharsets.US_ASCII);
+    Memory.put(bytes.address(), text, 0, text.length);
+    stream.append(0, bytes.address(), text.length);
+    stream.publish();
+  }
+
+  private static String command(String word) {
+    return "*2\r\n$4\r\nECHO\r\n$" + word.length() + "\r\n" + word + "\r\n";
+  }
+
+  /** Waits until the log has all that was said. */
+  void awaitWritten() {
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> {
+          // What found the ring full is entered by the next round.
+          stream.publish();
+          return disk.require().writtenOffset() == stream.offset();
+        });
+  }
+
+  /** Waits until nobody has anything of the stream to read yet. */
+  void awaitDrained() {
+    await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(stream::isDrained);
+  }
+
+  /** The words that a log holds. */
+  static String words(SegmentedLog log) throws IOException {
+    StringBuilder all = new StringBuilder();
+    SegmentReplay.of(
+        log,
+        log.held().start(),
+        Long.MAX_VALUE,
+        (offset, part) ->
+            all.append(new String(part.toArray(ValueLayout.JAVA_BYTE), StandardCharsets.US_ASCII)));
+    return all.toString()
+        .replaceAll("\\*2\r\n\\$6\r\nSELECT\r\n\\$1\r\n0\r\n", "")
+        .replaceAll("\\*2\r\n\\$4\r\nECHO\r\n\\$\\d+\r\n(\\w+)\r\n", "$1 ")
+        .strip();
+  }
+
+  /** A log in memory that begins at an offset. */
+  SegmentedLog inMemory(long offset) throws IOException {
+    return LogForReplicas.startInMemory(
+        keeper.options(), new UnitScanner(), System::currentTimeMillis, offset, HISTORY);
+  }
+
+  /** A base of no meaning, as long as its content. */
+  static BaseDraft write(BaseDraft draft, String content) throws IOException {
+    draft.write(ByteBuffer.wrap(content.getBytes(StandardCharsets.US_ASCII)));
+    return draft;
+  }
+
+  @Override
+  public void close() throws IOException {
+    ring.close();
+    disk.close();
+    stream.close();
+    backlog.close();
+    bytes.close();
+  }
+}

@@ -1,0 +1,49 @@
+package dev.millrace.engine.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/** A thread that ends for want of memory takes the process along; any other is only told of. */
+class LostThreadTest {
+  private final AtomicInteger exits = new AtomicInteger();
+  private final LostThread handler = new LostThread(exits::incrementAndGet);
+
+  @Test
+  void shouldEndTheProcessWhenMemoryIsMissingAndOnlyThen() {
+    handler.uncaughtException(Thread.currentThread(), new Quiet("no thread can be started"));
+    assertThat(exits).hasValue(1);
+    IllegalStateException defect = new IllegalStateException("a defect");
+    defect.setStackTrace(new StackTraceElement[0]);
+    handler.uncaughtException(Thread.currentThread(), defect);
+    assertThat(exits).hasValue(1);
+  }
+
+  @Test
+  void shouldEndTheProcessEvenWhenThereIsNoMemoryToTellOfIt() {
+    Quiet untellable =
+        new Quiet("no buffer can be had") {
+          private static final long serialVersionUID = 1;
+
+          @Override
+          public String getMessage() {
+            throw new OutOfMemoryError("Java heap space");
+          }
+        };
+    assertThatThrownBy(() -> handler.uncaughtException(Thread.currentThread(), untellable))
+        .hasMessage("Java heap space");
+    assertThat(exits).hasValue(1);
+  }
+
+  /** Raised by Java code, as for threads and direct buffers. */
+  private static class Quiet extends OutOfMemoryError {
+    private static final long serialVersionUID = 1;
+
+    Quiet(String message) {
+      super(message);
+      setStackTrace(new StackTraceElement[0]);
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package dev.millrace.engine.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.LiveServer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Where the log goes, what its lines look like, and the file that names the process. */
+@Timeout(value = 60, unit = TimeUnit.SECONDS)
+@Tag("server")
+class ServerLogSettingsTest {
+  private static final String TIME = "\\d\\d [A-Z][a-z]{2} \\d{4} \\d\\d:\\d\\d:\\d\\d\\.\\d{3}";
+
+  @Test
+  void shouldWriteItsLogAsRedisDoesToTheFileThatIsNamed() throws Exception {
+    try (LiveServer server =
+        LiveServer.start("--logfile", "redis.log", "--enable-debug-command", "yes")) {
+      Path log = server.directory().resolve("redis.log");
+      // It answers a moment before it says that it is ready.
+      await()
+          .untilAsserted(() ->
+              assertThat(Files.readString(log))
+                  .containsPattern(
+                      "(?m)^"
+                          + server.processId()
+                          + ":M "
+                          + TIME
+                          + " \\* Ready to accept connections"));
+
+      Path rotated = Files.move(log, log.resolveSibling("redis.log.1"));
+      server.client().text("DEBUG", "LOG", "after it was moved away");
+      assertThat(Files.readString(log)).contains("after it was moved away");
+      assertThat(Files.readString(rotated)).doesNotContain("after it was moved away");
+
+      server.client().text("CONFIG", "SET", "loglevel", "warning");
+      server.client().text("CONFIG", "SET", "port", "0");
+      assertThat(Files.readString(log)).doesNotContain("listening on");
+    }
+  }
+
+  @Test
+  void shouldBeginWithPortAndProcessWhereScriptsLookForThem() {
+    try (LiveServer server = LiveServer.start("--always-show-logo", "yes")) {
+      assertThat(server.log())
+          .contains(" Port: " + server.port() + "\n")
+          .contains(" PID: " + server.processId() + "\n");
+    }
+  }
+
+  @Test
+  void shouldNameItsProcessInAFileWhileItServes() throws Exception {
+    try (LiveServer server = LiveServer.start("--pidfile", "redis.pid")) {
+      Path file = server.directory().resolve("redis.pid");
+      await().untilAsserted(() -> assertThat(file).hasContent(server.processId() + "\n"));
+      server.stop();
+      assertThat(file).doesNotExist();
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package dev.millrace.engine.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.admin.Lifecycle;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ShutdownMode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** What a signal asks the server for. */
+class StopSignalsTest {
+  private final Config config = new Config();
+  private final List<Lifecycle.Shutdown> asked = new ArrayList<>();
+  private int scriptsEnded;
+  private final StopSignals signals =
+      new StopSignals(
+          config.server,
+          new Lifecycle() {
+            @Override
+            public void shutdown(Shutdown how, Consumer<String> failed) {
+              asked.add(how);
+            }
+
+            @Override
+            public boolean abortShutdown() {
+              return false;
+            }
+          },
+          Runnable::run,
+          () -> scriptsEnded++,
+          ending -> {});
+
+  @Test
+  void shouldAskForTheEndAsTheModesSay() {
+    signals.end("SIGTERM", Set.of());
+    signals.end("SIGTERM", Set.of(ShutdownMode.SAVE, ShutdownMode.NOW));
+    signals.end("SIGINT", Set.of(ShutdownMode.NOSAVE, ShutdownMode.FORCE));
+    assertThat(asked)
+        .containsExactly(
+            new Lifecycle.Shutdown(null, false, false),
+            new Lifecycle.Shutdown(true, true, false),
+            new Lifecycle.Shutdown(false, false, true));
+    assertThat(scriptsEnded).as("the executor had time").isZero();
+  }
+}

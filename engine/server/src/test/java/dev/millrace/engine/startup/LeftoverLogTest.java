@@ -1,0 +1,115 @@
+package dev.millrace.engine.startup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigLoader;
+import dev.millrace.engine.config.ServerArguments;
+import dev.millrace.engine.persistence.DiskLogSettings;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which of a log and an RDB file a start takes where nothing is said of appendonly. */
+class LeftoverLogTest {
+  private static final long LOGGED = 1_700_000_000;
+  private static final String FOREIGN = "f".repeat(40);
+
+  @TempDir private Path directory = Path.of("");
+
+  private Config configured(String... more) throws Exception {
+    List<String> arguments =
+        Stream.concat(Stream.of("--dir", directory.toString()), Stream.of(more)).toList();
+    Config config = new Config();
+    new ConfigLoader(config, "test")
+        .load(ServerArguments.parse(arguments), InputStream.nullInputStream());
+    return config;
+  }
+
+  private void redisLog(String name) throws IOException {
+    Path file = directory.resolve(name);
+    Files.createDirectories(file.resolveSibling(""));
+    Files.writeString(file, "*1\r\n$4\r\nPING\r\n");
+    Files.setLastModifiedTime(file, FileTime.from(LOGGED, TimeUnit.SECONDS));
+  }
+
+  /** An RDB file of no keys, which says of itself when it was saved, and where in which history. */
+  private void rdb(long savedSeconds, String id, long offset) throws IOException {
+    ByteArrayOutputStream rdb = new ByteArrayOutputStream();
+    rdb.writeBytes("REDIS0010".getBytes(StandardCharsets.US_ASCII));
+    String[] told = {
+      "ctime", Long.toString(savedSeconds), "repl-id", id, "repl-offset", Long.toString(offset)
+    };
+    for (int i = 0; i < told.length; i++) {
+      if (i % 2 == 0) {
+        rdb.write(0xFA);
+      }
+      rdb.write(told[i].length());
+      rdb.writeBytes(told[i].getBytes(StandardCharsets.US_ASCII));
+    }
+    rdb.write(0xFF);
+    rdb.writeBytes(new byte[8]);
+    Files.write(directory.resolve("dump.rdb"), rdb.toByteArray());
+  }
+
+  private List<String> kept() throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> file.getFileName().toString().replaceAll("\\d+$", "")).toList();
+    }
+  }
+
+  @Test
+  void aNewerRdbFileShouldBeTakenAndTheLogPutAsideWhole() throws Exception {
+    for (String log : List.of("appendonlydir/appendonly.aof.1.incr.aof", "appendonly.aof")) {
+      redisLog(log);
+      rdb(LOGGED + 1, FOREIGN, 14);
+      LeftoverLog.putAside(configured());
+      String place = log.replaceAll("/.*", "");
+      assertThat(kept()).contains(place + ".old-").doesNotContain(place);
+    }
+  }
+
+  @Test
+  void aLogThatIsNewerOrNamedShouldBeTaken() throws Exception {
+    redisLog("appendonlydir/appendonly.aof.1.incr.aof");
+    // As of when it is counts, not when somebody copied it there.
+    rdb(LOGGED, FOREIGN, 14);
+    LeftoverLog.putAside(configured());
+    rdb(LOGGED + 1000, FOREIGN, 14);
+    LeftoverLog.putAside(configured("--appendonly", "yes"));
+    assertThat(kept()).containsExactlyInAnyOrder("appendonlydir", "dump.rdb");
+  }
+
+  @Test
+  void whatWasSavedBesideALogShouldNotTakeItsPlace() throws Exception {
+    Config config = configured();
+    ReplicationId id;
+    try (SegmentedLog log = DiskLogSettings.open(config)) {
+      id = log.history().id();
+    }
+    long later = System.currentTimeMillis() / 1000 + 1000;
+    rdb(later, id.toString(), 0);
+    LeftoverLog.putAside(config);
+    assertThat(kept()).contains("appendonlydir");
+    // Further on than the log is: it was saved without it.
+    rdb(later, id.toString(), 1);
+    LeftoverLog.putAside(config);
+    assertThat(kept()).doesNotContain("appendonlydir");
+    // And without an RDB file there is nothing to decide.
+    Files.delete(directory.resolve("dump.rdb"));
+    redisLog("appendonlydir/appendonly.aof.1.incr.aof");
+    LeftoverLog.putAside(config);
+    assertThat(kept()).contains("appendonlydir");
+  }
+}

@@ -1,0 +1,61 @@
+package dev.millrace.tools;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+import java.util.stream.Stream;
+
+/**
+ * What each plugin may import of the rest of Millrace. These lists are meant to shrink: before
+ * adding to one, see whether a command or {@code PartContext} can give the plugin what it needs.
+ * The test is in this module because it is the first that has all plugins on its class path.
+ */
+@AnalyzeClasses(
+    packages = "dev.millrace.engine",
+    importOptions = ImportOption.DoNotIncludeTests.class)
+class PluginArchitectureTest {
+  private static final String E = "dev.millrace.engine.";
+
+  @ArchTest static final ArchRule WEB = plugin("web", "config");
+
+  @ArchTest static final ArchRule BLOOM = plugin("bloom", "command keyspace memory protocol value");
+
+  @ArchTest
+  static final ArchRule SENTINEL =
+      plugin("sentinel", "admin command config net pipeline protocol pubsub");
+
+  @ArchTest
+  static final ArchRule CHANGES =
+      plugin(
+          "changes",
+          "aof backlog admin command config following keyspace memory persistence protocol value");
+
+  @ArchTest
+  static final ArchRule CONSENSUS =
+      plugin("consensus", "aof backlog admin command config pipeline protocol pubsub replication");
+
+  @ArchTest
+  static final ArchRule CLUSTER =
+      plugin(
+          "cluster",
+          "aof backlog admin command config following keyspace memory net pipeline protocol pubsub replication snapshot struct value");
+
+  private static ArchRule plugin(String name, String allowed) {
+    String[] packages =
+        Stream.of((name + " part " + allowed).split(" "))
+            .map(each ->
+                (each.equals("aof") || each.equals("backlog") ? "dev.millrace." : E) + each + "..")
+            .toArray(String[]::new);
+    return classes()
+        .that()
+        .resideInAPackage(E + name + "..")
+        .should()
+        .onlyDependOnClassesThat(
+            JavaClass.Predicates.resideOutsideOfPackage("dev.millrace..")
+                .or(JavaClass.Predicates.resideInAnyPackage(packages)));
+  }
+}
