@@ -168,7 +168,7 @@ class AofCommandsTest {
     CommandLineRun mended = CommandLineRun.of("aof", "truncate", log, named);
     assertThat(mended.err()).isEmpty();
     assertThat(mended.status()).isZero();
-    assertThat(mended.out()).contains("ends at replication offset " + named + " now");
+    assertThat(mended.out()).contains("now ends at replication offset " + named + ";");
     assertThat(CommandLineRun.of("aof", "verify", data).status()).isZero();
     try (LiveServer server = new LiveServer(data)) {
       assertThat(server.client().get("key:" + (KEYS_BEFORE_BASE - 1))).isEqualTo(VALUE);
@@ -306,7 +306,7 @@ class AofCommandsTest {
     long boundary = Long.parseLong(last.substring(0, last.indexOf(' ')));
     CommandLineRun run = CommandLineRun.of("aof", "truncate", data, boundary + 7);
     assertThat(run.status()).isZero();
-    assertThat(run.out()).contains("ends at replication offset " + boundary + " now");
+    assertThat(run.out()).contains("now ends at replication offset " + boundary + ";");
     try (LiveServer server = new LiveServer(data)) {
       assertThat(server.client().dbSize()).isEqualTo(KEYS);
       assertThat(server.client().exists("key:" + (KEYS - 1))).isFalse();

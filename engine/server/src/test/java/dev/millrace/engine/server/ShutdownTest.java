@@ -158,7 +158,7 @@ class ShutdownTest {
 
       CompletableFuture<Void> told = CompletableFuture.runAsync(() -> endWhenLoading(server));
       assertThatThrownBy(() -> server.restart("--key-load-delay", "100000"))
-          .hasMessageContaining("exited with 0");
+          .hasMessageContaining("exited with status 0");
       told.get();
       assertThat(server.directory().resolve("dump.rdb")).hasSize(bytes);
     }
