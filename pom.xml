@@ -747,7 +747,7 @@
                   </arguments>
                   <environmentVariables>
                     <OUTER_MAVEN>${maven.home}/bin/mvn</OUTER_MAVEN>
-                    <OUTER_OFFLINE>${session.offline}</OUTER_OFFLINE>
+                    <OUTER_MODE>offline=${session.offline}</OUTER_MODE>
                     <OUTER_SETTINGS>${session.request.userSettingsFile.path}</OUTER_SETTINGS>
                     <OUTER_MODULE>${project.artifactId}</OUTER_MODULE>
                     <OUTER_FIRST_MODULE>${session.topLevelProject.artifactId}</OUTER_FIRST_MODULE>
