@@ -31,7 +31,7 @@ public final class Dispatching {
 
   /** The dispatcher that serves clients. */
   public Dispatcher serving() {
-    return Objects.requireNonNull(serving, "no client is served yet");
+    return Objects.requireNonNull(serving, "no client is being served yet");
   }
 
   /** The dispatcher of the command that is running. */

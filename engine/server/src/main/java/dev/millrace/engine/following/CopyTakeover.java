@@ -135,14 +135,14 @@ final class CopyTakeover {
   @Nullable String beginSwitch(
       MasterLink from, @Nullable SegmentedLog known, List<byte[]> sources) {
     if (!link.is(from)) {
-      return "another master is followed by now";
+      return "this server no longer replicates from that master";
     }
     if (!keeper.isStill(known)) {
-      return "a log was started meanwhile, and begins with another dataset";
+      return "an AOF was started in the meantime from a different dataset";
     }
     String refusal = datasets.refusal(sources);
     if (refusal != null) {
-      return "it holds a library that cannot be loaded: " + refusal;
+      return "the dataset contains a function library that cannot be loaded: " + refusal;
     }
     queue.applyAll();
     position.endDelay();

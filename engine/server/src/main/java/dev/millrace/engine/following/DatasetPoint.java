@@ -22,7 +22,7 @@ record DatasetPoint(ReplicationId id, long offset) {
   static DatasetPoint announcedBy(String answer) throws IOException {
     Matcher matcher = FULLRESYNC.matcher(answer);
     if (!matcher.matches()) {
-      throw new IOException("it answered PSYNC with " + answer);
+      throw new IOException("the master replied to PSYNC with " + answer);
     }
     return new DatasetPoint(
         ReplicationId.parse(matcher.group(1)), Long.parseLong(matcher.group(2)));
@@ -43,7 +43,7 @@ record DatasetPoint(ReplicationId id, long offset) {
     }
     String[] words = invitation.split(" ", -1);
     if (words.length != 2) {
-      throw new IOException("it answered PSYNC with " + invitation);
+      throw new IOException("the master replied to PSYNC with " + invitation);
     }
     // Else a master writes the dataset to its disk first, for its length must be known.
     require(second, "+", "REPLCONF", "capa", "eof");
@@ -69,7 +69,7 @@ record DatasetPoint(ReplicationId id, long offset) {
     String answer = second.ask("SYNC");
     Matcher matcher = ENDOFF.matcher(answer);
     if (!matcher.matches()) {
-      throw new IOException("it answered SYNC on the second connection with " + answer);
+      throw new IOException("the master replied to SYNC on the RDB channel with " + answer);
     }
     // The dataset itself names the database that the stream has selected.
     String id = matcher.group(2);
@@ -83,7 +83,7 @@ record DatasetPoint(ReplicationId id, long offset) {
       throws IOException {
     String answer = from.ask(words);
     if (!answer.startsWith(answerPrefix)) {
-      throw new IOException("it answered " + String.join(" ", words) + " with " + answer);
+      throw new IOException("the master replied to " + String.join(" ", words) + " with " + answer);
     }
   }
 }

@@ -98,13 +98,14 @@ final class DatasetSwitch {
     } finally {
       if (!isLogWhole) {
         // The log is neither the old one nor the new one; the next start finishes what was begun.
-        LOG.error("the log cannot be replaced by that of the next dataset: the server stops");
+        LOG.error("Cannot replace the AOF with that of the new dataset. Exiting...");
         fatal.run();
       }
     }
     if (!isTaken) {
       throw new IOException(
-          "the link was given up, or a log was started, before its dataset was in place");
+          "the master link was closed, or an AOF was started, before the new dataset"
+              + " was in place");
     }
   }
 

@@ -131,10 +131,15 @@ final class Delay implements AutoCloseable {
     ApplySchedule schedule = new ApplySchedule(config.replication, known);
     if (schedule.until() < offset) {
       // Of a dataset that was replaced, or made a master's: it would hold for good.
-      LOG.warn("repl-apply-until {} is behind the dataset, and is forgotten", schedule.until());
+      LOG.warn(
+          "repl-apply-until {} is lower than the offset of the dataset and has been cleared",
+          schedule.until());
       schedule.until(-1);
     }
-    LOG.info("applying from offset {} on, the stream ends at {}", offset, stream.offset());
+    LOG.info(
+        "delayed apply starts at offset {}; the replication stream ends at offset {}",
+        offset,
+        stream.offset());
     LogReread reread = rereadFrom.apply(offset);
     applying = new DelayedApply(applier, stream, schedule, reread, clock, isBaseAwaited);
     position.trail(applying);

@@ -19,7 +19,7 @@ public final class DelayAtStart {
   public static @Nullable String lackOfLog(Config config) {
     boolean wanted = config.replication.replApplyDelay.value() > 0;
     return wanted && !config.persistence.appendonly.value()
-        ? "repl-apply-delay applies from the log: it needs appendonly yes"
+        ? "repl-apply-delay requires the AOF: set appendonly yes"
         : null;
   }
 

@@ -35,7 +35,7 @@ final class DelayDirectives {
     DelayedApply applying = delay.applying();
     long until = config.replication.replApplyUntil.value();
     if (applying != null && until >= 0 && until < applying.appliedOffset()) {
-      throw new ConfigException("the dataset stands at offset " + applying.appliedOffset());
+      throw new ConfigException("the dataset is at offset " + applying.appliedOffset());
     }
   }
 }

@@ -92,7 +92,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
       applier.apply(chunk.array(), chunk.arrayOffset() + chunk.position(), length);
     } catch (IOException e) {
       failure = FileTrouble.of(e);
-      LOG.error("the log cannot be applied after {}: {}", applier.appliedOffset(), failure);
+      LOG.error("cannot apply the AOF after offset {}: {}", applier.appliedOffset(), failure);
       return;
     }
     given += length;
@@ -132,11 +132,12 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   void requireEndReached() {
     if (!isLevel() && !isHeld()) {
       throw new CommandError(
-          "ERR the dataset stands at offset "
+          "ERR the dataset is at offset "
               + appliedOffset()
-              + ", the stream at "
+              + ", the replication stream at "
               + stream.offset()
-              + ": MILLRACE APPLY CATCHUP first, or UNTIL where it is to end");
+              + ": first run MILLRACE APPLY CATCHUP, or MILLRACE APPLY UNTIL to set"
+              + " where to stop");
     }
   }
 

@@ -31,7 +31,7 @@ final class FailedPropagation implements Runnable {
     // Who may write here has parted from the master already.
     if (settings.replicaReadOnly.value()
         && settings.propagationErrorBehavior.value() != PropagationErrorBehavior.IGNORE) {
-      LOG.error("This replica panicked sending an error to its master: the server stops");
+      LOG.error("This replica panicked sending an error to its master. Exiting...");
       fatal.run();
     }
   }

@@ -104,13 +104,14 @@ final class FullCopy implements MasterLink.Copy {
       }
     } catch (IOException e) {
       LOG.error(
-          "the master's dataset is dropped, of which {} bytes came (announced: {}): {}. {}",
+          "discarding the master's dataset after receiving {} bytes (announced: {}): {}. {}",
           link.copyBytesRead(),
           offer.bytes() < 0 ? "unknown" : offer.bytes(),
           e.getMessage(),
           emptied
-              ? "This server is empty until the next one is loaded; its log keeps what it had."
-              : "The dataset from before stays.");
+              ? "This server is empty until the next full sync; its AOF keeps the"
+                  + " previous data."
+              : "The previous dataset is kept.");
       throw e;
     }
   }
@@ -118,13 +119,13 @@ final class FullCopy implements MasterLink.Copy {
   private void begin(Loading.Kind kind) throws IOException, InterruptedException {
     LOG.info(
         "MASTER <-> REPLICA sync: Loading DB in memory{}",
-        kind == Loading.Kind.ASYNC ? ", the old one is served meanwhile" : "");
+        kind == Loading.Kind.ASYNC ? ", serving the old dataset in the meantime" : "");
     require(executor.call(() -> takeover.beginLoading(link, kind, offer.bytes())));
   }
 
   private static void require(boolean stillOurs) throws IOException {
     if (!stillOurs) {
-      throw new IOException("another master is followed by now");
+      throw new IOException("this server no longer replicates from that master");
     }
   }
 
@@ -156,7 +157,7 @@ final class FullCopy implements MasterLink.Copy {
                 measured, into.keyspace.databases(), config.persistence.rdbchecksum.value())) {
       reader.read(loader);
       if (reader.following().hasRemaining() || measured.read(ByteBuffer.allocate(1)) >= 0) {
-        throw new RdbFormatException("bytes after the end", reader.offset());
+        throw new RdbFormatException("unexpected bytes after the end of the RDB", reader.offset());
       }
     } catch (RdbFormatException | RuntimeException e) {
       throw new DamagedCopyException(String.valueOf(e.getMessage()), e);
@@ -166,7 +167,7 @@ final class FullCopy implements MasterLink.Copy {
     }
     database = RdbAux.selectedDatabase(loader.aux());
     LOG.info(
-        "loaded {} keys of the master in {} ms",
+        "loaded {} keys from the master in {} ms",
         loader.keysLoaded(),
         (System.nanoTime() - started) / 1_000_000);
   }
@@ -236,8 +237,8 @@ final class FullCopy implements MasterLink.Copy {
           if (!room.isLeft()) {
             room.lacked();
             throw new IOException(
-                "there is not enough memory for two datasets; the next attempt empties this server"
-                    + " first");
+                "there is not enough memory for two datasets; the next attempt flushes"
+                    + " the old data first");
           }
         }
       }

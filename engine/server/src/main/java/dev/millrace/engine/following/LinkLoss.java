@@ -29,7 +29,7 @@ final class LinkLoss {
 
   /** Says it in the words that Redis's operators look for. */
   void report(ReplicaOf master, MasterLink.State state, Exception end) {
-    String what = "the link to the master";
+    String what = "Replication error with master";
     if (end instanceof SocketTimeoutException) {
       what =
           switch (state) {

@@ -73,7 +73,7 @@ final class LogReread implements AutoCloseable {
         }
       } catch (IOException e) {
         if (!closed) {
-          LOG.error("the log cannot be read at offset {}: {}", at, FileTrouble.of(e));
+          LOG.error("cannot read the AOF at offset {}: {}", at, FileTrouble.of(e));
           LockSupport.parkNanos(RETRY_NANOS);
         }
       } catch (InterruptedException e) {
@@ -86,7 +86,7 @@ final class LogReread implements AutoCloseable {
     SegmentedLog held = log.log();
     SegmentSource source = held == null ? null : held.openTransfer(at);
     if (source == null) {
-      throw new IOException("it is not held");
+      throw new IOException("the offset is not in the AOF");
     }
     return source;
   }
@@ -104,7 +104,7 @@ final class LogReread implements AutoCloseable {
     ByteBuffer chunk = ByteBuffer.allocate(length);
     if (!piece.file().readFully(chunk, piece.filePosition())) {
       room.release();
-      throw new IOException("a segment ends before it should");
+      throw new IOException("a segment is truncated");
     }
     source.advance(length);
     requests.submit(() -> add(chunk.rewind()));

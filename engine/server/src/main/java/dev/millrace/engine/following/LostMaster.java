@@ -57,10 +57,10 @@ final class LostMaster {
     if (now - refusedSince > patienceMillis) {
       return null;
     }
-    return "the master has come back without its data ("
+    return "the master restarted without its data ("
         + keys
-        + " keys for "
+        + " keys there, "
         + keyspace.size()
-        + " here), and a Sentinel watches that replaces it";
+        + " here); waiting for a Sentinel to fail over";
   }
 }

@@ -172,7 +172,7 @@ public final class MasterConnection implements AutoCloseable {
   public List<String> askForWords(String... words) throws IOException {
     String head = ask(words);
     if (!startsShortArray(head)) {
-      throw new IOException("it answered " + words[0] + " with " + head);
+      throw new IOException("the master replied to " + words[0] + " with " + head);
     }
     return lines(head);
   }

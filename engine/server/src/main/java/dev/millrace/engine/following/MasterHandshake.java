@@ -27,7 +27,7 @@ final class MasterHandshake {
         && !pong.startsWith("-NOAUTH")
         && !pong.startsWith("-NOPERM")
         && !pong.startsWith("-ERR operation not permitted")) {
-      throw new IOException("it answered PING with " + pong);
+      throw new IOException("the master replied to PING with " + pong);
     }
     open.authenticate(settings.user(), settings.password());
     // Old masters do not know REPLCONF; what it says is useful and not needed.
@@ -61,8 +61,7 @@ final class MasterHandshake {
   private static boolean askForNoDataset(MasterConnection open) throws IOException {
     String answer = open.ask("REPLCONF", "sync-less", "1");
     if (answer.startsWith("-")) {
-      LOG.warn(
-          "repl-sync-less is refused by this master, which sends its dataset as ever: {}", answer);
+      LOG.warn("the master refused repl-sync-less and will send its dataset as usual: {}", answer);
     }
     return answer.startsWith("+");
   }

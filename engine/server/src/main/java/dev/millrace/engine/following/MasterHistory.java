@@ -67,7 +67,8 @@ public record MasterHistory(
     String info = open.askForText(INFO_BYTES_MAX, "INFO", "replication");
     if (info == null) {
       LOG.info(
-          "the master does not tell its history by INFO: who is ahead of it copies everything");
+          "Cannot read the master's replication IDs from INFO; if this replica has"
+              + " diverged it needs a full sync");
       return null;
     }
     Map<String, String> fields = new HashMap<>();

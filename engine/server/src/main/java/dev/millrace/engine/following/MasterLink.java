@@ -288,7 +288,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       try {
         open.close();
       } catch (IOException e) {
-        LOG.debug("closing the link: {}", e.toString());
+        LOG.debug("closing the master link: {}", e.toString());
       }
     }
   }
@@ -387,7 +387,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     if (state != State.CONNECTED) {
       ends = open.ends();
       state = State.CONNECTED;
-      LOG.info("following the master {}:{}", master.host(), master.port());
+      LOG.info("replicating from master {}:{}", master.host(), master.port());
       // A master that sent its dataset without a file waits for this before it sends more.
       acknowledge();
     }
@@ -414,7 +414,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
               || answer.startsWith("+DUALCHANNELSYNC");
       follower.failoverAnswered(this, accepted);
       if (!accepted) {
-        throw new IOException("it answered PSYNC FAILOVER with " + answer);
+        throw new IOException("the master replied to PSYNC FAILOVER with " + answer);
       }
     }
     String[] words = answer.split(" ", -1);
@@ -422,7 +422,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       case "+CONTINUE" -> {
         ReplicationId id = words.length > 1 ? ReplicationId.parse(words[1]) : null;
         LOG.info(
-            "Successful partial resynchronization with master. It continues at offset {}",
+            "Successful partial resynchronization with master. Continuing at offset {}",
             position.offset());
         follower.continued(this, id);
         return true;
@@ -462,14 +462,15 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       second.authenticate(settings.user(), settings.password());
       DatasetPoint stands =
           DatasetPoint.askedFor(open, second, invitation, settings.listeningPort());
-      LOG.info("the dataset comes by a second connection, and the stream meanwhile");
+      LOG.info("receiving the dataset on the RDB channel while buffering the replication stream");
       StreamAhead kept =
           new StreamAhead(
               open::read, settings.directory(), settings.streamAheadBytesMax(), this::heard);
       ahead = kept;
       kept.start();
       receiveCopy(second, stands);
-      LOG.info("{} bytes of the stream came meanwhile", kept.bytesKept());
+      LOG.info(
+          "buffered {} bytes of the replication stream during the full sync", kept.bytesKept());
     } finally {
       channel = null;
     }

@@ -180,7 +180,9 @@ public final class MasterStream implements AutoCloseable {
   private void failed(Request request, long errors) {
     if (withoutBase) {
       failedWithoutBase++;
-      LOG.debug("a command of the master failed for want of data: {}", request.text(0));
+      LOG.debug(
+          "a command from the master failed because this replica skipped the full sync: {}",
+          request.text(0));
     } else {
       dispatcher.unexpectedErrors().toMaster(request, client.reply(), errors);
       onError.run();

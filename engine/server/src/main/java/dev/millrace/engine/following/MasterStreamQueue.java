@@ -112,7 +112,7 @@ final class MasterStreamQueue implements Slice {
         chunk.from.applied(stream.offset());
       }
     } catch (IOException e) {
-      LOG.error("the link to the master is broken off: {}", e.getMessage());
+      LOG.error("dropping the link to the master: {}", e.getMessage());
       brokenOff = true;
       chunk.from.breakOff(String.valueOf(e.getMessage()));
     } finally {

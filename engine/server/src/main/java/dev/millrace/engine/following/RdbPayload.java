@@ -57,7 +57,7 @@ final class RdbPayload implements ReadableByteChannel {
     } catch (NumberFormatException e) {
       // Falls through to the error below.
     }
-    throw new IOException("it announced its dataset by " + line);
+    throw new IOException("the master sent an invalid header for its dataset: " + line);
   }
 
   /** Its length, or -1 when only its end will tell. */

@@ -64,8 +64,8 @@ final class Rejoin {
     }
     if (fork.offset() < past.heldFrom()) {
       LOG.warn(
-          "this server is ahead of its master since offset {}, from which on the master does not have"
-              + " its stream any more: it will copy everything",
+          "this server diverged from its master at offset {}, and the master no longer"
+              + " has the replication stream from there: a full sync is needed",
           fork.offset());
       return here;
     }
@@ -77,8 +77,8 @@ final class Rejoin {
       // Another link may go there that is not given up.
       missed = link.isClosed() ? null : fork;
       LOG.warn(
-          "this server is ahead of its master since offset {} and cannot go back there, so that it"
-              + " will copy everything: {}",
+          "this server diverged from its master at offset {} and cannot roll back, so"
+              + " a full sync is needed: {}",
           fork.offset(),
           e.getMessage());
       return here;
@@ -92,7 +92,7 @@ final class Rejoin {
       return here;
     }
     LOG.info(
-        "the master, itself a replica, stands at offset {} and this server at {}: it is asked again",
+        "the master, itself a replica, is at offset {} and this server at {}: retrying",
         past.offset(),
         here.offset());
     return null;

@@ -94,10 +94,10 @@ final class ReplicaRole implements Role {
     link.set(started);
     changed.run();
     if (master.equals(ReplicaOf.AWAITED)) {
-      LOG.info("following nobody until a master is named, from offset {}", stream.end());
+      LOG.info("replica at offset {}, waiting for a master to be assigned", stream.end());
       return;
     }
-    LOG.info("following {}:{} from offset {}", master.host(), master.port(), stream.end());
+    LOG.info("REPLICAOF {}:{} enabled at offset {}", master.host(), master.port(), stream.end());
     started.start();
   }
 
@@ -113,7 +113,7 @@ final class ReplicaRole implements Role {
     settings.replicaof.value(ReplicaOf.NO_ONE);
     stream.takeOver();
     changed.run();
-    LOG.info("a master from offset {} on: {}", stream.end(), stream.history());
+    LOG.info("MASTER MODE enabled at offset {}: {}", stream.end(), stream.history());
   }
 
   /** Ends the link, if there is one, for the server stops. Any thread but the executor. */

@@ -104,7 +104,7 @@ final class Rollback {
     requireOurs(executor.call(() -> start.begin(link)));
     while (!executor.call(start::isLogFree) || log.writtenOffset() < terms.end()) {
       if (link.isClosed() || disk.state() != JournalState.RUNNING) {
-        throw new IOException("the log does not get all of the stream");
+        throw new IOException("the replication stream could not be written to the AOF completely");
       }
       TimeUnit.MILLISECONDS.sleep(1);
     }
@@ -112,7 +112,7 @@ final class Rollback {
 
   private static void requireOurs(boolean stillOurs) throws IOException {
     if (!stillOurs) {
-      throw new IOException("another master is followed by now");
+      throw new IOException("this server no longer replicates from that master");
     }
   }
 
@@ -127,15 +127,16 @@ final class Rollback {
       LogCut cut;
       try (Pin pin = log.pin(from)) {
         if (pin == null) {
-          throw new IOException("the log from " + from + " on is not kept any more");
+          throw new IOException("the AOF from offset " + from + " is no longer retained");
         }
         offset = UnitPlaces.lastEnd(log, new UnitScanner(), fork.offset());
         long bytes = (base == null ? 0 : base.bytes()) + offset - from;
         progress.begin(offset, bytes);
         LOG.info(
-            "this server is ahead of its master since offset {}: it goes back there from {}",
+            "this server diverged from its master at offset {}: rolling back by"
+                + " replaying from {}",
             fork.offset(),
-            base == null ? "the stream's beginning" : "the base at " + from);
+            base == null ? "the start of the replication stream" : "the base at offset " + from);
         boolean beside = terms.keys() == 0 || room.suffices(terms.usedBytes());
         if (!beside) {
           empty(link, terms, bytes);
@@ -167,7 +168,7 @@ final class Rollback {
     if (log.bases().isEmpty() && log.held().start() == 0) {
       return null;
     }
-    throw new IOException("no base is kept that was taken before");
+    throw new IOException("no base from before the divergence point is retained");
   }
 
   /** The old dataset goes before the new one needs its memory. */
@@ -183,8 +184,9 @@ final class Rollback {
     long bytes = terms.end() - offset;
     long millis = progress.done(bytes);
     LOG.warn(
-        "gave up {} bytes of the stream, from offset {} to {}, which the master never had; they are"
-            + " kept in {} and files like it: millrace aof dump shows them. This took {} ms.",
+        "discarded {} bytes of the replication stream, from offset {} to {}, which the"
+            + " master never had; they are kept in {} and similarly named files: millrace"
+            + " aof dump shows them. The rollback took {} ms.",
         bytes,
         offset,
         terms.end(),
@@ -224,7 +226,7 @@ final class Rollback {
       progress.read(bytes);
       takeover.progressed(bytes, past.usedBytes());
       if (link.isClosed()) {
-        throw new GivenUpException("the link was given up");
+        throw new GivenUpException("the master link was closed");
       }
       if (beside && bytes >= nextLook) {
         nextLook = bytes + SecondDatasetRoom.LOOK_EVERY_BYTES;

@@ -39,7 +39,7 @@ final class RollbackProgress {
   long done(long bytesGivenUp) {
     UnderWay now = underWay;
     if (now == null) {
-      throw new IllegalStateException("none has begun");
+      throw new IllegalStateException("no rollback is in progress");
     }
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - now.startedNanos);
     last = new Done(now.offset, bytesGivenUp, millis);

@@ -79,10 +79,10 @@ final class RollbackStart {
   private String refusal() {
     if (keeper.state() != LogKeeper.State.FOR_GOOD || keeper.isChanging()) {
       // One for replicas goes with the next start, and what is given up would go with it.
-      return "there is no log that would keep what is given up (appendonly)";
+      return "there is no AOF to keep the discarded writes (appendonly is no)";
     }
     if (position.isDiverged() || position.isIncomplete()) {
-      return "the dataset is not what the log holds";
+      return "the dataset does not match the AOF";
     }
     return "";
   }

@@ -36,8 +36,8 @@ final class SecondDatasetRoom {
     long available = availableBytes.getAsLong();
     if (lacked || wantedBytes + RESERVE_BYTES > available) {
       LOG.warn(
-          "not enough memory to load a dataset beside the one there is (about {} bytes wanted, {}"
-              + " available): it takes its place",
+          "not enough memory to load the new dataset alongside the current one (about"
+              + " {} bytes needed, {} available): flushing the current one first",
           wantedBytes,
           available);
       return false;

@@ -110,7 +110,7 @@ final class StreamAhead implements AutoCloseable {
         heard.run();
       }
     } catch (IOException e) {
-      LOG.debug("the stream ahead of its dataset: {}", e.toString());
+      LOG.debug("stopped buffering the replication stream during the full sync: {}", e.toString());
       end(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -132,7 +132,7 @@ final class StreamAhead implements AutoCloseable {
         }
       } catch (SocketTimeoutException e) {
         // Whether the master is there still, the other connection tells.
-        LOG.debug("no stream yet");
+        LOG.debug("no replication stream received yet");
       }
     }
     return 0;

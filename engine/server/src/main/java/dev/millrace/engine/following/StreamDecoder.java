@@ -53,9 +53,9 @@ public final class StreamDecoder implements AutoCloseable {
     if (command == null) {
       String name = (request.text(0) + " " + subcommand).strip();
       throw new IOException(
-          "the master's stream has the command '"
+          "the master sent the command '"
               + name.substring(0, Math.min(name.length(), NAME_CHARS_MAX))
-              + "', which this server does not know");
+              + "', which this server does not support");
     }
   }
 
@@ -77,13 +77,14 @@ public final class StreamDecoder implements AutoCloseable {
     for (int i = 0; i < buffer.count(); i++) {
       buffer.select(i, request);
       if (request.wireLength() == 0) {
-        throw new IOException("the master sent '" + request.text(0) + "' in no canonical form");
+        throw new IOException(
+            "the master sent '" + request.text(0) + "' in a non-canonical encoding");
       }
       target.command(request);
       taken += request.wireLength();
     }
     if (buffer.error() != null || taken != decoder.consumed()) {
-      throw new IOException("the master sent something that is no command: " + buffer.error());
+      throw new IOException("the master sent data that is not a command: " + buffer.error());
     }
     if (taken == 0) {
       // A long command grows where it is: moved with every piece, it would cost its square.

@@ -105,7 +105,7 @@ public final class StreamIntake implements AutoCloseable {
     try {
       return Integer.parseInt(select.text(1));
     } catch (NumberFormatException e) {
-      throw new IOException("the master selects the database '" + select.text(1) + "'", e);
+      throw new IOException("the master selected the invalid database '" + select.text(1) + "'", e);
     }
   }
 

@@ -130,10 +130,11 @@ final class HeapGuard implements Gatekeeper, Periodic {
     if (room != before) {
       LOG.warn(
           room == Room.ENOUGH
-              ? "The Java heap has room again: {}% of {} MB are in use"
-              : "The Java heap is nearly full: {}% of {} MB are in use, by clients, subscriptions,"
-                  + " watched keys, waits and scripts; commands that add to them are refused"
-                  + " (MILLRACE_JAVA_OPTS=-Xmx1g would give it more)",
+              ? "The Java heap has free space again: {}% of {} MB in use"
+              : "The Java heap is nearly full: {}% of {} MB in use by clients,"
+                  + " subscriptions, watched keys, blocked commands and scripts; commands"
+                  + " that add to them are refused (enlarge the heap with, for example,"
+                  + " MILLRACE_JAVA_OPTS=-Xmx1g)",
           keptPercent,
           max >> 20);
     }

@@ -121,7 +121,7 @@ public final class PastKeys implements AutoCloseable {
   private static PastKey keyOf(Dataset dataset, int database, long entry) throws IOException {
     byte[] name = Memory.bytes(Entry.keyAddress(entry), Entry.keyLength(entry));
     if (!dataset.payload.encode(entry, new StoredTypes(dataset.keyspace), true)) {
-      throw new IOException("a value is too large to be sent: 2 GiB is the most");
+      throw new IOException("a value is too large to send: the limit is 2 GiB");
     }
     return new PastKey(
         database,

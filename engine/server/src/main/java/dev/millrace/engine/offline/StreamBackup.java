@@ -95,7 +95,7 @@ public final class StreamBackup implements MasterLink.Follower, AutoCloseable {
     Config config = ConfigOfTool.with(all);
     Files.createDirectories(data);
     Path directory = config.persistence.logDirectory();
-    String owner = "process " + ProcessHandle.current().pid() + ", which makes a backup there";
+    String owner = "process " + ProcessHandle.current().pid() + ", which is writing a backup there";
     DirectoryLock lock = DirectoryLock.take(directory, owner, Duration.ZERO);
     boolean started = false;
     try {
@@ -185,7 +185,8 @@ public final class StreamBackup implements MasterLink.Follower, AutoCloseable {
 
   @Override
   public void failoverAnswered(MasterLink asking, boolean accepted) {
-    throw new IllegalStateException("nobody asked for that");
+    throw new IllegalStateException(
+        "unexpected failover reply: a backup never requests a failover");
   }
 
   @Override
@@ -203,7 +204,7 @@ public final class StreamBackup implements MasterLink.Follower, AutoCloseable {
     if (stream != null) {
       state = State.HISTORY_ENDED;
       link.close();
-      throw new IOException("the server does not continue what is here");
+      throw new IOException("the server's replication stream does not continue this backup");
     }
     BaseDraft base = log.newRestartBase(from);
     return new MasterLink.Copy() {
@@ -231,7 +232,7 @@ public final class StreamBackup implements MasterLink.Follower, AutoCloseable {
     StreamStore open = stream;
     try {
       if (open == null || intake == null) {
-        throw new IOException("the stream comes before the dataset");
+        throw new IOException("the replication stream arrived before the dataset");
       }
       // On a full disk until there is room, or until the backup is to end.
       while (!open.stream().hasRoom() && !asking.isClosed()) {

@@ -58,7 +58,8 @@ public final class ServerParts implements PluginCommands {
       part.prepare(config);
     }
     if (config.cluster.enabled.value() && membership() == null) {
-      throw new IOException("cluster-enabled is yes, and this program has no cluster in it");
+      throw new IOException(
+          "cluster-enabled is yes, but this build does not include cluster support");
     }
   }
 

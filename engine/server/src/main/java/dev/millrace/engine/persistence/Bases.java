@@ -135,7 +135,7 @@ public final class Bases {
   public void take(SegmentedLog log, Listener listener, long nowMillis) {
     long offset = begin(nowMillis, false);
     Pin pin = log.pin(offset);
-    Check.that(pin != null, "the log cannot be pinned at its end, %d", offset);
+    Check.that(pin != null, "cannot pin the AOF at its end, offset %d", offset);
     RdbHeader says = header.apply(offset);
     lastPoint = says.replication();
     long expectedBytes = Math.min(snapshots.datasetBytes(), bytesToRead(log, offset));
@@ -217,7 +217,7 @@ public final class Bases {
       case DONE -> {
         lastFailed = false;
         LOG.info(
-            "base at offset {}: {} keys, {} bytes, {} ms",
+            "wrote an AOF base at offset {}: {} keys, {} bytes, {} ms",
             cutOffset,
             outcome.keys(),
             outcome.bytes(),
@@ -225,16 +225,21 @@ public final class Bases {
       }
       case FAILED -> {
         lastFailed = true;
-        LOG.error("no base at offset {}: {}", cutOffset, reason(outcome), outcome.failure());
+        LOG.error(
+            "the AOF base at offset {} was not written: {}",
+            cutOffset,
+            reason(outcome),
+            outcome.failure());
       }
       // Says nothing about the disk.
-      case ABORTED -> LOG.info("no base at offset {}: {}", cutOffset, reason(outcome));
+      case ABORTED ->
+          LOG.info("the AOF base at offset {} was not written: {}", cutOffset, reason(outcome));
     }
   }
 
   private static String reason(SnapshotOutcome outcome) {
     Throwable failure = outcome.failure();
-    return failure == null ? "it was given up" : String.valueOf(failure.getMessage());
+    return failure == null ? "the snapshot was cancelled" : String.valueOf(failure.getMessage());
   }
 
   /** A base of no keys at an offset, for a replica that wants the stream and no dataset. */

@@ -118,7 +118,8 @@ public final class DigestsAtOffset {
       return;
     }
     if (snapshots.isRunning()) {
-      String why = "a snapshot was being written at offset " + offset + ": ask again after it";
+      String why =
+          "a snapshot was being written at offset " + offset + ": retry when it has finished";
       reached.forEach(each -> each.listener().failed(why));
       return;
     }
@@ -149,7 +150,7 @@ public final class DigestsAtOffset {
       return;
     }
     Throwable failure = outcome.failure();
-    String why = failure == null ? "the snapshot was given up" : String.valueOf(failure);
+    String why = failure == null ? "the snapshot was cancelled" : String.valueOf(failure);
     reached.forEach(each -> each.listener().failed(why));
   }
 }

@@ -48,7 +48,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
    */
   public void open(SegmentedLog opened) throws IOException {
     if (log != null && state() != JournalState.STOPPED && state() != JournalState.FAILED) {
-      throw new IllegalStateException("the journal is still at work");
+      throw new IllegalStateException("the journal is still running");
     }
     Journal writer =
         new Journal(opened, backlog, durableListener, failureListener, System::nanoTime);
@@ -59,7 +59,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   /** Goes on writing to the same log after the journal has stopped, from where it ends. */
   public void reopen() throws IOException {
     if (state() != JournalState.STOPPED) {
-      throw new IllegalStateException("the journal is still at work");
+      throw new IllegalStateException("the journal is still running");
     }
     journal = new Journal(require(), backlog, durableListener, failureListener, System::nanoTime);
   }
@@ -87,7 +87,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   public SegmentedLog require() {
     SegmentedLog open = log;
     if (open == null) {
-      throw new IllegalStateException("there is no log");
+      throw new IllegalStateException("there is no AOF");
     }
     return open;
   }

@@ -64,7 +64,10 @@ final class DueBases {
       return;
     }
     LOG.info(
-        "taking a new base: a restart would read {} bytes, the last base has {}", total, baseBytes);
+        "writing a new AOF base: a restart would read {} bytes, and the last base has"
+            + " {} bytes",
+        total,
+        baseBytes);
     if (requests.mayTakeBase()) {
       requests.countOne();
       bases.take(open, new RetryLater(nowMillis), nowMillis);

@@ -45,7 +45,10 @@ final class JournalWatch implements FailureListener {
     boolean always = DiskLogSettings.fsync(settings) == FsyncPolicy.ALWAYS;
     if (state == JournalState.FAILED && always && !isForReplicas.getAsBoolean()) {
       // What was promised cannot be kept, and the held replies must never leave.
-      LOG.error("the log cannot be written with appendfsync always: the server stops ({})", why);
+      LOG.error(
+          "Can't recover from AOF write error when the AOF fsync policy is 'always' ({})."
+              + " Exiting...",
+          why);
       onFatal.run();
     }
   }

@@ -78,13 +78,15 @@ final class LogDirectives {
   private void turn() throws ConfigException {
     if (!settings.appendonly.value()) {
       if (position.isDelayed()) {
-        throw new ConfigException("repl-apply-delay applies from the log: set that to 0 before");
+        throw new ConfigException(
+            "repl-apply-delay requires the AOF: set repl-apply-delay to 0 first");
       }
       appendOnly.turnedOff();
       return;
     }
     if (loading.isBlocking()) {
-      throw new ConfigException("the dataset is being loaded: set appendonly when it is there");
+      throw new ConfigException(
+          "the dataset is being loaded: set appendonly after loading has finished");
     }
     try {
       appendOnly.turnedOn();

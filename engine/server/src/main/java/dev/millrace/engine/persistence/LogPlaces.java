@@ -81,7 +81,7 @@ final class LogPlaces {
         directories.leave(directory);
       }
     }
-    LOG.warn("{} takes no files: what replicas need is kept in memory", data);
+    LOG.warn("cannot create files in {}: the replication stream is kept in memory only", data);
     return LogForReplicas.startInMemory(
         from.options, new UnitScanner(), System::currentTimeMillis, from.offset, from.history);
   }
@@ -95,7 +95,7 @@ final class LogPlaces {
             System::currentTimeMillis,
             from.offset,
             from.history);
-    LOG.info("the log begins in {} at offset {}", directory, from.offset);
+    LOG.info("starting the AOF in {} at offset {}", directory, from.offset);
     return opened;
   }
 

@@ -128,11 +128,11 @@ public final class LogRenewal implements Slice {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while the journal stops", e);
+      throw new IOException("interrupted while waiting for the journal to stop", e);
     }
     if (disk.state() == JournalState.DISK_FULL) {
       // The room that it waits for may be what the draft takes.
-      throw new IOException("the journal has no room to end the log from before");
+      throw new IOException("not enough disk space to finish writing the previous AOF");
     }
     begun.complete(() -> {
       log.restart(draft, here);
@@ -142,13 +142,13 @@ public final class LogRenewal implements Slice {
 
   private void ended(LogKeeper.Change begun, SnapshotOutcome outcome, long startedMillis) {
     if (outcome.result() == SnapshotOutcome.Result.DONE) {
-      LOG.info("the log begins anew with a base of {} keys", outcome.keys());
+      LOG.info("started a new AOF with a base of {} keys", outcome.keys());
       change = null;
       renewed.run();
       begun.ended(true);
     } else if (change != null) {
       LOG.error(
-          "the log could not begin anew: {}; it is tried again",
+          "cannot start a new AOF, will retry: {}",
           Objects.requireNonNullElse(outcome.failure(), outcome.result()).toString());
       dueMillis = startedMillis + RETRY_MILLIS;
     }

@@ -174,7 +174,7 @@ final class LogStarter implements Slice {
       }
     } catch (IOException | RuntimeException e) {
       LOG.error(
-          "the log could not be started in {}: {}",
+          "cannot start the AOF in {}: {}",
           here.directory().resolveSibling(""),
           FileTrouble.of(e),
           e);
@@ -191,7 +191,7 @@ final class LogStarter implements Slice {
       former.close();
       places.leaveReplicas();
     } catch (IOException e) {
-      LOG.warn("the log that was kept for replicas could not be deleted", e);
+      LOG.warn("cannot delete the AOF that was kept only for replicas", e);
     }
   }
 }

@@ -34,9 +34,9 @@ public final class OldLogs {
       Path aside = aside(directory, redis ? OF_REDIS : OLDER);
       Files.move(directory, aside);
       LOG.warn(
-          "{} held {} log, which is now {} and can be deleted",
+          "{} contained {} AOF, which was renamed to {} and can be deleted",
           directory,
-          redis ? "a redis-server's" : "an older",
+          redis ? "a redis-server" : "an older",
           aside);
     }
   }

@@ -120,8 +120,8 @@ public final class RdbSaves {
       Throwable failure = outcome.failure();
       LOG.error(
           "the dataset could not be saved: {}",
-          failure == null ? "it was given up" : failure.getMessage());
-      LOG.debug("where that was found", failure);
+          failure == null ? "the snapshot was cancelled" : failure.getMessage());
+      LOG.debug("stack trace of the preceding error", failure);
     }
     List<Consumer<Boolean>> told = List.copyOf(waiting);
     waiting.clear();

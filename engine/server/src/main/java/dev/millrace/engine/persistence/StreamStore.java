@@ -52,7 +52,8 @@ public final class StreamStore {
         new StreamRing(
             RING_EVENTS,
             new AdaptiveWaitStrategy(JOURNAL_IDLE_NANOS),
-            (thread, event, failure) -> LOG.error("{} failed at {}", thread, event, failure));
+            (thread, event, failure) ->
+                LOG.error("thread {} failed while processing event {}", thread, event, failure));
     journalPace = ring.addConsumer("journal", log);
     stream =
         new ReplicationStream(

@@ -25,7 +25,7 @@ final class Banner {
           """
 
                      .-'"|"'-.
-                  .-'\\   |   /'-.         %s, speaking as Redis %s
+                  .-'\\   |   /'-.         %s, compatible with Redis %s
                  /    \\  |  /    \\
                 |------'.o.'------|       Running in %s mode
                  \\    /  |  \\    /        Port: %d

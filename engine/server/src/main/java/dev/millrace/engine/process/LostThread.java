@@ -34,7 +34,7 @@ final class LostThread implements Thread.UncaughtExceptionHandler {
   public void uncaughtException(Thread thread, Throwable cause) {
     boolean fatal = cause instanceof OutOfMemoryError && !(cause instanceof MemoryRefusedError);
     try {
-      LOG.error("{} ended by an unexpected error", thread.getName(), cause);
+      LOG.error("thread {} terminated with an unexpected error", thread.getName(), cause);
     } finally {
       // To tell of it may take the very memory that is missing.
       if (fatal) {

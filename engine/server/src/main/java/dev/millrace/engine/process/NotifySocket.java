@@ -33,7 +33,7 @@ record NotifySocket(String name) {
     byte[] address = name.getBytes(StandardCharsets.UTF_8);
     boolean isAbstract = name.startsWith("@");
     if (!isAbstract && !name.startsWith("/") || address.length > NAME_BYTES_MAX) {
-      throw new IOException("'" + name + "' names no Unix socket");
+      throw new IOException("'" + name + "' is not a valid Unix socket address");
     }
     if (isAbstract) {
       address[0] = 0;

@@ -68,7 +68,7 @@ public final class OomScore {
     try {
       apply();
     } catch (ConfigException e) {
-      LOG.warn("the value of the former role stays");
+      LOG.warn("Could not update oom_score_adj after the role change; the previous value remains");
     }
   }
 

@@ -59,8 +59,8 @@ public final class OwnProcess {
         && config.mode().keepsData()
         && config.memory.maxmemory.value() == 0) {
       LOG.warn(
-          "maxmemory is not set, and this container or service is killed at {} MB: set maxmemory,"
-              + " for instance to 60%",
+          "maxmemory is not set, and this container or service will be OOM-killed at"
+              + " {} MB: set maxmemory, for example to 60%",
           limit >> 20);
     }
   }
@@ -84,7 +84,9 @@ public final class OwnProcess {
     PidFile.write(config);
     supervision.ready(isReplica, isLinked);
     if (config.server.daemonize.value()) {
-      LOG.warn("daemonize has no effect: whoever starts the server may send it to the background");
+      LOG.warn(
+          "daemonize has no effect: use a service manager or the shell to run the server"
+              + " in the background");
     }
   }
 

@@ -22,7 +22,7 @@ final class PidFile {
       try {
         Files.writeString(path(config), ProcessHandle.current().pid() + "\n");
       } catch (IOException e) {
-        LOG.warn("the pid file cannot be written: {}", FileTrouble.of(e));
+        LOG.warn("Failed to write PID file: {}", FileTrouble.of(e));
       }
     }
   }

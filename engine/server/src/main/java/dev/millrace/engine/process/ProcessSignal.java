@@ -53,7 +53,10 @@ final class ProcessSignal {
               null, signal.getConstructor(String.class).newInstance(name), handling.by(handler));
     } catch (ReflectiveOperationException e) {
       // As with -Xrs, by which somebody has the JVM leave signals to the system.
-      LOG.warn("SIG{} does what it does to any process: {}", name, String.valueOf(e.getCause()));
+      LOG.warn(
+          "cannot install a handler for SIG{}, so its default action applies: {}",
+          name,
+          String.valueOf(e.getCause()));
     }
   }
 }

@@ -39,7 +39,7 @@ final class ServerLogFile extends AppenderBase<ILoggingEvent> {
     try {
       write(line.doLayout(event));
     } catch (IOException e) {
-      addError("a line of the log is lost", e);
+      addError("cannot write a line to the server log", e);
     }
   }
 }

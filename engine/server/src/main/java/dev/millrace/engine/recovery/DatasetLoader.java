@@ -89,7 +89,8 @@ public final class DatasetLoader {
           replay.tells(bytes -> progress.read(baseBytes + bytes));
           SegmentReplay.of(log, from == null ? log.held().start() : from.offset(), to, replay);
           LOG.info(
-              "recovered {} keys from the base and {} commands ({} bytes) from the log in {} ms",
+              "recovered {} keys from the base and {} commands ({} bytes) from the AOF"
+                  + " in {} ms",
               keys,
               replay.commands(),
               replay.bytes(),
@@ -178,7 +179,8 @@ public final class DatasetLoader {
       reader.read(loader);
       bytes = reader.offset();
     } catch (CommandError e) {
-      throw new IOException(file + " holds a library that cannot be loaded: " + e.reply(), e);
+      throw new IOException(
+          file + " contains a function library that cannot be loaded: " + e.reply(), e);
     } catch (RdbFormatException e) {
       throw new IOException(file + ": " + e.getMessage(), e);
     }

@@ -139,7 +139,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   private void apply(DecodedPart part, long offset) throws IOException {
     RequestBuffer buffer = part.commands;
     if (part.torn || buffer.error() != null) {
-      throw new NoCommandException(offset, part.torn ? "it ends within one" : reason(buffer));
+      throw new NoCommandException(
+          offset, part.torn ? "the data ends in the middle of a command" : reason(buffer));
     }
     lookAhead.begin(buffer, client.database());
     for (int i = 0; i < buffer.count(); i++) {
@@ -148,15 +149,15 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
       }
       buffer.select(i, request);
       if (request.wireLength() == 0) {
-        throw new NoCommandException(offset, "a line does not end where it should");
+        throw new NoCommandException(offset, "a line terminator is missing or misplaced");
       }
       if (request.command() == null) {
         throw new IOException(
-            "the log holds the unknown command '"
+            "the AOF contains the unknown command '"
                 + request.text(0)
                 + "' after offset "
                 + offset
-                + "; it was written by a server that knows more commands than this one");
+                + "; it was written by a server that supports commands this one does not");
       }
       if (!((Command) request.command()).has(Trait.HEARD_ONCE)) {
         dispatcher.apply(client, request, clockMillis.getAsLong());
@@ -175,7 +176,7 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   private void report() {
     if (bytes >= nextReport) {
       nextReport += REPORT_EVERY_BYTES;
-      LOG.info("replayed {} MB of the log, {} commands", bytes >> 20, commands);
+      LOG.info("replayed {} MB of the AOF, {} commands", bytes >> 20, commands);
     }
   }
 

@@ -12,6 +12,6 @@ final class NoCommandException extends IOException {
    * @param offset where the last good command ends, or not far before
    */
   NoCommandException(long offset, String mistake) {
-    super("the log holds no command after offset " + offset + ": " + mistake);
+    super("the AOF contains no valid command after offset " + offset + ": " + mistake);
   }
 }

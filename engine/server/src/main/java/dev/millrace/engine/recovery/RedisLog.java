@@ -57,10 +57,10 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
       if (!Files.exists(manifest)) {
         throw new IOException(
             directory
-                + " holds the log of a redis-server, but "
+                + " contains a redis-server AOF, but its manifest "
                 + manifest.getFileName()
-                + " is missing, which says what belongs to it. Restore it from a copy, or move the"
-                + " directory away to start without the log");
+                + " is missing. Restore it from a backup, or move the directory away to"
+                + " start without the AOF");
       }
       return listed(config);
     }
@@ -144,7 +144,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
                 + file.getFileName()
                 + " length. stat: No such file or directory. "
                 + check
-                + " lists it: restore it from a copy");
+                + " lists it: restore it from a backup");
       }
       bytes += Files.size(file);
     }
@@ -159,7 +159,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
   public void load(Config config, Dataset dataset, CommandTable commands, LoadProgress progress)
       throws IOException {
     long started = System.nanoTime();
-    LOG.info("loading the log of a redis-server, {} ({} bytes)", place, bytes);
+    LOG.info("loading the redis-server AOF {} ({} bytes)", place, bytes);
     DatasetLoader loader = new DatasetLoader(config, dataset, commands, progress);
     loader.replay(
         lookup(commands),
@@ -169,7 +169,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
             loading.load(file, file.equals(files.getLast()));
           }
           LOG.info(
-              "loaded {} keys from the base and {} commands from the log in {} ms",
+              "loaded {} keys from the base and {} commands from the AOF in {} ms",
               loading.keys,
               replay.commands(),
               (System.nanoTime() - started) / 1_000_000);
@@ -266,8 +266,9 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     private void cut(Path file, long end, long lost, boolean last) throws IOException {
       if (last && config.persistence.aofLoadTruncated.value()) {
         LOG.warn(
-            "the append only file {} ends within a command or transaction: its last {} bytes, from"
-                + " offset {} on, are left out, as aof-load-truncated is yes",
+            "the append only file {} ends in the middle of a command or transaction:"
+                + " its last {} bytes, from offset {}, are ignored because"
+                + " aof-load-truncated is yes",
             file,
             lost,
             end);
@@ -278,7 +279,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
               + file
               + ": the command or transaction at offset "
               + end
-              + " is not whole"
+              + " is incomplete"
               + (last ? "" : ", and this is not the last file")
               + ". Make a backup of it, then use redis-check-aof --fix "
               + check

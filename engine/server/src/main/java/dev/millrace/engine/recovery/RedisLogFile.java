@@ -50,7 +50,7 @@ public final class RedisLogFile {
         return annotation && !inTransaction ? file.byteSize() : whole;
       }
       if (end == UnitScanner.NO_COMMAND) {
-        throw new IOException("no command at offset " + at);
+        throw new IOException("no valid command at offset " + at);
       }
       if (UnitScanner.isName(file, at, end, "MULTI")) {
         inTransaction = true;

@@ -48,14 +48,14 @@ public record RedisManifest(List<String> files) {
       }
     }
     if (!text.endsWith("\n")) {
-      throw damaged(manifest, "Invalid AOF manifest file format, its last line is cut short");
+      throw damaged(manifest, "Invalid AOF manifest file format, its last line is truncated");
     }
     return reading.result();
   }
 
   private static IOException damaged(Path manifest, String how) {
     return new IOException(
-        "Reading the manifest file " + manifest + ": " + how + ". Restore it from a copy");
+        "Reading the manifest file " + manifest + ": " + how + ". Restore it from a backup");
   }
 
   /** What the lines so far have said. */

@@ -21,8 +21,7 @@ final class ApplyCommand {
   private static final CommandError BAD_TIME =
       new CommandError("ERR time must be a number of milliseconds since the epoch");
   private static final CommandError NOT_DELAYED =
-      new CommandError(
-          "ERR this server applies what it gets at once: it is no replica with repl-apply-delay");
+      new CommandError("ERR this server is not a replica with repl-apply-delay");
 
   private final Supplier<@Nullable ApplyControl> control;
 
@@ -65,7 +64,7 @@ final class ApplyCommand {
     long applied = control.appliedOffset();
     if (offset < applied) {
       throw new CommandError(
-          "ERR offset " + offset + " has passed, the dataset stands at " + applied);
+          "ERR offset " + offset + " has passed, the dataset is at offset " + applied);
     }
     control.until(offset);
   }
@@ -76,7 +75,8 @@ final class ApplyCommand {
     }
     if (!control.untilTime(millis)) {
       throw new CommandError(
-          "ERR what came after that time has been applied, the dataset stands at "
+          "ERR writes received after that time have already been applied, the dataset"
+              + " is at offset "
               + control.appliedOffset());
     }
   }

@@ -93,7 +93,7 @@ final class CommandPlaces {
       return UnitPlaces.isBetween(log, new UnitScanner(), offset);
     } catch (IOException | RuntimeException e) {
       // Whoever sends from there meets the same, and says so.
-      LOG.debug("the log cannot be read up to {}", offset, e);
+      LOG.debug("cannot read the AOF up to offset {}", offset, e);
       return true;
     }
   }

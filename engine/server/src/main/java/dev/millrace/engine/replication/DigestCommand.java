@@ -24,7 +24,7 @@ final class DigestCommand {
   private static final CommandError BAD_PART =
       new CommandError("ERR part must be between 0 and " + (RdbDigest.PARTS - 1));
   private static final CommandError MAY_NOT_WAIT =
-      new CommandError("ERR MILLRACE DIGEST has to wait, which this client may not");
+      new CommandError("ERR MILLRACE DIGEST must block, which is not allowed in this context");
 
   private final DigestsAtOffset digests;
   private final Clients clients;
@@ -61,7 +61,8 @@ final class DigestCommand {
       throw BAD_OFFSET;
     }
     if (offset < now) {
-      throw new CommandError("ERR offset " + offset + " has passed, the dataset stands at " + now);
+      throw new CommandError(
+          "ERR offset " + offset + " has passed, the dataset is at offset " + now);
     }
     if (call.client().mayNotBlock()) {
       throw MAY_NOT_WAIT;
@@ -79,7 +80,7 @@ final class DigestCommand {
 
     @Override
     public void failed(String why) {
-      waiting.end(client -> client.reply().error("ERR no digest: " + why));
+      waiting.end(client -> client.reply().error("ERR cannot compute the digest: " + why));
     }
 
     @Override

@@ -143,7 +143,7 @@ public final class Failover {
       return;
     }
     if (accepted) {
-      LOG.info("FAILOVER done: the target is the master");
+      LOG.info("FAILOVER completed: the target is now the master");
       end();
     } else {
       abort("Failover target rejected psync request");

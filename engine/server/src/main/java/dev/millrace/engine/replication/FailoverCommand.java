@@ -28,7 +28,7 @@ final class FailoverCommand {
         .since("6.2.0")
         .arity(-1)
         .flags(ADMIN, NOSCRIPT, STALE)
-        .summary("Hands the master's part over to a replica.")
+        .summary("Starts a coordinated failover to a replica.")
         .complexity("O(1)")
         .arguments(
             Argument.block(

@@ -201,7 +201,7 @@ public final class FullSyncs implements Slice {
     public void adopted(BaseInfo base) {
       Pin kept = pin;
       if (kept == null) {
-        waiting.failed("the log no longer reaches back to the base at " + base.offset());
+        waiting.failed("the AOF no longer reaches back to the base at offset " + base.offset());
         return;
       }
       waiting.ready(new BaseFile(base, base.bytes(), kept));

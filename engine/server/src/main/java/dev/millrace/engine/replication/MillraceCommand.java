@@ -36,7 +36,7 @@ public final class MillraceCommand implements CommandGroup {
   private static final int RESYNCS_UNLESS_SAID = 10;
   private static final int FIELDS = 12;
   private static final CommandError NO_VOTERS =
-      new CommandError("ERR consensus-voters is not set: no voters name a leader here");
+      new CommandError("ERR consensus-voters is not set: consensus is disabled on this server");
   private static final CommandError BAD_COUNT =
       new CommandError("ERR count should be greater than or equal to -1");
 
@@ -68,18 +68,20 @@ public final class MillraceCommand implements CommandGroup {
             .arity(-2)
             .group("server")
             .since("7.0.0")
-            .complexity("Depends on subcommand.")
-            .summary("A container for what only Millrace tells of itself.")
+            .complexity("Depends on the subcommand.")
+            .summary("Groups the subcommands that are specific to Millrace.")
             .subcommand(
                 subcommand("resyncs", -2)
                     .complexity("O(N) where N is the number of decisions returned")
-                    .summary("Tells how replicas that asked were brought up to date, and why.")
+                    .summary("Returns recent resync decisions and their reasons.")
                     .arguments(Argument.of("count", "integer").optional())
                     .handledBy(this::resyncs))
             .subcommand(
                 subcommand("apply", -3)
                     .complexity("O(1)")
-                    .summary("Tells a delayed replica how far to apply, or to catch up.")
+                    .summary(
+                        "Sets how far a delayed replica applies the replication stream, or"
+                            + " makes it catch up.")
                     .arguments(
                         Argument.oneOf(
                             "action",
@@ -95,7 +97,7 @@ public final class MillraceCommand implements CommandGroup {
                     .group("server")
                     .since("7.0.0")
                     .complexity("O(N) where N is the size of the dataset, in slices")
-                    .summary("Tells the digest of the dataset at a replication offset.")
+                    .summary("Returns the digest of the dataset at a replication offset.")
                     .arguments(
                         Argument.of("offset", "integer").after("AT").optional(),
                         Argument.oneOf(
@@ -107,12 +109,15 @@ public final class MillraceCommand implements CommandGroup {
             .subcommand(
                 subcommand("history", 2)
                     .complexity("O(N) where N is the number of replication IDs, at most 65")
-                    .summary("Tells the replication IDs of the stream, and how far each is valid.")
+                    .summary(
+                        "Returns the replication IDs and the offset up to which each is valid.")
                     .handledBy(this::history))
             .subcommand(
                 subcommand("consensus", -2)
                     .complexity("O(1)")
-                    .summary("Shows who leads a group of nodes by the word of voters.")
+                    .summary(
+                        "Returns the state of the consensus group, or changes its leader"
+                            + " or voters.")
                     .arguments(Argument.of("action", "string").optional().multiple())
                     .handledBy(_ -> {
                       throw NO_VOTERS;
@@ -122,18 +127,20 @@ public final class MillraceCommand implements CommandGroup {
             .subcommand(
                 subcommand("log", 2)
                     .complexity("O(N) where N is the number of files")
-                    .summary("Tells which files hold which part of the stream.")
+                    .summary("Returns the AOF files and the offsets that each holds.")
                     .handledBy(call -> LogFilesReply.write(call.reply(), replication)))
             .subcommand(
                 subcommand("guard", 3)
                     .complexity("O(1)")
-                    .summary("Is how a Sentinel has a replica keep what its master has lost.")
+                    .summary(
+                        "Used by Sentinel to make a replica keep its data if its master"
+                            + " restarts without it.")
                     .arguments(Argument.of("milliseconds", "integer"))
                     .handledBy(this::guard))
             .subcommand(
                 subcommand("help", 2)
                     .complexity("O(1)")
-                    .summary("Shows helpful text about the different subcommands.")
+                    .summary("Lists the subcommands.")
                     .handledBy(help())));
   }
 
@@ -141,36 +148,36 @@ public final class MillraceCommand implements CommandGroup {
     return HelpText.of(
         "MILLRACE",
         "APPLY (UNTIL <offset> | UNTIL TIME <milliseconds> | CATCHUP | RESUME)",
-        "    On a replica with repl-apply-delay: apply nothing that ends after" + " an",
-        "    offset, or that came after a time; apply at once what may be" + " applied;",
-        "    or forget both, and apply each thing at its time.",
+        "    On a replica with repl-apply-delay: UNTIL stops applying at an offset",
+        "    or a time of receipt; CATCHUP applies up to that limit without delay;",
+        "    RESUME cancels both and returns to the configured delay.",
         "CONSENSUS [TAKEOVER | VOTERS [ADD <host:port> | REMOVE <host:port>]]",
-        "    Where voters name the leader: who leads, which nodes have all that",
-        "    clients were told, and the voters. TAKEOVER has this node lead;",
-        "    one that lacks some of that leads without it.",
+        "    With consensus-voters: the leader, the in-sync replicas and the voters.",
+        "    TAKEOVER makes this node the leader; acknowledged writes that it does",
+        "    not have are lost.",
         "DIGEST [AT <offset>] [PARTS | KEYS <part>]",
         "    The digest of the dataset at this replication offset, or at the",
         "    first end of a unit after it, as DEBUG DIGEST computes it; with",
-        "    those of 4096 parts, or of the keys of one part.",
+        "    the digests of 4096 parts, or of the keys of one part.",
         "GUARD <milliseconds>",
-        "    Said by a Sentinel that replaces a master which comes back" + " without",
-        "    its data, within this time: a replica keeps its own until then.",
+        "    Sent by Sentinel: if the master restarts without its data, the replica",
+        "    keeps its own for this long, so that Sentinel can fail over.",
         "HISTORY",
-        "    The replication IDs that the stream has had, the present one" + " first,",
-        "    each with the offset up to which the stream is the same under it.",
+        "    The current and previous replication IDs, newest first, each with",
+        "    the offset up to which it is valid.",
         "LOG",
-        "    Where the stream is: in memory, and in which files of the log;" + " the",
-        "    bases, and how far the stream is written and durable.",
+        "    The offsets of the replication stream held in memory and in each AOF",
+        "    file, the bases, and the written and durable offsets.",
         "ONCE <session> <sequence> <command> [<arg> ...]",
-        "    Carries out a write that has this number in a session; asked" + " again, it",
-        "    only answers as it did.",
+        "    Runs a write at most once per session and sequence number; a retry",
+        "    returns the original reply.",
         "RESYNCS [<count>]",
-        "    The newest resync decisions: 10, or so many, or with -1 all that",
-        "    are kept. Each tells who asked, for what, what memory and log",
-        "    held, the rule that decided, the setting that would have changed",
-        "    it, and how many bytes and seconds it took.",
+        "    The latest <count> resync decisions (default 10, -1 for all). Each",
+        "    shows the replica, its request, the offsets held in memory and in the",
+        "    AOF, the deciding rule, the setting that would have changed the",
+        "    outcome, and the bytes and seconds it took.",
         "SESSION",
-        "    Begins a session for ONCE, which lasts for a day.");
+        "    Starts a session for ONCE, which lasts for a day.");
   }
 
   private static Command.Builder subcommand(String name, int arity) {

@@ -290,7 +290,7 @@ final class RdbChannels {
       if (main.state() == Replica.State.WAIT_CHANNEL
           && main.channel() == null
           && nowMillis - main.ackMillis() > timeoutMillis) {
-        LOG.warn("replica {} did not ask for the dataset in time", main.remoteAddress());
+        LOG.warn("timed out waiting for replica {} to request the dataset", main.remoteAddress());
         Replication.close(main);
       }
     }

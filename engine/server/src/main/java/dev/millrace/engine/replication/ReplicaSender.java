@@ -227,7 +227,9 @@ final class ReplicaSender implements AutoCloseable {
       reader = null;
       from.close();
       counters.demoted();
-      LOG.info("replica {} fell behind and goes on from files", connection.remoteAddress());
+      LOG.info(
+          "replica {} fell behind the backlog and is now served from the AOF",
+          connection.remoteAddress());
       handToTransfer(null, sentOffset);
     } else if (!connection.isWritable() && !waitsForSocket) {
       waitsForSocket = true;
@@ -245,7 +247,7 @@ final class ReplicaSender implements AutoCloseable {
     SegmentedLog open = log.log();
     Pin pin = base != null ? base.pin() : open == null ? null : open.pin(offset);
     if (open == null || pin == null) {
-      fail("the log does not hold offset " + offset + " any more");
+      fail("the AOF does not hold offset " + offset + " any more");
       return;
     }
     var _ =

@@ -217,7 +217,7 @@ public final class Replication implements Periodic {
     @Override
     public void caughtUp(ReplicaSender sender) {
       LOG.info(
-          "replica {} follows from memory at offset {}",
+          "replica {} is served from the in-memory backlog from offset {}",
           replica.remoteAddress(),
           sender.sentOffset());
       if (!replica.acknowledges()) {
@@ -332,7 +332,7 @@ public final class Replication implements Periodic {
         // An empty line says that the base is still being written; a replica ignores it.
         sender.line("\n");
       } else if (replica.state() == Replica.State.ONLINE && isSilent(replica, nowMillis)) {
-        LOG.warn("replica {} has not been heard of for too long", replica.remoteAddress());
+        LOG.warn("Disconnecting timedout replica: {}", replica.remoteAddress());
         close(replica);
       }
     }

@@ -72,20 +72,24 @@ public final class ReplicationCommands implements CommandGroup {
         server("psync", -3)
             .flags(ADMIN, NOSCRIPT, NO_ASYNC_LOADING, NO_MULTI)
             .since("2.8.0")
-            .summary("Asks for the replication stream from an offset on.")
+            .summary("Requests the replication stream from an offset.")
             .arguments(Argument.of("replicationid", "string"), Argument.of("offset", "integer"))
             .handledBy(this::psync));
     table.add(
         server("sync", 1)
             .flags(ADMIN, NOSCRIPT, NO_ASYNC_LOADING, NO_MULTI)
             .since("1.0.0")
-            .summary("Asks for a full copy and the replication stream, as replicas before 2.8 do.")
+            .summary(
+                "Requests a full sync and the replication stream, as replicas before Redis"
+                    + " 2.8 do.")
             .handledBy(this::sync));
     table.add(
         server("replconf", -1)
             .flags(ADMIN, NOSCRIPT, LOADING, STALE, ALLOW_BUSY)
             .since("3.0.0")
-            .summary("Carries what replica and master tell each other beside the stream.")
+            .summary(
+                "Exchanges replication settings and acknowledgements between a replica and"
+                    + " its master.")
             .handledBy(this::replconf));
     for (String name : new String[] {"replicaof", "slaveof"}) {
       table.add(
@@ -110,7 +114,7 @@ public final class ReplicationCommands implements CommandGroup {
             .flags(NOSCRIPT, LOADING, STALE, FAST)
             .categories("admin", "dangerous")
             .since("2.8.12")
-            .summary("Tells this server's part in replication.")
+            .summary("Returns the replication role of this server.")
             .handledBy(this::role));
     table.add(
         named("wait")
@@ -134,7 +138,8 @@ public final class ReplicationCommands implements CommandGroup {
             .since("7.2.0")
             .complexity("O(1)")
             .summary(
-                "Waits until this client's writes are on the disks of this server and replicas.")
+                "Waits until this client's writes are fsynced to the AOF of this"
+                    + " server and of replicas.")
             .arguments(
                 Argument.of("numlocal", "integer"),
                 Argument.of("numreplicas", "integer"),

@@ -169,7 +169,8 @@ final class Resyncs {
 
   /** In place of a full sync: the stream from here on, after a dataset of no keys. */
   private void streamOnly(Replica replica, ReplicaSender sender, long nowMillis) {
-    LOG.info("replica {} gets no dataset, as it asked", replica.remoteAddress());
+    LOG.info(
+        "skipping the dataset transfer to replica {}, as it requested", replica.remoteAddress());
     fullSyncs.keepLog();
     if (!stream.isFollowing()) {
       // It knows of no database yet.
@@ -251,7 +252,7 @@ final class Resyncs {
   private Connection begin(Client client) {
     Connection connection = client.connection();
     if (connection == null || (client.replica() != null && isAttached(client))) {
-      throw new CommandError("ERR this link follows the stream already");
+      throw new CommandError("ERR this connection is already receiving the replication stream");
     }
     if (client.reply().bytesPending() > 0) {
       throw new CommandError("ERR SYNC and PSYNC are invalid with pending output");

@@ -75,7 +75,7 @@ final class Transfer implements Runnable {
     try (socket) {
       reader = send();
     } catch (IOException | RuntimeException | AssertionError e) {
-      sender.fail("the transfer from files ended: " + FileTrouble.of(e));
+      sender.fail("the transfer from disk ended: " + FileTrouble.of(e));
     } finally {
       counters.transferred(System.nanoTime() - started);
     }
@@ -91,7 +91,7 @@ final class Transfer implements Runnable {
     try (pin;
         SegmentSource source = log.openTransfer(offset, this::keepPaceWhileVerifying)) {
       if (source == null) {
-        throw new IOException("the log does not hold " + offset + " any more");
+        throw new IOException("the AOF does not hold offset " + offset + " any more");
       }
       if (base != null && (!sendBase(base) || sender.endsWithBase())) {
         return null;
@@ -139,7 +139,8 @@ final class Transfer implements Runnable {
         }
         if (!sender.isWrittenTo(log)) {
           // The replica asks again, and gets it from there.
-          throw new IOException("the stream goes on in another log at " + source.offset());
+          throw new IOException(
+              "the replication stream continues in a new AOF at offset " + source.offset());
         }
         LockSupport.parkNanos(JOURNAL_WAIT_NANOS);
         continue;
@@ -189,7 +190,7 @@ final class Transfer implements Runnable {
       try {
         return sending.get(POLL_MILLIS, TimeUnit.MILLISECONDS);
       } catch (ExecutionException e) {
-        throw new IOException("the socket does not take the file", e.getCause());
+        throw new IOException("cannot send the file to the socket", e.getCause());
       } catch (TimeoutException e) {
         patience.look();
       } catch (InterruptedException e) {
@@ -216,7 +217,7 @@ final class Transfer implements Runnable {
         sinceNanos = nowNanos;
       } else if (nowNanos - sinceNanos > TimeUnit.SECONDS.toNanos(terms.timeoutSeconds())) {
         throw new IOException(
-            "the replica took nothing and said nothing for " + terms.timeoutSeconds() + " s");
+            "the replica neither read nor sent any data for " + terms.timeoutSeconds() + " s");
       }
     }
   }

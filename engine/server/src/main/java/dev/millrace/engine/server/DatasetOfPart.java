@@ -73,7 +73,7 @@ final class DatasetOfPart implements OwnDataset {
     ReplyWriter to = past.dataset().asking.reply();
     to.protocol(protocol);
     reply.accept(to);
-    return Objects.requireNonNull(to.take(), "a command without a reply");
+    return Objects.requireNonNull(to.take(), "the command produced no reply");
   }
 
   @Override

@@ -127,7 +127,7 @@ final class Entrances {
       network().relisten(config.network.bind.value(), config.network.port.intValue());
       directories.portChanged(config);
     } catch (IOException e) {
-      LOG.warn("cannot listen there: {}", e.getMessage());
+      LOG.warn("cannot listen on the new address or port: {}", e.getMessage());
       throw new ConfigException(failure);
     }
   }

@@ -65,11 +65,11 @@ final class LogReload {
   private void loadAtRest(Consumer<@Nullable String> ended) {
     Path directory = config.persistence.logDirectory();
     if (!Files.exists(directory)) {
-      ended.accept("there is no log: appendonly is no");
+      ended.accept("there is no AOF: appendonly is no");
       return;
     }
     if (storage.isWritingBase()) {
-      ended.accept("the log is being written");
+      ended.accept("an AOF base is being written");
       return;
     }
     try {

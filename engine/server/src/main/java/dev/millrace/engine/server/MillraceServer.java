@@ -98,12 +98,13 @@ public final class MillraceServer {
       server.start();
       process.ready(link.isSet(), link::isConnected);
     } catch (LogDamagedException e) {
-      System.err.println("*** The log is damaged: nothing was changed, nothing is served ***");
+      System.err.println(
+          "*** The AOF is corrupt (damaged or missing file): not starting, nothing changed ***");
       System.err.println(e.getMessage());
       return 1;
     } catch (IOException | InvalidPathException e) {
       LOG.error("cannot start: {}", FileTrouble.of(e));
-      LOG.debug("where that was found", e);
+      LOG.debug("stack trace of the preceding error", e);
       return 1;
     }
     server.awaitEnd();
@@ -119,7 +120,7 @@ public final class MillraceServer {
         server.stop();
         process.stopped();
       } catch (IOException e) {
-        LOG.error("the log could not be closed in order: {}", FileTrouble.of(e), e);
+        LOG.error("cannot close the AOF cleanly: {}", FileTrouble.of(e), e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

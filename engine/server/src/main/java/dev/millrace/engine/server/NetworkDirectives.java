@@ -37,7 +37,7 @@ final class NetworkDirectives {
     settings.clientQueryBufferLimit.onChange(apply::run);
     settings.clientOutputBufferLimit.onChange(outbox::limitsChanged);
     settings.ioTransport.onChange(() -> {
-      throw new ConfigException("it can only be chosen when the server starts");
+      throw new ConfigException("it can only be set at startup");
     });
   }
 

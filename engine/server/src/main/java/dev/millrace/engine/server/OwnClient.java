@@ -78,7 +78,7 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
       buffer.add(commands, command.toArray(byte[][]::new));
       dispatch(dataset.asking, buffer, 0);
     }
-    ReplyBuffer first = Objects.requireNonNull(reply.take(), "a command without a reply");
+    ReplyBuffer first = Objects.requireNonNull(reply.take(), "the command produced no reply");
     byte[] answer = first.chainToArray();
     first.discardChain();
     return answer;

@@ -87,7 +87,7 @@ final class ServerDebug implements DebugActions {
     if (loading.isBlocking()) {
       ended.accept(LOADING);
     } else if (storage.isStartingLog()) {
-      ended.accept("the log is being started");
+      ended.accept("the AOF is being started");
     } else {
       log.begin(ended);
     }

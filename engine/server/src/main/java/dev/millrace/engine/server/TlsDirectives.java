@@ -65,7 +65,7 @@ final class TlsDirectives {
         refused = true;
         throw new ConfigException("Unable to update TLS configuration: " + unusable.text());
       }
-      LOG.info("TLS is spoken by the settings and files as they are now");
+      LOG.info("TLS configuration reloaded");
     }
   }
 
@@ -97,7 +97,7 @@ final class TlsDirectives {
     try {
       listen(network);
     } catch (IOException e) {
-      LOG.warn("cannot listen there for TLS: {}", e.getMessage());
+      LOG.warn("cannot listen for TLS on the new address or port: {}", e.getMessage());
       throw new ConfigException(failure);
     }
   }
@@ -115,7 +115,7 @@ final class TlsDirectives {
   private Tls current() {
     Tls now = tls;
     if (now == null) {
-      throw new IllegalStateException("no certificates were read");
+      throw new IllegalStateException("no certificates were loaded");
     }
     return now;
   }

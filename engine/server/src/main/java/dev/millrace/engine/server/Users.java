@@ -25,13 +25,13 @@ final class Users {
       }
       if (!config.userLines().isEmpty()) {
         throw new IOException(
-            "users are declared in the configuration file, and an ACL file is named as well: use"
+            "users are declared in the configuration file and aclfile is also set: use"
                 + " one or the other");
       }
       String file = config.server.aclfile.value();
       access.load(AclFile.read(config.persistence.directory().resolve(file)), file, null);
     } catch (AclException refused) {
-      throw new IOException("the users cannot be taken over: " + refused.text(), refused);
+      throw new IOException("cannot load the ACL users: " + refused.text(), refused);
     }
   }
 

@@ -51,7 +51,7 @@ final class LeftoverLog {
     try {
       told = RdbAux.of(rdb, config);
     } catch (IOException e) {
-      LOG.warn("{} cannot be read, and is left alone: {}", rdb, e.getMessage());
+      LOG.warn("cannot read {}, ignoring it: {}", rdb, e.getMessage());
       return;
     }
     long saved = savedSeconds(rdb, told);
@@ -62,8 +62,9 @@ final class LeftoverLog {
     Path aside = OldLogs.aside(log, OldLogs.OLDER);
     Files.move(log, aside, StandardCopyOption.ATOMIC_MOVE);
     LOG.warn(
-        "{} of {} is loaded, for it is newer than the log that was here, of {}. That one is now {},"
-            + " unchanged. With appendonly yes in the configuration a log is always what is loaded",
+        "loading {} (saved {}) because it is newer than the existing AOF (written {})."
+            + " The AOF was renamed to {}, unchanged. With appendonly yes in the"
+            + " configuration, the AOF is always loaded instead",
         rdb,
         Instant.ofEpochSecond(saved),
         Instant.ofEpochSecond(written),

@@ -81,7 +81,7 @@ final class RedisLogImport {
     force(aside);
     takePlace(made, directory);
     LOG.warn(
-        "the log of a redis-server was taken over. It is now {}, unchanged, and can be deleted",
+        "imported the redis-server AOF. It was renamed to {}, unchanged, and can be deleted",
         aside);
     SegmentedLog log = DiskLogSettings.open(config);
     position.history(log.history());
@@ -99,8 +99,8 @@ final class RedisLogImport {
     // One that was given up is none that failed.
     if (bases.lastFailed() || !Files.exists(made.resolve(new BaseName(0).fileName()))) {
       throw new IOException(
-          "the dataset of the redis-server's log could not be written as a log of our own, see"
-              + " above; that log is as it was");
+          "cannot convert the redis-server AOF to a Millrace AOF, see the preceding"
+              + " errors; the original is unchanged");
     }
   }
 
@@ -124,12 +124,12 @@ final class RedisLogImport {
       if (Files.exists(aside) && RedisLog.isEmpty(directory)) {
         takePlace(made, directory);
         LOG.warn(
-            "the log of a redis-server was taken over before a crash. It is now {}, unchanged, and"
-                + " can be deleted",
+            "the redis-server AOF was imported before a crash. It was renamed to {},"
+                + " unchanged, and can be deleted",
             aside);
       } else {
         OldLogs.delete(made);
-        LOG.info("removed {}, which was not finished", made);
+        LOG.info("removed {}, which was incomplete", made);
       }
     }
   }

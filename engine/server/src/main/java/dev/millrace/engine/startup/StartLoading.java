@@ -101,7 +101,7 @@ public final class StartLoading implements LoadProgress {
       return done.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while the dataset was loaded", e);
+      throw new IOException("interrupted while loading the dataset", e);
     } catch (ExecutionException e) {
       if (e.getCause() instanceof IOException cause) {
         throw cause;

@@ -127,7 +127,7 @@ public record Startup(
       return new Startup(
           log, null, found.history(), found.end(), 0, found.fresh() ? List.of() : known(log));
     } catch (AnnotatedLogException e) {
-      LOG.info("a redis-server has gone on with our log in {}", e.file());
+      LOG.info("a redis-server has appended to the Millrace AOF in {}", e.file());
       return ofRedisLog(RedisLog.listed(config));
     }
   }
@@ -221,7 +221,7 @@ public record Startup(
     }
     long stands = Long.parseLong(offset);
     ReplicationHistory history = ReplicationHistory.ofMaster(id).fork(fresh, stands);
-    LOG.info("the dataset stands at offset {} of history {}", stands, id);
+    LOG.info("the dataset is at offset {} of history {}", stands, id);
     return new Startup(null, null, history, stands, RdbAux.selectedDatabase(told), List.of());
   }
 

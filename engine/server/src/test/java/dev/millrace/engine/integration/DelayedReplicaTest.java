@@ -65,7 +65,7 @@ class DelayedReplicaTest {
       awaitJournaled(master, replica);
       RespClient client = replica.client();
       assertThat(RespClient.render(client.call("REPLICAOF", "NO", "ONE")))
-          .contains("ERR the dataset stands at offset");
+          .contains("ERR the dataset is at offset");
       assertThat(replica.infoField("replication", "role")).isEqualTo("slave");
 
       assertThat(client.text("MILLRACE", "APPLY", "UNTIL", Long.toString(before))).isEqualTo("OK");
@@ -74,7 +74,7 @@ class DelayedReplicaTest {
       assertThat(replica.infoNumber("replication", "repl_applied_offset")).isEqualTo(before);
       assertThat(replica.digest()).isEqualTo(wanted);
       assertThat(RespClient.render(client.call("MILLRACE", "APPLY", "UNTIL", "1")))
-          .contains("ERR offset 1 has passed, the dataset stands at " + before);
+          .contains("ERR offset 1 has passed, the dataset is at offset " + before);
 
       assertThat(client.text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
       assertThat(replica.infoField("replication", "role")).isEqualTo("master");
@@ -119,7 +119,7 @@ class DelayedReplicaTest {
       assertThat(
               RespClient.render(
                   client.call("MILLRACE", "APPLY", "UNTIL", "TIME", Long.toString(between))))
-          .contains("ERR what came after that time has been applied");
+          .contains("ERR writes received after that time have already been applied");
     }
   }
 
@@ -322,14 +322,14 @@ class DelayedReplicaTest {
     try (InProcessServer server = InProcessServer.start("--appendonly", "no")) {
       RespClient client = server.client();
       assertThat(RespClient.render(client.call("CONFIG", "SET", "repl-apply-delay", "5")))
-          .contains("repl-apply-delay applies from the log: it needs appendonly yes");
+          .contains("repl-apply-delay requires the AOF: set appendonly yes");
       assertThat(RespClient.render(client.call("MILLRACE", "APPLY", "CATCHUP")))
-          .contains("ERR this server applies what it gets at once");
+          .contains("ERR this server is not a replica with repl-apply-delay");
       assertThat(RespClient.render(client.call("MILLRACE", "APPLY", "NEVER")))
           .contains("ERR syntax error");
     }
     assertThat(LiveServer.refusal(directory, "--appendonly", "no", "--repl-apply-delay", "5"))
-        .contains("repl-apply-delay applies from the log: it needs appendonly yes");
+        .contains("repl-apply-delay requires the AOF: set appendonly yes");
   }
 
   @Test
@@ -343,7 +343,7 @@ class DelayedReplicaTest {
       client.text("MILLRACE", "APPLY", "CATCHUP");
       await().atMost(PATIENCE).until(() -> state(replica).equals("level"));
       assertThat(RespClient.render(client.call("CONFIG", "SET", "repl-apply-until", "1")))
-          .contains("the dataset stands at offset " + replica.offset());
+          .contains("the dataset is at offset " + replica.offset());
       assertThat(client.text("CONFIG", "GET", "repl-apply-until")).contains("-1");
 
       // A master and a replica again, with another dataset: what was said of the old one is over.

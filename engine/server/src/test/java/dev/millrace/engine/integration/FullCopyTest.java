@@ -348,7 +348,8 @@ class FullCopyTest {
       });
       replica.follow(master.port());
       await().atMost(PATIENCE).until(() -> master.syncsAsked().size() == 2);
-      assertThat(replica.log().toLowerCase(Locale.ROOT)).contains("is dropped");
+      assertThat(replica.log().toLowerCase(Locale.ROOT))
+          .contains("discarding the master's dataset");
       replica.kill();
       replica.restart();
       assertThat(replica.client().text("GET", "old")).isEqualTo("data");

@@ -170,13 +170,13 @@ class MillraceDigestTest {
       client.text("SET", "a", "b");
       long offset = server.offset();
       assertThat(client.wire("MILLRACE", "DIGEST", "AT", "1"))
-          .isEqualTo("-ERR offset 1 has passed, the dataset stands at " + offset + "\r\n");
+          .isEqualTo("-ERR offset 1 has passed, the dataset is at offset " + offset + "\r\n");
       assertThat(client.wire("MILLRACE", "DIGEST", "AT", "-1")).contains("non-negative");
       assertThat(client.wire("MILLRACE", "DIGEST", "AT")).isEqualTo("-ERR syntax error\r\n");
       assertThat(client.wire("MILLRACE", "DIGEST", "KEYS", "4096")).contains("between 0 and 4095");
       client.text("MULTI");
       client.text("MILLRACE", "DIGEST");
-      assertThat(client.wire("EXEC")).contains("may not");
+      assertThat(client.wire("EXEC")).contains("is not allowed in this context");
       // Who waits for an offset and goes is forgotten.
       try (RespClient gone = RespClient.connect(server.port())) {
         gone.send("MILLRACE", "DIGEST", "AT", Long.toString(offset + 10));

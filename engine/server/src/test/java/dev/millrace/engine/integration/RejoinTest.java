@@ -206,7 +206,7 @@ class RejoinTest {
 
   /** A base taken after the fork leaves the one before, unless the retention size forbids it. */
   @ParameterizedTest
-  @CsvSource({"1gb,0,", "0,1,no base is kept that was taken before"})
+  @CsvSource({"1gb,0,", "0,1,no base from before the divergence point is retained"})
   void aYoungBaseShouldNotKeepAServerFromGoingBack(String retention, long copies, String reason) {
     try (LiveServer old =
             LiveServer.start("--appendonly", "yes", "--aof-retention-size", retention);
@@ -246,7 +246,7 @@ class RejoinTest {
       old.follow(next.port());
       Followers.awaitEqual(next, old);
       assertThat(next.infoNumber("stats", "sync_full")).isEqualTo(1);
-      assertThat(old.log()).contains("does not tell its history by INFO");
+      assertThat(old.log()).contains("Cannot read the master's replication IDs from INFO");
     }
   }
 

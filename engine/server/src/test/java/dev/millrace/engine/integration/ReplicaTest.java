@@ -204,7 +204,7 @@ class ReplicaTest {
         assertThat(replica.info("replication"))
             .containsEntry(
                 "master_link_down_reason",
-                "the master's stream has the command 'FROMNOW', which this server does not know");
+                "the master sent the command 'FROMNOW', which this server does not support");
         if (delay.equals("0")) {
           assertThat(replica.client().text("GET", "n")).isEqualTo("1");
         }

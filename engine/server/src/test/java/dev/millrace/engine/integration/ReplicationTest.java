@@ -157,7 +157,7 @@ class ReplicationTest {
             .atMost(Followers.PATIENCE)
             .until(() -> master.info("replication").toString().split("state=online").length == 4);
         assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(3);
-        assertThat(master.log()).containsOnlyOnce("base at offset");
+        assertThat(master.log()).containsOnlyOnce("AOF base at offset");
         long base = master.infoNumber("persistence", "aof_base_size");
         await()
             .untilAsserted(() ->

@@ -226,7 +226,7 @@ class RestartTest {
 
     String said = LiveServer.refusal(directory, SMALL);
 
-    assertThat(said).contains("The log is damaged", segment.getFileName().toString(), "offset");
+    assertThat(said).contains("The AOF is corrupt", segment.getFileName().toString(), "offset");
     assertThat(Files.readAllBytes(segment)).as("nothing is changed").isEqualTo(damaged);
     Files.write(segment, before);
     try (InProcessServer mended = InProcessServer.start(directory, SMALL)) {

@@ -156,7 +156,7 @@ class SyncLessTest {
       await()
           .atMost(PATIENCE)
           .until(() -> RespClient.render(replica.client().call("EXISTS", "old")).equals("1"));
-      assertThat(replica.log()).contains("repl-sync-less is refused by this master");
+      assertThat(replica.log()).contains("the master refused repl-sync-less");
       assertThat(replica.info("replication")).doesNotContainKey("repl_sync_less");
     }
   }

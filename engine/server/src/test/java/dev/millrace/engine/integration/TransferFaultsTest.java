@@ -173,7 +173,7 @@ class TransferFaultsTest {
         }
         await()
             .atMost(Duration.ofSeconds(5))
-            .until(() -> master.log().contains("the transfer from files ended"));
+            .until(() -> master.log().contains("the transfer from disk ended"));
         awaitNoTransfers(master);
         long idleFrom = processorTicks(master);
         Thread.sleep(1000);

@@ -97,6 +97,6 @@ class ServerPartTest {
     ServerParts others = new ServerParts(List.of(new Countdown()));
     assertThatIOException()
         .isThrownBy(() -> others.prepare(config))
-        .withMessage("cluster-enabled is yes, and this program has no cluster in it");
+        .withMessage("cluster-enabled is yes, but this build does not include cluster support");
   }
 }

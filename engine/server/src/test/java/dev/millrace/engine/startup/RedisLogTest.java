@@ -168,7 +168,7 @@ class RedisLogTest {
     "a command cut short, no, Unexpected end of file reading the append only file",
     "an open transaction, yes, ",
     "an open transaction, no, aof-load-truncated",
-    "garbage, yes, no command at offset",
+    "garbage, yes, no valid command at offset",
     "an unknown command, yes, unknown command 'FOO'",
     "a file cut short before another, yes, this is not the last file",
     "no last file, yes, appendonly.aof.2.incr.aof length. stat: No such file or directory",
