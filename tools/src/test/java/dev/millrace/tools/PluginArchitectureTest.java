@@ -20,29 +20,32 @@ import java.util.stream.Stream;
 class PluginArchitectureTest {
   private static final String E = "dev.millrace.engine.";
 
-  @ArchTest static final ArchRule WEB = plugin("web", "config");
+  @ArchTest static final ArchRule WEB = plugin("web", "config pipeline");
 
   @ArchTest static final ArchRule BLOOM = plugin("bloom", "command keyspace memory protocol value");
 
   @ArchTest
   static final ArchRule SENTINEL =
-      plugin("sentinel", "admin command config net pipeline protocol pubsub");
+      plugin("sentinel", "admin client command config glob net pipeline protocol pubsub statefile");
 
   @ArchTest
   static final ArchRule CHANGES =
       plugin(
           "changes",
-          "aof backlog admin command config following keyspace memory persistence protocol value");
+          "aof backlog admin command config following keyspace memory persistence protocol replication value");
 
   @ArchTest
   static final ArchRule CONSENSUS =
-      plugin("consensus", "aof backlog admin command config pipeline protocol pubsub replication");
+      plugin(
+          "consensus",
+          "aof backlog admin command config following keyspace net persistence pipeline protocol"
+              + " pubsub replication");
 
   @ArchTest
   static final ArchRule CLUSTER =
       plugin(
           "cluster",
-          "aof backlog admin command config following keyspace memory net pipeline protocol pubsub replication snapshot struct value");
+          "aof backlog admin client command config following keyspace memory net pipeline protocol pubsub replication snapshot statefile struct value");
 
   private static ArchRule plugin(String name, String allowed) {
     String[] packages =

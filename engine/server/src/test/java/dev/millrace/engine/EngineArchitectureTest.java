@@ -183,7 +183,8 @@ class EngineArchitectureTest {
   }
 
   private static Stream<JavaClass> topLevelOf(JavaClasses classes, String name) {
-    return classes.getPackage(E + name).getClasses().stream().filter(JavaClass::isTopLevelClass);
+    return classes.getPackage(E + name).getClasses().stream()
+        .filter(one -> one.isTopLevelClass() && !one.isArray());
   }
 
   @ArchTest

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: executor thread.
  */
-public final class MasterStream implements AutoCloseable {
+final class MasterStream implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MasterStream.class);
   private static final int UNIT_BYTES = 4096;
 
@@ -51,7 +51,7 @@ public final class MasterStream implements AutoCloseable {
    * @param unitEnd what is done after each unit, its bytes in the stream
    * @param onError what is done when a command failed, before its bytes are in the stream
    */
-  public MasterStream(
+  MasterStream(
       Dispatcher dispatcher,
       ReplicationStream stream,
       Keyspace keyspace,
@@ -74,7 +74,7 @@ public final class MasterStream implements AutoCloseable {
    * Forgets what was received and not applied: the link begins anew at our offset, and what comes
    * is appended to our stream.
    */
-  public void restart() {
+  void restart() {
     rereading = false;
     restart(stream.databaseAtEnd());
   }
@@ -85,7 +85,7 @@ public final class MasterStream implements AutoCloseable {
    *
    * @param database what is selected there
    */
-  public void rereadFrom(long offset, int database) {
+  void rereadFrom(long offset, int database) {
     rereading = true;
     appliedOffset = offset;
     databaseApplied = database;
@@ -100,12 +100,12 @@ public final class MasterStream implements AutoCloseable {
   }
 
   /** Replication offset of the dataset. */
-  public long appliedOffset() {
+  long appliedOffset() {
     return rereading ? appliedOffset : stream.offset();
   }
 
   /** What is selected in the stream there. */
-  public int databaseApplied() {
+  int databaseApplied() {
     return rereading ? databaseApplied : stream.databaseAtEnd();
   }
 
@@ -113,18 +113,18 @@ public final class MasterStream implements AutoCloseable {
    * Says whether the stream's dataset began with no keys: then commands fail for want of what was
    * there before, and are only counted.
    */
-  public void withoutBase(boolean yes) {
+  void withoutBase(boolean yes) {
     withoutBase = yes;
     failedWithoutBase = 0;
   }
 
   /** Whether the stream's dataset began with no keys. */
-  public boolean isWithoutBase() {
+  boolean isWithoutBase() {
     return withoutBase;
   }
 
   /** Commands that failed since the dataset began with no keys. */
-  public long failedWithoutBase() {
+  long failedWithoutBase() {
     return failedWithoutBase;
   }
 
@@ -133,7 +133,7 @@ public final class MasterStream implements AutoCloseable {
    *
    * @throws IOException when they are no commands: the link is of no use any more
    */
-  public void apply(byte[] bytes, int from, int length) throws IOException {
+  void apply(byte[] bytes, int from, int length) throws IOException {
     ExpiryMode before = keyspace.expiryMode();
     // A key is there until the master says otherwise, whatever our clock says.
     keyspace.expiryMode(ExpiryMode.IGNORE);

@@ -265,9 +265,7 @@ final class ReplicaSender implements AutoCloseable {
                   new Transfer(
                       this,
                       socket,
-                      base,
-                      offset,
-                      pin,
+                      new Transfer.Start(base, offset, pin),
                       backlog,
                       open,
                       threads.terms(),

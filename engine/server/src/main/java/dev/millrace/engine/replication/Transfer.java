@@ -45,12 +45,19 @@ final class Transfer implements Runnable {
   private final ReplicationCounters counters;
   private final ReplicaSender.Listener listener;
 
+  /**
+   * Where a transfer begins.
+   *
+   * @param base sent first, for a full sync; otherwise null
+   * @param offset where the stream begins, after the base if there is one
+   * @param pin keeps the AOF from that offset on
+   */
+  record Start(@Nullable BaseFile base, long offset, Pin pin) {}
+
   Transfer(
       ReplicaSender sender,
       TakenSocket socket,
-      @Nullable BaseFile base,
-      long offset,
-      Pin pin,
+      Start start,
       Backlog backlog,
       SegmentedLog log,
       TransferThreads.Terms terms,
@@ -58,9 +65,9 @@ final class Transfer implements Runnable {
       ReplicaSender.Listener listener) {
     this.sender = sender;
     this.socket = socket;
-    this.base = base;
-    this.offset = offset;
-    this.pin = pin;
+    this.base = start.base();
+    this.offset = start.offset();
+    this.pin = start.pin();
     this.backlog = backlog;
     this.log = log;
     this.terms = terms;
