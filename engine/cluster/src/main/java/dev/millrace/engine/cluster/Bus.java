@@ -64,7 +64,8 @@ final class Bus implements AutoCloseable {
       }
     }
     if (entrances.isEmpty()) {
-      throw new BindException("none of the addresses of bind is here, for the cluster's port");
+      throw new BindException(
+          "none of the bind addresses is available on this host for the cluster bus port");
     }
   }
 
@@ -85,7 +86,7 @@ final class Bus implements AutoCloseable {
         ends.connection.start();
       } catch (IOException e) {
         if (!entrance.isClosed()) {
-          LOG.warn("A node could not be taken in: {}", e.getMessage());
+          LOG.warn("Error accepting cluster node: {}", e.getMessage());
           // Nothing is gained by asking again at once: it lacks file descriptors, most often.
           LockSupport.parkNanos(REST_NANOS);
         }
@@ -157,7 +158,7 @@ final class Bus implements AutoCloseable {
       }
       executor.execute(() -> {
         if (link != null) {
-          LOG.debug("A connection of the cluster is over: {}", why);
+          LOG.debug("Cluster bus connection closed: {}", why);
           cluster.lost(link);
         }
       });
@@ -170,7 +171,7 @@ final class Bus implements AutoCloseable {
       try {
         entrance.close();
       } catch (IOException e) {
-        LOG.debug("closing the cluster's port: {}", e.toString());
+        LOG.debug("Error closing the cluster bus port: {}", e.toString());
       }
     }
     open.forEach(BusConnection::close);

@@ -96,7 +96,7 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
       }
       long rest = length - 2 * Integer.BYTES;
       if (!HeapShare.holds(length)) {
-        LOG.warn("A packet of {} bytes from {} is passed over: it is too long", length, peerIp());
+        LOG.warn("Dropping a cluster bus packet of {} bytes from {}: too long", length, peerIp());
         in.skipNBytes(rest);
         continue;
       }
@@ -105,7 +105,7 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
       in.readFully(bytes, bytes.length - (int) rest, (int) rest);
       Packet packet = PacketCodec.decode(bytes);
       if (packet == null) {
-        LOG.debug("A packet from {} is passed over: it is not understood", peerIp());
+        LOG.debug("Dropping an invalid cluster bus packet from {}", peerIp());
         continue;
       }
       room.acquire();

@@ -21,11 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class ConsensusCommand implements CommandHandler {
   private static final int FIELDS = 8;
   private static final CommandError NOT_YET =
-      new CommandError("LOADING This node reads which group it belongs to.");
+      new CommandError("LOADING This node is loading its consensus group membership.");
   private static final CommandError UNKNOWN =
-      new CommandError(
-          "ERR say nothing more, TAKEOVER, VOTERS, VOTERS ADD host:port or VOTERS REMOVE"
-              + " host:port");
+      new CommandError("ERR syntax error. Try MILLRACE HELP.");
 
   private final Supplier<ConsensusNode> node;
   private final Supplier<Clients> clients;

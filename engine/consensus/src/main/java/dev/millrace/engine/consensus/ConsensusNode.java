@@ -58,7 +58,7 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
         (identity, failure) -> {
           if (identity == null) {
             String why = failure == null ? "" : String.valueOf(failure.getMessage());
-            LOG.error("this node cannot say who it is, and tries again: {}", why);
+            LOG.error("Cannot read or write consensus.node, retrying in 5 s: {}", why);
             againAtTick = ticks + TICKS_BETWEEN_TRIES;
           } else {
             begin(identity);
@@ -126,7 +126,7 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
     }
     Member present = member;
     return present == null
-        ? "LOADING This node reads which group it belongs to."
+        ? "LOADING This node is loading its consensus group membership."
         : present.refusal(
             command.isWrite(),
             config.replication.minReplicasToWrite.intValue(),

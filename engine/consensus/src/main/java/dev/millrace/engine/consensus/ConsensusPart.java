@@ -53,7 +53,8 @@ public final class ConsensusPart implements ServerPart {
       return call -> {
         if (call.client().connection() != null) {
           throw new CommandError(
-              "ERR the voters name who leads here: see MILLRACE CONSENSUS for what it offers");
+              "ERR not allowed in consensus mode, where the voters elect the leader: see"
+                  + " MILLRACE CONSENSUS");
         }
         handler.run(call);
       };

@@ -52,7 +52,9 @@ final class NodeIdentityFile {
     String[] words = line.split("\\s+", -1);
     if (words.length != 4 || !words[1].matches("\\d{1,18}") || !words[3].matches("\\d{1,18}")) {
       throw new IOException(
-          path + " does not say which node this is; without it the node joins its group anew");
+          path
+              + " does not contain a valid node identity; if it is removed, the node joins its"
+              + " group as a new node");
     }
     return new NodeIdentity(
         words[0],

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 final class ServerHost implements Host {
   private static final Logger LOG = LoggerFactory.getLogger("dev.millrace.consensus");
   private static final String UNCOMMITTED =
-      "UNCOMMITTED This node does not know whether it still leads, nor whether this will last.";
+      "UNCOMMITTED Leadership lost or unconfirmed; the command may or may not have been committed.";
 
   private final PartContext server;
   private final Supplier<String> localHost;
@@ -188,7 +188,8 @@ final class ServerHost implements Host {
 
   private static void noteFailure(@Nullable Exception failure) {
     if (failure != null) {
-      LOG.warn("this node cannot keep which group it belongs to: {}", failure.getMessage());
+      LOG.warn(
+          "Cannot save this node's group membership to consensus.node: {}", failure.getMessage());
     }
   }
 

@@ -76,7 +76,8 @@ final class VoterLine implements Voters, AutoCloseable {
     if (!questions.offer(new Question(words, then))) {
       server
           .executor()
-          .execute(() -> then.answered(null, new IOException("too many questions wait")));
+          .execute(() ->
+              then.answered(null, new IOException("too many requests to the voters are pending")));
     }
   }
 
@@ -101,7 +102,7 @@ final class VoterLine implements Voters, AutoCloseable {
   }
 
   private List<String> answered(List<String> words) throws IOException {
-    IOException last = new IOException("there is no voter");
+    IOException last = new IOException("no voter is configured");
     for (int tries = 0; tries < voters.size(); tries++) {
       ReplicaOf voter = voters.get(next % voters.size());
       try {
@@ -123,7 +124,7 @@ final class VoterLine implements Voters, AutoCloseable {
     String failure = String.valueOf(last.getMessage());
     if (!failure.equals(lastFailure)) {
       lastFailure = failure;
-      LOG.warn("no voter answers: {}", failure);
+      LOG.warn("No voter is reachable: {}", failure);
     }
     throw last;
   }
@@ -135,7 +136,7 @@ final class VoterLine implements Voters, AutoCloseable {
       try {
         present.close();
       } catch (IOException e) {
-        LOG.debug("closing a connection to a voter: {}", e.toString());
+        LOG.debug("Error closing a connection to a voter: {}", e.toString());
       }
     }
   }

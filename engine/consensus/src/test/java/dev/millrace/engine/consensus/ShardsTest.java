@@ -107,7 +107,7 @@ class ShardsTest {
               assertThat(nodes.get(lost).connect().text("CLUSTER", "NODES"))
                   .containsPattern("myself,slave\\S* " + taker));
       assertThat(Map.of("told", String.valueOf(any.call("CLUSTER", "FAILOVER"))).get("told"))
-          .contains("the voters name who leads here");
+          .contains("the voters elect the leader");
     } finally {
       nodes.forEach(LiveServer::close);
     }

@@ -19,7 +19,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 @Tag("server")
 class VotersTest {
-  private static final String NO_MAJORITY = "TRYAGAIN the voters do not decide: no majority";
+  private static final String NO_MAJORITY =
+      "TRYAGAIN the voters could not reach a decision: no quorum";
 
   private static String lead(VoterProcess at, int epoch, String node) {
     try (RespClient client = at.connect()) {
@@ -60,7 +61,7 @@ class VotersTest {
   void shouldNotAddAVoterThatHasVotedElsewhere() throws Exception {
     try (VoterProcess ours = alone();
         VoterProcess stranger = alone()) {
-      soon(() -> assertThat(change(ours, "ADD", stranger)).contains("has votes of its own"));
+      soon(() -> assertThat(change(ours, "ADD", stranger)).contains("has Raft state of its own"));
 
       assertThat(list(ours)).isEqualTo("[" + VoterProcess.address(ours.port()) + "]");
     }

@@ -68,7 +68,7 @@ final class Programs {
           });
       return id;
     } catch (IOException e) {
-      LOG.warn("{} cannot be started: {}", words.getFirst(), e.getMessage());
+      LOG.warn("Cannot start script {}: {}", words.getFirst(), e.getMessage());
       return -1;
     }
   }

@@ -35,13 +35,13 @@ final class SentinelDeclarations {
   }
 
   private static Command.Builder all(String name, int arity, String since, String summary) {
-    return one(name, arity, since, summary).complexity("O(N) in the number of those shown.");
+    return one(name, arity, since, summary).complexity("O(N) in the number of instances returned.");
   }
 
   /** SENTINEL, whose subcommands are all handled by the same. */
   static Command.Builder sentinel(CommandHandler answer) {
     Command.Builder container =
-        one("sentinel", -2, "2.8.4", "Groups the commands of a Sentinel.")
+        one("sentinel", -2, "2.8.4", "Groups the Sentinel subcommands.")
             .complexity("Depends on subcommand.");
     for (Command.Builder each : subcommands()) {
       container.subcommand(each.handledBy(answer));
@@ -51,9 +51,9 @@ final class SentinelDeclarations {
 
   private static Command.Builder[] subcommands() {
     return new Command.Builder[] {
-      one("ckquorum", 3, "2.8.4", "Tells whether enough Sentinels are there for a failover.")
+      one("ckquorum", 3, "2.8.4", "Checks whether enough Sentinels are reachable for a failover.")
           .arguments(MASTER),
-      one("config", -3, "6.2.0", "Reads or changes what holds for all masters.")
+      one("config", -3, "6.2.0", "Reads or changes the global Sentinel configuration.")
           .arguments(
               Argument.oneOf(
                   "set_or_get",
@@ -61,41 +61,47 @@ final class SentinelDeclarations {
                       .after("SET")
                       .multiple(),
                   text("parameter").after("GET").multiple())),
-      all("debug", -2, "7.0.0", "Reads or changes the periods by which it works.")
+      all("debug", -2, "7.0.0", "Reads or changes Sentinel's internal timing parameters.")
           .arguments(
               Argument.block("parameter_value", text("parameter"), text("value")).multiple()),
-      one("failover", 3, "2.8.4", "Has a replica take the place of a master.").arguments(MASTER),
+      one("failover", 3, "2.8.4", "Forces a failover of a master to one of its replicas.")
+          .arguments(MASTER),
       one("flushconfig", 2, "2.8.4", "Writes the configuration file."),
-      one("get-master-addr-by-name", 3, "2.8.4", "Tells where a master is now.").arguments(MASTER),
-      one("help", 2, "6.2.0", "Describes the subcommands."),
-      all("info-cache", -3, "3.2.0", "Shows the last INFO of masters and their replicas.")
+      one("get-master-addr-by-name", 3, "2.8.4", "Returns the current address of a master.")
+          .arguments(MASTER),
+      one("help", 2, "6.2.0", "Lists the subcommands."),
+      all("info-cache", -3, "3.2.0", "Returns the cached INFO of masters and their replicas.")
           .arguments(text("nodename").multiple()),
-      one("is-master-down-by-addr", 6, "2.8.4", "Is how Sentinels ask each other for a vote.")
+      one(
+              "is-master-down-by-addr",
+              6,
+              "2.8.4",
+              "Internal: asks another Sentinel whether a master is down, or for its vote.")
           .arguments(
               text("ip"),
               Argument.of("port", "integer"),
               Argument.of("current-epoch", "integer"),
               text("runid")),
-      one("master", 3, "2.8.4", "Shows what is known of a master.").arguments(MASTER),
-      all("masters", 2, "2.8.4", "Shows what is known of all masters."),
-      one("monitor", 6, "2.8.4", "Begins to watch a master.")
+      one("master", 3, "2.8.4", "Returns the state of a master.").arguments(MASTER),
+      all("masters", 2, "2.8.4", "Returns the state of all masters."),
+      one("monitor", 6, "2.8.4", "Starts monitoring a master.")
           .arguments(
               text("name"),
               text("ip"),
               Argument.of("port", "integer"),
               Argument.of("quorum", "integer")),
-      one("myid", 2, "6.2.0", "Tells the ID of this Sentinel."),
-      all("pending-scripts", 2, "2.8.4", "Shows the scripts that run or wait."),
-      one("remove", 3, "2.8.4", "Ends the watch over a master.").arguments(MASTER),
-      all("replicas", 3, "5.0.0", "Shows what is known of a master's replicas.").arguments(MASTER),
-      all("reset", 3, "2.8.4", "Forgets what is known of masters, but for their addresses.")
+      one("myid", 2, "6.2.0", "Returns the ID of this Sentinel."),
+      all("pending-scripts", 2, "2.8.4", "Lists the running and queued scripts."),
+      one("remove", 3, "2.8.4", "Stops monitoring a master.").arguments(MASTER),
+      all("replicas", 3, "5.0.0", "Returns the state of a master's replicas.").arguments(MASTER),
+      all("reset", 3, "2.8.4", "Resets the state of matching masters, keeping their addresses.")
           .arguments(Argument.of("pattern", "pattern")),
-      all("sentinels", 3, "2.8.4", "Shows the other Sentinels that watch a master.")
+      all("sentinels", 3, "2.8.4", "Lists the other Sentinels that monitor a master.")
           .arguments(MASTER),
-      one("set", -5, "2.8.4", "Changes how a master is watched.")
+      one("set", -5, "2.8.4", "Changes the monitoring settings of a master.")
           .arguments(
               MASTER, Argument.block("option_value", text("option"), text("value")).multiple()),
-      one("simulate-failure", -3, "3.2.0", "Has this Sentinel end in the midst of a failover.")
+      one("simulate-failure", -3, "3.2.0", "Simulates a crash of this Sentinel during a failover.")
           .arguments(
               Argument.oneOf(
                       "mode",
@@ -104,7 +110,7 @@ final class SentinelDeclarations {
                       Argument.token("help", "HELP"))
                   .optional()
                   .multiple()),
-      all("slaves", 3, "2.8.0", "Is the older name of SENTINEL REPLICAS.").arguments(MASTER)
+      all("slaves", 3, "2.8.0", "The older name of SENTINEL REPLICAS.").arguments(MASTER)
     };
   }
 
@@ -118,7 +124,7 @@ final class SentinelDeclarations {
         .categories("admin", "dangerous")
         .traits(Trait.FOR_SENTINEL)
         .complexity("O(1)")
-        .summary("Says that this is a Sentinel, and names the masters it watches.");
+        .summary("Returns the role sentinel and the names of the monitored masters.");
   }
 
   /** PUBLISH, as a Sentinel has it. */
@@ -130,7 +136,7 @@ final class SentinelDeclarations {
         .flags(PUBSUB, LOADING, STALE, FAST, MAY_REPLICATE)
         .traits(Trait.FOR_SENTINEL)
         .complexity("O(1)")
-        .summary("Is how Sentinels tell each other what they know.")
+        .summary("Internal: delivers hello messages between Sentinels.")
         .arguments(text("channel"), text("message"));
   }
 }

@@ -60,11 +60,11 @@ public final class SentinelPart implements ServerPart {
   public void settle(PartContext server) throws IOException {
     String file = server.config().file();
     if (file == null) {
-      throw new IOException("a Sentinel keeps what it decides in its file: name one");
+      throw new IOException("Sentinel needs a config file on disk to save its state: specify one");
     }
     if (!Files.isWritable(Path.of(file))) {
       throw new IOException(
-          "a Sentinel keeps what it decides in its file: " + file + " cannot be written");
+          "Sentinel config file " + file + " is not writable; Sentinel needs it to save its state");
     }
     clients = server.clients();
     world().settle(server, Path.of(file));

@@ -98,7 +98,7 @@ class SentinelServerTest {
     Program refused = run(directory, "--sentinel", "--port", "0");
 
     assertThat(refused.status()).isEqualTo(1);
-    assertThat(refused.output()).contains("a Sentinel keeps what it decides in its file");
+    assertThat(refused.output()).contains("Sentinel needs a config file on disk to save its state");
   }
 
   private static Program run(Path directory, String... arguments) {

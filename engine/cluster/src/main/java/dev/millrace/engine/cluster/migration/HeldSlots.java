@@ -72,7 +72,8 @@ public final class HeldSlots implements HeldWrites {
   /** Looks at the time, ten times a second. */
   public void tick() {
     if (any() && System.nanoTime() - endNanos >= 0) {
-      LOG.warn("Writes run again to slots that were about to move: nobody has taken them over");
+      LOG.warn(
+          "Resuming writes to slots that were paused for migration: no node took them over in time");
       release();
     }
   }

@@ -63,7 +63,7 @@ public final class Imports {
       if (last.stage().isOver()) {
         end();
       } else if (cluster.nodes().self().isReplica()) {
-        cancel(last, "this node is a replica by now");
+        cancel(last, "this node has become a replica");
       }
     }
     leftovers.tick();
@@ -96,16 +96,17 @@ public final class Imports {
    */
   void begin(Call call, BitSet slots, boolean fromReplica, Supplier<String> newId) {
     if (cluster.nodes().self().isReplica()) {
-      throw new CommandError("ERR slots are imported by masters only");
+      throw new CommandError("ERR only a master can import slots");
     }
     if (isBusy()) {
       throw new CommandError(
-          "ERR another import is in progress, one at a time: " + tasks.getFirst().id());
+          "ERR only one import can run at a time, and another is in progress: "
+              + tasks.getFirst().id());
     }
     Config config = server.config();
     Source source = TargetNode.source(cluster, config, slots, fromReplica);
     if (source == null) {
-      throw new CommandError("ERR the slots must be those of one other master");
+      throw new CommandError("ERR all slots must belong to the same other master");
     }
     end();
     leftovers.moving(slots);

@@ -83,7 +83,8 @@ public final class MigrationCommand implements CommandHandler {
   private void requireToBeOurs(int slot) {
     boolean ours = cluster.slots().owner(slot) == cluster.nodes().self();
     if (!ours || cluster.slots().movingTo(slot) != null) {
-      throw new CommandError("ERR slot " + slot + " is not this node's, or moves by MIGRATE");
+      throw new CommandError(
+          "ERR slot " + slot + " is not owned by this node, or is being migrated with MIGRATE");
     }
   }
 }

@@ -57,7 +57,7 @@ final class Move implements Runnable {
         goOn();
       }
     } catch (CancellationException canceled) {
-      LOG.info("the move of slots {} was given up", task.ranges());
+      LOG.info("Migration of slots {} was cancelled", task.ranges());
     } catch (InterruptedException | RuntimeException e) {
       fail(String.valueOf(e.getMessage()));
     } finally {
@@ -70,7 +70,7 @@ final class Move implements Runnable {
     Source owner = target.sourceOf(task.slots());
     RuntimeException refusal = feed.refusal();
     if (owner == null) {
-      fail("the slots are not one other master's any more");
+      fail("the slots no longer belong to a single other master");
     } else if (refusal != null) {
       fail(String.valueOf(refusal.getMessage()));
     } else {
@@ -84,12 +84,12 @@ final class Move implements Runnable {
   }
 
   private void fail(String why) {
-    LOG.warn("Slots {} do not move here: {}", task.ranges(), why);
+    LOG.warn("Migration of slots {} to this node failed: {}", task.ranges(), why);
     task.end(Stage.FAILED, why, System.currentTimeMillis());
   }
 
   private void retry(String why) throws InterruptedException {
-    LOG.info("The move of slots {} is tried again: {}", task.ranges(), why);
+    LOG.info("Retrying the migration of slots {}: {}", task.ranges(), why);
     task.retry(why);
     closeQuestions();
     Thread.sleep(RETRY_MILLIS);
@@ -107,7 +107,10 @@ final class Move implements Runnable {
       return;
     }
     LOG.info(
-        "Slots {} come from {}:{}", task.ranges(), owner.stream().host(), owner.stream().port());
+        "Importing slots {} from {}:{}",
+        task.ranges(),
+        owner.stream().host(),
+        owner.stream().port());
     unlink();
     source = owner;
     linkTrouble = "";
@@ -138,7 +141,7 @@ final class Move implements Runnable {
       try {
         open.close();
       } catch (IOException e) {
-        LOG.debug("closing the connection to the source: {}", e.toString());
+        LOG.debug("Error closing the connection to the migration source: {}", e.toString());
       }
     }
   }
@@ -154,7 +157,7 @@ final class Move implements Runnable {
       task.stage(Stage.TAKING_OVER);
     } else if (stage == Stage.TAKING_OVER && !takeOver(owner)) {
       task.stage(Stage.FOLLOWING);
-      retry("the source's last write was not here in time");
+      retry("timed out waiting for the source's last write");
     }
   }
 
@@ -212,7 +215,7 @@ final class Move implements Runnable {
       task.writesHeld(millisSince(start));
     }
     LOG.info(
-        "Slots {} are here; writes to them waited for {} ms",
+        "Slots {} imported; writes to them were paused for {} ms",
         task.ranges(),
         task.writesHeldMillis());
     task.end(Stage.COMPLETED, "", System.currentTimeMillis());
@@ -249,7 +252,9 @@ final class Move implements Runnable {
     try {
       open.letWritesRun(task.slots());
     } catch (IOException e) {
-      LOG.debug("the source lets writes run by itself: {}", e.toString());
+      LOG.debug(
+          "Cannot tell the source to resume writes; it resumes them after its timeout: {}",
+          e.toString());
     }
   }
 }

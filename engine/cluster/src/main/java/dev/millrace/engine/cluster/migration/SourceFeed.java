@@ -46,7 +46,8 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
             target.lookup(),
             out,
             () -> {
-              LOG.info("the source was emptied, and so are the slots that come from it");
+              LOG.info(
+                  "The migration source was flushed, so the slots imported from it are emptied too");
               delivery.finish();
               target.begin(slots);
             });
@@ -124,7 +125,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
       out.flush();
       delivery.finish();
       LOG.info(
-          "{} keys of the slots copied in {} ms",
+          "Copied {} keys of the migrating slots in {} ms",
           filter.keys(),
           (System.nanoTime() - start) / 1_000_000);
     } catch (RdbFormatException e) {

@@ -48,7 +48,7 @@ final class SourceQuestions implements AutoCloseable {
     String info = connection.askForText(INFO_BYTES_MAX, "INFO", "replication");
     Matcher found = OFFSET.matcher(info == null ? "" : info);
     if (!found.find()) {
-      throw new IOException("the source does not say how far its stream is");
+      throw new IOException("the source does not report its replication offset");
     }
     return Long.parseLong(found.group(1));
   }
@@ -65,13 +65,13 @@ final class SourceQuestions implements AutoCloseable {
         return Long.parseLong(answer.substring(1));
       }
       if (!isUnknown(answer)) {
-        throw new IOException("the source does not hold writes: " + answer);
+        throw new IOException("the source refused to pause writes: " + answer);
       }
       holdsAll = true;
     }
     String answer = connection.ask("CLIENT", "PAUSE", Long.toString(millis), "WRITE");
     if (!answer.startsWith("+")) {
-      throw new IOException("the source does not hold writes: " + answer);
+      throw new IOException("the source refused to pause writes: " + answer);
     }
     return offset();
   }

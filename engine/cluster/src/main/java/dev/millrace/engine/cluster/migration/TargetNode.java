@@ -142,19 +142,20 @@ final class TargetNode {
   void run(RequestBuffer portion) {
     requireGoingOn();
     if (claimed) {
-      throw new CancellationException("the slots are here");
+      throw new CancellationException("the slots have already been imported");
     }
     requireMemory();
     String failed = server.commands().runOfMaster(portion);
     if (failed != null) {
       whole = false;
-      throw new IllegalStateException("a copied " + failed + " failed here");
+      throw new IllegalStateException(
+          "a " + failed + " command from the source failed on this node");
     }
   }
 
   private void requireGoingOn() {
     if (over) {
-      throw new CancellationException("the move is over");
+      throw new CancellationException("the migration has ended");
     }
   }
 
@@ -172,7 +173,7 @@ final class TargetNode {
     private static final long serialVersionUID = 1;
 
     OutOfRoomException() {
-      super("this node has no room for them: maxmemory");
+      super("the slots do not fit within this node's maxmemory");
     }
   }
 

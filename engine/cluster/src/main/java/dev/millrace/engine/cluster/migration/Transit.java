@@ -47,7 +47,7 @@ final class Transit implements AutoCloseable {
   long load(RdbEntry key, int rdbType, ValueSource from) throws IOException {
     StoredType type = stored.reading(rdbType);
     if (type == null) {
-      throw new ValueFormatException("a value that cannot be held");
+      throw new ValueFormatException("unsupported value type");
     }
     long address = key.keyAddress();
     int length = key.keyLength();

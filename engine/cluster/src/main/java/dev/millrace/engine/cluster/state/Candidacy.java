@@ -123,7 +123,7 @@ final class Candidacy {
       rank = rank();
       startMillis += DELAY_MILLIS + world.random(DELAY_MILLIS_RANDOM) + rank * DELAY_MILLIS_RANK;
       LOG.info(
-          "The master has failed: votes are asked for in {} ms (rank {}, offset {})",
+          "Master failed. Start of election delayed for {} milliseconds (rank #{}, offset {})",
           startMillis - world.now(),
           rank,
           host.offset());
@@ -160,7 +160,7 @@ final class Candidacy {
     known.lastVoteEpoch = epoch;
     needed = known.majority();
     stage = Stage.ASKED;
-    LOG.info("All masters are asked for their votes in epoch {}", epoch);
+    LOG.info("Starting a failover election for epoch {}", epoch);
     durable.promised();
     sender.askForVotes(handover.isWanted());
   }

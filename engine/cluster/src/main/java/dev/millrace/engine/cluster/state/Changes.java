@@ -135,7 +135,7 @@ public final class Changes {
     if (how == Failover.AGREED && (master.hasFailed() || master.to() == null)) {
       throw refused("Master is down or failed, please use CLUSTER FAILOVER FORCE");
     }
-    LOG.info("A user wants this replica to be the master: {}", how);
+    LOG.info("Manual failover user request accepted: {}", how);
     candidacy.forget();
     switch (how) {
       case AGREED -> handover.begin(master);
@@ -174,7 +174,7 @@ public final class Changes {
       known.lastVoteEpoch = 0;
       self.configEpoch = 0;
       known.nodes.rename(self, RandomId.next(world));
-      LOG.info("This node is a new one: {}", self.id());
+      LOG.info("Node hard reset, now I'm {}", self.id());
     }
     durable.promised();
   }

@@ -71,7 +71,8 @@ final class Claims {
             && !known.self().shard().hasSlots()
             && (settings.allowReplicaMigration() || taken.equals(claimed));
     if (replaced) {
-      LOG.info("{} has all the slots of this shard: it is followed from now on", master);
+      LOG.info(
+          "Node {} now owns all slots of this shard. Reconfiguring myself as its replica", master);
       roles.follow(master);
     } else {
       lost.stream().forEach(host::drop);
@@ -105,11 +106,13 @@ final class Claims {
         continue;
       }
       if (owner == null) {
-        LOG.warn("There are keys of slot {}, which nobody has: it is ours", slot);
+        LOG.warn("I have keys for unassigned slot {}. Taking responsibility for it", slot);
         known.slots.give(slot, self);
       } else {
         LOG.warn(
-            "There are keys of slot {}, which is {}'s: it is marked as importing", slot, owner);
+            "I have keys for slot {}, but the slot is assigned to {}. Setting it to importing state",
+            slot,
+            owner);
         known.slots.take(slot, owner);
       }
       durable.changed();

@@ -85,14 +85,14 @@ public final class Cluster {
   public void begin(String file) throws NodesFileException {
     if (!file.isBlank()) {
       text.read(file, world);
-      LOG.info("This node is {}", known.self());
+      LOG.info("Node configuration loaded, I'm {}", known.self());
       return;
     }
     Node self =
         new Node(RandomId.next(world), EnumSet.of(NodeFlag.MYSELF, NodeFlag.MASTER), world.now());
     known.nodes.self(self);
     known.nodes.add(self);
-    LOG.info("This node is a new one: {}", self.id());
+    LOG.info("No cluster configuration found, I'm {}", self.id());
     durable.promised();
   }
 

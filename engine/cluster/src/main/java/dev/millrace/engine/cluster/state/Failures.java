@@ -29,7 +29,7 @@ final class Failures {
   /** A node has been silent for too long. */
   void suspect(Node node) {
     if (!node.isOutOfOrder()) {
-      LOG.debug("{} may have failed", node);
+      LOG.debug("Node {} possibly failing", node);
       node.set(NodeFlag.SUSPECTED, true);
       durable.changed();
     }
@@ -38,7 +38,7 @@ final class Failures {
   /** A master says that it cannot reach a node. */
   void accused(Node node, Node by) {
     if (node.accusers.put(by, world.now()) == null) {
-      LOG.debug("{} does not reach {}", by, node);
+      LOG.debug("Node {} reported node {} as not reachable", by, node);
     }
     judge(node);
   }
@@ -61,7 +61,7 @@ final class Failures {
     }
     int against = accusers(node) + (known.self().isMaster() ? 1 : 0);
     if (against >= known.majority()) {
-      LOG.info("{} has failed: most masters do not reach it", node);
+      LOG.info("Marking node {} as failing (quorum reached)", node);
       failed(node);
       sender.failed(node);
     }
@@ -81,7 +81,7 @@ final class Failures {
       node.set(NodeFlag.SUSPECTED, false);
       durable.changed();
     } else if (node.hasFailed() && mayReturn(node)) {
-      LOG.info("{} is reached again", node);
+      LOG.info("Clear FAIL state for node {}: it is reachable again", node);
       node.set(NodeFlag.FAILED, false);
       durable.changed();
     }

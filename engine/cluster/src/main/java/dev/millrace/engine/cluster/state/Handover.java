@@ -94,7 +94,7 @@ final class Handover {
 
   /** A replica of this master wants to take over. */
   void askedBy(Node replica, Link link) {
-    LOG.info("{} asks to take over: writes are held", replica);
+    LOG.info("Manual failover requested by replica {}: pausing writes", replica);
     start(Stage.PAUSED, LIMIT_MILLIS + NEWS_MILLIS);
     partner = replica;
     host.holdWrites(true);
@@ -110,7 +110,7 @@ final class Handover {
   void masterStands(long offset, long askedMillis) {
     masterStoodMillis = Math.max(masterStoodMillis, askedMillis);
     if (partner != null && offset > masterOffset) {
-      LOG.info("The master has stopped writes at offset {}", offset);
+      LOG.info("Received replication offset for paused master manual failover: {}", offset);
       masterOffset = offset;
       stage = Stage.CATCHING_UP;
       advance();

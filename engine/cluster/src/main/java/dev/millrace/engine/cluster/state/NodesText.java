@@ -138,7 +138,7 @@ public final class NodesText {
       }
     }
     if (!known.nodes.hasSelf()) {
-      throw new NodesFileException("no line is of this node, with the flag myself");
+      throw new NodesFileException("no line has the myself flag");
     }
     known.heardOf(known.nodes.greatestConfigEpoch());
   }
@@ -164,7 +164,7 @@ public final class NodesText {
 
   private Node node(String id, World world) throws NodesFileException {
     if (!NodeText.isId(id)) {
-      throw new NodesFileException(id + " is no node's ID");
+      throw new NodesFileException(id + " is not a valid node ID");
     }
     Node node = known.nodes.find(id);
     if (node == null) {
@@ -176,7 +176,7 @@ public final class NodesText {
 
   private void readNode(List<String> words, World world) throws NodesFileException {
     if (words.size() < WORDS_LEAST) {
-      throw new NodesFileException("a node has at least " + WORDS_LEAST + " words");
+      throw new NodesFileException("a node line needs at least " + WORDS_LEAST + " fields");
     }
     Node node = node(words.get(0), world);
     String[] place = words.get(1).split(",", -1);
@@ -209,7 +209,7 @@ public final class NodesText {
   private static Address address(String text) throws NodesFileException {
     int colon = text.lastIndexOf(':');
     if (colon < 0) {
-      throw new NodesFileException(text + " is no address with a port");
+      throw new NodesFileException(text + " is not a valid address with a port");
     }
     String[] ports = text.substring(colon + 1).split("@", -1);
     int port = Integer.parseInt(ports[0]);
@@ -226,14 +226,14 @@ public final class NodesText {
     if (word.equalsIgnoreCase("noflags")) {
       return Set.of();
     }
-    throw new NodesFileException(word + " is said of no node");
+    throw new NodesFileException("unknown node flag " + word);
   }
 
   /** {@code [93->-id]} or {@code [93-<-id]}. */
   private void readMove(String word, World world) throws NodesFileException {
     int arrow = word.indexOf('-');
     if (arrow < 0 || word.length() < arrow + 4 || !word.endsWith("]")) {
-      throw new NodesFileException(word + " is no slot on its way");
+      throw new NodesFileException(word + " is not a valid migrating or importing slot");
     }
     int slot = SlotRange.slot(word.substring(1, arrow));
     Node other = node(word.substring(arrow + 3, word.length() - 1), world);

@@ -109,7 +109,7 @@ final class PacketHandler {
       case Body.Failure failure -> {
         Node failed = known.nodes.find(failure.node());
         if (failed != null && !failed.hasFailed() && failed != known.self()) {
-          LOG.info("{} has failed, says {}", failed, from);
+          LOG.info("FAIL message received about {} from {}", failed, from);
           deciders.failures.failed(failed);
         }
       }
@@ -184,7 +184,7 @@ final class PacketHandler {
         && settings.announced().ip().isEmpty()
         && !ip.isEmpty()
         && !ip.equals(self.address().ip())) {
-      LOG.info("This node's address is {}", ip);
+      LOG.info("IP address for this node updated to {}", ip);
       self.address(self.address().at(ip));
       durable.changed();
     }
@@ -221,12 +221,13 @@ final class PacketHandler {
       asked.set(NodeFlag.HANDSHAKE, false);
       asked.set(NodeFlag.MASTER, header.flags().contains(NodeFlag.MASTER));
       asked.set(NodeFlag.REPLICA, header.flags().contains(NodeFlag.REPLICA));
-      LOG.info("{} has joined", asked);
+      LOG.info("Node {} joined the cluster", asked);
       durable.changed();
       return true;
     }
     if (!asked.id().equals(header.sender())) {
-      LOG.info("{} is not there any more: {} is", asked, header.sender());
+      LOG.info(
+          "Node {} is no longer at its address: node {} replied instead", asked, header.sender());
       asked.set(NodeFlag.NO_ADDRESS, true);
       asked.address(Address.UNKNOWN);
       link.close();
@@ -248,7 +249,7 @@ final class PacketHandler {
   private void moved(Node node, Address where) {
     node.address(where);
     node.set(NodeFlag.NO_ADDRESS, false);
-    LOG.info("{} is there from now on", node);
+    LOG.info("Address updated for node {}", node);
     Link old = node.to();
     if (old != null) {
       old.close();
@@ -282,7 +283,7 @@ final class PacketHandler {
         && header.configEpoch() == self.configEpoch
         && self.id().compareTo(from.id()) < 0) {
       known.takeNextEpoch();
-      LOG.info("{} has our epoch: ours is {} from now on", from, self.configEpoch);
+      LOG.info("configEpoch collision with node {}. configEpoch set to {}", from, self.configEpoch);
       durable.promised();
     }
   }

@@ -60,7 +60,7 @@ final class ReplicaMigration {
         || world.now() - orphan.orphanedMillis <= ORPHANED_MILLIS) {
       return;
     }
-    LOG.info("{} has no replica left: this one goes there from {}", orphan, master);
+    LOG.info("Migrating to orphaned master {} from master {}", orphan, master);
     roles.follow(orphan);
   }
 

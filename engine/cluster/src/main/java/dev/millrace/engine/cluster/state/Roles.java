@@ -87,7 +87,9 @@ final class Roles {
     }
     Node above = master.master();
     if (above != null && above.isMaster()) {
-      LOG.info("{} is a replica itself: its master is followed", master);
+      LOG.info(
+          "My master {} is itself a replica. Reconfiguring myself as a replica of its master",
+          master);
       follow(above);
     } else if (!host.isFollowing() && master.hasAddress()) {
       host.follow(master.address());
@@ -101,7 +103,7 @@ final class Roles {
     if (old == null) {
       return;
     }
-    LOG.info("This node is the master in place of {}, by epoch {}", old, self.configEpoch);
+    LOG.info("Promoted to master in place of {}, with configEpoch {}", old, self.configEpoch);
     isMaster(self);
     for (int slot = old.slots.nextSetBit(0); slot >= 0; slot = old.slots.nextSetBit(slot + 1)) {
       known.slots.give(slot, self);

@@ -144,12 +144,12 @@ public final class SlotChanges {
     known.slots.give(slot, owner);
     durable.changed();
     if (wasOurs && owner != self && !self.hasSlots() && settings.allowReplicaMigration()) {
-      LOG.info("The last slot went to {}: it is followed from now on", owner);
+      LOG.info("Lost my last slot to {}. Reconfiguring myself as its replica", owner);
       roles.follow(owner);
     }
     if (owner == self && known.slots.comingFrom(slot) != null) {
       if (bumpEpoch()) {
-        LOG.info("Slot {} is here: our epoch is {}", slot, self.configEpoch);
+        LOG.info("Imported slot {}: configEpoch set to {}", slot, self.configEpoch);
       }
       known.slots.take(slot, null);
       sender.tellAll();
@@ -169,7 +169,8 @@ public final class SlotChanges {
       known.slots.take(slot, null);
       known.slots.give(slot, known.self());
     }
-    LOG.info("{} slots are here: our epoch is {}", slots.cardinality(), known.self().configEpoch);
+    LOG.info(
+        "Imported {} slots: configEpoch set to {}", slots.cardinality(), known.self().configEpoch);
     durable.promised();
     sender.tellAll();
     durable.whenKept(told);

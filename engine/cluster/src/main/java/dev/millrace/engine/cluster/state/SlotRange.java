@@ -29,7 +29,7 @@ public record SlotRange(int first, int last) {
   static int slot(String text) throws NodesFileException {
     int slot = Integer.parseInt(text);
     if (slot < 0 || slot >= SlotTable.SLOTS) {
-      throw new NodesFileException("there is no slot " + slot);
+      throw new NodesFileException("slot " + slot + " is out of range");
     }
     return slot;
   }

@@ -32,10 +32,14 @@ final class Votes {
     Node master = candidate.master();
     String refusal = refusal(candidate, master, request);
     if (refusal != null || master == null) {
-      LOG.info("No vote for {} in epoch {}: {}", candidate, request.currentEpoch(), refusal);
+      LOG.info(
+          "Failover auth denied to {} for epoch {}: {}",
+          candidate,
+          request.currentEpoch(),
+          refusal);
       return;
     }
-    LOG.info("A vote for {} in epoch {}", candidate, known.currentEpoch);
+    LOG.info("Failover auth granted to {} for epoch {}", candidate, known.currentEpoch);
     known.lastVoteEpoch = known.currentEpoch;
     master.votedMillis = world.now();
     durable.promised();
@@ -44,22 +48,22 @@ final class Votes {
 
   private @Nullable String refusal(Node candidate, @Nullable Node master, Header request) {
     if (request.currentEpoch() < known.currentEpoch) {
-      return "the epoch is " + known.currentEpoch + " by now";
+      return "the current epoch is already " + known.currentEpoch;
     }
     if (known.lastVoteEpoch == known.currentEpoch) {
-      return "another has it";
+      return "already voted in this epoch";
     }
     if (candidate.isMaster()) {
       return "it is a master";
     }
     if (master == null) {
-      return "its master is not known";
+      return "its master is unknown";
     }
     if (!master.hasFailed() && !request.forced()) {
       return "its master is up";
     }
     if (world.now() - master.votedMillis < APART_TIMEOUTS * settings.nodeTimeout()) {
-      return "one for a replica of that master was given a moment ago";
+      return "voted for a replica of the same master too recently";
     }
     return newerOwner(request);
   }
@@ -71,7 +75,12 @@ final class Votes {
         slot = request.slots().nextSetBit(slot + 1)) {
       Node owner = known.slots.claimant(slot, request.configEpoch());
       if (owner != null) {
-        return "slot " + slot + " is " + owner + "'s by epoch " + owner.configEpoch;
+        return "slot "
+            + slot
+            + " belongs to "
+            + owner
+            + " with the newer configEpoch "
+            + owner.configEpoch;
       }
     }
     return null;

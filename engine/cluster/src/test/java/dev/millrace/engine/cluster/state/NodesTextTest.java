@@ -95,11 +95,11 @@ class NodesTextTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "5461-10922 | 5461-99999 | line 1: there is no slot 99999",
-        "@17004 master | @17004 lord | line 1: lord is said of no node",
-        "myself,master | master | no line is of this node, with the flag myself",
+        "5461-10922 | 5461-99999 | line 1: slot 99999 is out of range",
+        "@17004 master | @17004 lord | line 1: unknown node flag lord",
+        "myself,master | master | no line has the myself flag",
         "lastVoteEpoch 5 | lastVoteEpoch | line 4: a value is missing",
-        "07c37d | 07C37D | line 1: 07C37Dfeb235213a872192d90877d0cd55635b91 is no node's ID"
+        "07c37d | 07C37D | line 1: 07C37Dfeb235213a872192d90877d0cd55635b91 is not a valid node ID"
       })
   void shouldNameTheLineAndWhatIsWrongWithIt(String good, String bad, String message) {
     assertThatExceptionOfType(NodesFileException.class)

@@ -31,7 +31,7 @@ public record Answer(boolean granted, @Nullable Group group) {
    */
   public static Answer of(List<String> words) {
     if (words.isEmpty() || !List.of(GRANTED, REFUSED).contains(words.getFirst())) {
-      throw new IllegalArgumentException("no answer of a voter: " + words);
+      throw new IllegalArgumentException("invalid reply from a voter: " + words);
     }
     return new Answer(words.getFirst().equals(GRANTED), Group.of(words.subList(1, words.size())));
   }

@@ -130,7 +130,7 @@ public record Group(
       }
       return new Group(id, epoch, version, leader, members, candidates);
     } catch (NumberFormatException | NoSuchElementException e) {
-      throw new IllegalArgumentException("no group: " + words, e);
+      throw new IllegalArgumentException("invalid group state: " + words, e);
     }
   }
 }

@@ -58,10 +58,10 @@ public class Member {
 
   private static final String NOT_ENOUGH = "NOREPLICAS Not enough good replicas to write.";
   private static final String QUORUM_LOST =
-      "NOREPLICAS This node cannot tell whether it still leads: it reaches neither the others nor"
-          + " the voters.";
+      "NOREPLICAS This node cannot confirm its leadership: it can reach neither its in-sync"
+          + " replicas nor the voters.";
   private static final String NO_LEADER =
-      "MASTERDOWN The voters have not named a leader yet, or cannot be reached.";
+      "MASTERDOWN The voters have not elected a leader yet, or cannot be reached.";
 
   private final String name;
   private final long timeout;
@@ -150,7 +150,9 @@ public class Member {
       return null;
     }
     return state == State.FOLLOWING && known != null
-        ? "READONLY This node follows " + known.leader().address() + ", which answers."
+        ? "READONLY This node is a follower; send the command to the leader at "
+            + known.leader().address()
+            + "."
         : NO_LEADER;
   }
 
@@ -239,11 +241,10 @@ public class Member {
       group = null;
       if (!identity.group().isEmpty()) {
         note(
-            "the voters know no group '"
+            "The voters do not know this node's group '"
                 + name
-                + "', to which this node belongs: are they the right ones? If they have lost what"
-                + " they knew, MILLRACE CONSENSUS TAKEOVER begins it anew with what this node"
-                + " has");
+                + "': check consensus-voters. If the voters have lost their state, MILLRACE"
+                + " CONSENSUS TAKEOVER recreates the group from this node's data");
       }
     } else if (known == null || told.version() >= known.version()) {
       learn(told);
@@ -292,7 +293,7 @@ public class Member {
       if (isNamed) {
         current().learn(told);
       } else {
-        host.note("another node leads: " + told.leader().address());
+        host.note("Stepping down: the leader is now " + told.leader().address());
         stepDown();
       }
     }
@@ -308,7 +309,7 @@ public class Member {
   private InSync current() {
     InSync present = inSync;
     if (present == null) {
-      throw new IllegalStateException("this node does not lead");
+      throw new IllegalStateException("this node is not the leader");
     }
     return present;
   }
@@ -318,14 +319,14 @@ public class Member {
       return true;
     }
     if (!identity.group().isEmpty()) {
-      note("this node belongs to another group than the one that the voters call '" + name + "'");
+      note("This node belongs to a different group than the one the voters know as '" + name + "'");
       return false;
     }
     if (host.hasKeys()) {
       note(
-          "this node has keys of its own, which would be lost if it followed "
+          "This node has keys of its own, which would be lost if it followed "
               + told.leader().address()
-              + ": to have it join the group, start it in an empty directory");
+              + ". To join the group, start it in an empty directory");
       return false;
     }
     return true;
@@ -348,7 +349,7 @@ public class Member {
       return;
     }
     host.lead();
-    host.note("this node leads, in epoch " + named.epoch());
+    host.note("This node is the leader for epoch " + named.epoch());
     inSync = newInSync(host, timeout, named);
     state = State.LEADING;
     nextMark = 0;
@@ -400,7 +401,7 @@ public class Member {
     followedEpoch = told.epoch();
     state = State.FOLLOWING;
     lostSince = -1;
-    host.note("following " + followed + ", which leads in epoch " + told.epoch());
+    host.note("Following " + followed + ", the leader for epoch " + told.epoch());
     host.follow(followed);
   }
 
@@ -422,7 +423,7 @@ public class Member {
     boolean isOver =
         silence >= 0 || (now - lostSince >= timeout / 2 && now >= host.lastTold() + promise());
     if (mayStand && answered && isOver) {
-      host.note("the leader " + followed + " is lost: this node would take its place");
+      host.note("Lost contact with leader " + followed + ": this node is now a candidate");
       cutLink();
     }
   }
@@ -471,7 +472,9 @@ public class Member {
   private void lead(long now) {
     InSync present = current();
     if (present.copies() > 0 && host.isDiskLost()) {
-      host.note("the disk takes nothing: another node is to lead");
+      host.note(
+          "Stepping down because the disk cannot be written, so that another node can become"
+              + " the leader");
       stepDown();
       return;
     }
@@ -484,7 +487,7 @@ public class Member {
     present.look(host.followers(), now);
     boolean isQuorumLost = present.isQuorumLost(now);
     if (isQuorumLost && !quorumLost) {
-      host.note("neither the other members nor the voters can be reached");
+      host.note("Cannot reach the in-sync replicas or the voters");
       host.giveUpReplies();
     }
     quorumLost = isQuorumLost;

@@ -125,7 +125,7 @@ final class RaftVoters implements AutoCloseable {
   private static GrpcTlsConfig tlsOf(TlsSettings tls, Path directory) throws IOException {
     if (!tls.caCertFile.isSet() || tls.keyFilePass.isSet()) {
       throw new IOException(
-          "voters speak TLS with tls-ca-cert-file and a tls-key-file that needs no password");
+          "TLS between voters requires tls-ca-cert-file and a tls-key-file without a passphrase");
     }
     return new GrpcTlsConfig(
         directory.resolve(tls.keyFile.value()).toFile(),
@@ -204,11 +204,11 @@ final class RaftVoters implements AutoCloseable {
     try {
       RaftClientReply reply = request.get();
       if (!reply.isSuccess()) {
-        throw new IOException("the voters do not agree: " + reply.getException());
+        throw new IOException("the voters did not commit the request: " + reply.getException());
       }
       return reply;
     } catch (RaftRetryFailureException e) {
-      throw new IOException("no majority of them can be reached", e);
+      throw new IOException("no quorum of voters is reachable", e);
     }
   }
 
@@ -230,12 +230,14 @@ final class RaftVoters implements AutoCloseable {
     if (!at.list().getGroupIds().contains(ALL)) {
       RaftClientReply told = at.add(groupOf(present));
       if (!told.isSuccess()) {
-        throw new IOException(voter.text() + " does not join: " + told.getException());
+        throw new IOException(voter.text() + " failed to join: " + told.getException());
       }
     } else if (couldVoteWithout(present, voter, at.info(ALL).getGroup())) {
       // Raft would take entries of that other log for ours where term and index are the same.
       throw new IOException(
-          voter.text() + " has votes of its own: start it on an empty directory while these run");
+          voter.text()
+              + " has Raft state of its own: start it on an empty directory while the current"
+              + " voters are running");
     }
   }
 
@@ -271,7 +273,7 @@ final class RaftVoters implements AutoCloseable {
   private List<ReplicaOf> present() throws IOException {
     List<ReplicaOf> voters = all();
     if (voters.isEmpty()) {
-      throw new IOException("this voter was not added to the others yet");
+      throw new IOException("this voter has not been added to the Raft group yet");
     }
     return voters;
   }

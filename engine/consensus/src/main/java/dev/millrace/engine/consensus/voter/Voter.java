@@ -41,9 +41,9 @@ final class Voter implements AutoCloseable {
       }
     }
     throw new IOException(
-        "none of consensus-voters is this server, with port "
+        "consensus-voters does not include this server (port "
             + port
-            + ": name it, too, as the others reach it");
+            + "): add the address at which the other voters reach it");
   }
 
   private static boolean isHere(String host) throws IOException {

@@ -42,9 +42,9 @@ import org.jspecify.annotations.Nullable;
 final class VoterCommands implements CommandGroup {
   private static final CommandError NO_SUCH_GROUP =
       new CommandError("ERR No such master with that name");
-  private static final CommandError NO_PROPOSAL = new CommandError("ERR that is no motion");
+  private static final CommandError NO_PROPOSAL = new CommandError("ERR invalid proposal");
   private static final CommandError NO_ADDRESS =
-      new CommandError("ERR a voter is named as host:port");
+      new CommandError("ERR a voter address must be host:port");
 
   private final Register register;
   private final Supplier<PartContext> server;
@@ -85,20 +85,21 @@ final class VoterCommands implements CommandGroup {
             .flags(ADMIN)
             .traits(Trait.FOR_SENTINEL)
             .complexity("Depends on subcommand.")
-            .summary("Groups what voters are asked by nodes and by who looks after them.")
-            .subcommand(one("ask", 3, "Tells what is known of a group.", this::ask, text("group")))
+            .summary("Groups the subcommands that nodes and operators send to a voter.")
+            .subcommand(one("ask", 3, "Returns the state of a group.", this::ask, text("group")))
             .subcommand(
                 one(
                     "put",
                     -3,
-                    "Is how nodes have the voters decide.",
+                    "Internal: submits a node's proposal to the voters.",
                     this::propose,
-                    text("motion")))
-            .subcommand(one("list", 2, "Tells all voters.", this::list))
+                    text("proposal")))
+            .subcommand(one("list", 2, "Lists all voters.", this::list))
             .subcommand(
-                one("add", 3, "Adds a voter that runs.", call -> change(call, RaftVoters::add)))
-            .subcommand(one("remove", 3, "Removes one.", call -> change(call, RaftVoters::remove)))
-            .subcommand(one("help", 2, "Describes the subcommands.", help())));
+                one("add", 3, "Adds a running voter.", call -> change(call, RaftVoters::add)))
+            .subcommand(
+                one("remove", 3, "Removes a voter.", call -> change(call, RaftVoters::remove)))
+            .subcommand(one("help", 2, "Lists the subcommands.", help())));
     table.add(
         Command.named("sentinel")
             .arity(-2)
@@ -107,23 +108,33 @@ final class VoterCommands implements CommandGroup {
             .flags(ADMIN)
             .traits(Trait.FOR_SENTINEL)
             .complexity("Depends on subcommand.")
-            .summary("Groups what clients ask a Sentinel to find a master.")
+            .summary("Groups the Sentinel subcommands that clients use to discover a master.")
             .subcommand(
                 one(
                     "get-master-addr-by-name",
                     3,
-                    "Tells where a master is now.",
+                    "Returns the current address of a master.",
                     this::leader,
                     text("master-name")))
             .subcommand(
-                one("master", 3, "Shows what is known of a master.", this::master, text("name")))
-            .subcommand(one("masters", 2, "Shows what is known of all masters.", this::masters))
+                one("master", 3, "Returns the state of a master.", this::master, text("name")))
+            .subcommand(one("masters", 2, "Returns the state of all masters.", this::masters))
             .subcommand(
-                one("replicas", 3, "Names none: only leaders answer.", this::nobody, text("name")))
+                one(
+                    "replicas",
+                    3,
+                    "Returns an empty list, because only leaders serve clients.",
+                    this::nobody,
+                    text("name")))
             .subcommand(
-                one("slaves", 3, "Names none: only leaders answer.", this::nobody, text("name")))
+                one(
+                    "slaves",
+                    3,
+                    "Returns an empty list, because only leaders serve clients.",
+                    this::nobody,
+                    text("name")))
             .subcommand(
-                one("sentinels", 3, "Shows the other voters.", this::sentinels, text("name"))));
+                one("sentinels", 3, "Lists the other voters.", this::sentinels, text("name"))));
     table.add(
         Command.named("role")
             .arity(1)
@@ -133,7 +144,7 @@ final class VoterCommands implements CommandGroup {
             .categories("admin", "dangerous")
             .traits(Trait.FOR_SENTINEL)
             .complexity("O(1)")
-            .summary("Says that this is a Sentinel, and names the masters it knows.")
+            .summary("Returns the role sentinel and the names of the known masters.")
             .handledBy(this::role));
   }
 
@@ -141,14 +152,14 @@ final class VoterCommands implements CommandGroup {
     return HelpText.of(
         "VOTER",
         "ADD <host:port>",
-        "    Adds a voter that was started with the consensus-voters there are, and",
-        "    itself behind them.",
+        "    Adds a voter. Start it first, with consensus-voters listing the current",
+        "    voters followed by itself.",
         "ASK <group>",
-        "    What is known of a group: its leader and who may lead next.",
+        "    Returns the state of a group: its leader and its in-sync replicas.",
         "LIST",
-        "    All voters.",
-        "PUT <motion>",
-        "    Is how nodes have the voters decide.",
+        "    Lists all voters.",
+        "PUT <proposal>",
+        "    Internal: submits a node's proposal to the voters.",
         "REMOVE <host:port>",
         "    Removes a voter.");
   }
@@ -226,7 +237,7 @@ final class VoterCommands implements CommandGroup {
         .execute(() ->
             waiting.end(client -> {
               if (result == null) {
-                client.reply().error("TRYAGAIN the voters do not decide: " + failure);
+                client.reply().error("TRYAGAIN the voters could not reach a decision: " + failure);
               } else {
                 answer.accept(client.reply(), result);
               }

@@ -25,7 +25,7 @@ public final class VoterPart implements ServerPart {
   public void prepare(Config config) throws IOException {
     if (!config.consensus.isOn()) {
       throw new IOException(
-          "a voter needs to know all there are, itself among them: consensus-voters host:port …");
+          "a voter requires the list of all voters, including itself: consensus-voters host:port …");
     }
     voter = new Voter();
   }
