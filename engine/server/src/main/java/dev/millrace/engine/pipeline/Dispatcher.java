@@ -99,33 +99,66 @@ public final class Dispatcher {
     return endNanos;
   }
 
-  private long dispatchOne(Client client, Request request, long nowMillis, long startNanos) {
+  /**
+   * Answers a command that is about to wait for a pause, if it is refused anyway. As in Redis, only
+   * a command that could run waits.
+   *
+   * @return false when nothing was answered; it is checked again when it is dispatched
+   */
+  boolean refuses(Client client, Request request, long nowMillis) {
+    call.current(client);
+    boolean asking = client.isAsking();
+    boolean refused;
+    try {
+      refused = admit(client, request, nowMillis) == null;
+    } catch (MemoryRefusedError error) {
+      refused = false;
+    }
+    if (refused) {
+      unitEnd.ended(client);
+    } else {
+      // The slot check has used ASKING up, and runs again.
+      client.asking(asking);
+    }
+    call.current(null);
+    return refused;
+  }
+
+  /** The command that the request calls, if it may run; otherwise null, and it is answered. */
+  private @Nullable Command admit(Client client, Request request, long nowMillis) {
     Command command = resolve(client, request);
     if (command == null) {
-      return startNanos;
+      return null;
     }
     client.interacted(nowMillis, command);
-    Transaction transaction = client.transaction();
-    Command judged = command.judged(request);
     String refusal = forbidden(client, request, command);
     if (refusal == null && slots != null && !client.isMasterOrInternal()) {
       String elsewhere = slots.redirection(client, request, command);
       if (elsewhere != null) {
         errors.redirect(client, command, elsewhere);
-        return startNanos;
+        return null;
       }
     }
     if (refusal == null) {
-      refusal = refusal(client, request, command, judged);
+      refusal = refusal(client, request, command, command.judged(request));
     }
     if (refusal != null) {
       errors.refuse(client, request, command, refusal);
+      return null;
+    }
+    return command;
+  }
+
+  private long dispatchOne(Client client, Request request, long nowMillis, long startNanos) {
+    Command command = admit(client, request, nowMillis);
+    if (command == null) {
       return startNanos;
     }
+    Transaction transaction = client.transaction();
     if (transaction.isOpen()
         && !command.has(CommandFlag.NO_MULTI)
         && !command.has(Trait.NEVER_QUEUED)) {
-      transaction.queue(request, judged);
+      transaction.queue(request, command.judged(request));
       client.reply().simple("QUEUED");
       return startNanos;
     }

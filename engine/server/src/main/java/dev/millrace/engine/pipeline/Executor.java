@@ -330,21 +330,22 @@ public final class Executor implements Runnable {
       Request current = busy == null ? request : busyRequest;
       batch.select(next, current);
       Command command = (Command) current.command();
-      if (mustPause(client, current, command, nowMillis)) {
+      long mark = client.reply().bytesPending();
+      long errors = client.reply().errors();
+      boolean paused = mustPause(client, current, command, nowMillis);
+      if (paused && (busy != null || !dispatcher.refuses(client, current, nowMillis))) {
         clients.holdForPause(client);
         return at;
       }
-      if (command != null && mustPrepare(client, current, command)) {
+      if (!paused && command != null && mustPrepare(client, current, command)) {
         return at;
       }
       if (current.argc() > FEW_ARGUMENTS && command != null) {
         loadKeys(client, current, command);
       }
       client.nextCommand(next + 1);
-      long mark = client.reply().bytesPending();
-      long errors = client.reply().errors();
       long offset = stream.offset();
-      at = dispatch(client, current, nowMillis, at);
+      at = paused ? at : dispatch(client, current, nowMillis, at);
       if (stream.offset() != offset) {
         client.wroteUpTo(stream.offset());
       }

@@ -8,10 +8,13 @@ import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** CLIENT PAUSE keeps the dataset as it is. */
 @Timeout(60)
@@ -61,6 +64,59 @@ class PauseTest {
       server.client().call("CLIENT", "UNPAUSE");
 
       assertThat(held.readWire()).isEqualTo("+OK\r\n");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"WRITE", "ALL"})
+  void shouldRefuseAtOnceWhatRedisRefusesAtOnce(String mode) {
+    try (RealRedis redis = RealRedis.start();
+        InProcessServer server = InProcessServer.start(directory, "--appendonly", "no")) {
+      assertThat(refusalsInPause(server.port(), mode))
+          .isEqualTo(refusalsInPause(redis.port(), mode));
+    }
+  }
+
+  /** The pause outlasts the test's timeout, so a command that waits for it fails the test. */
+  private static List<String> refusalsInPause(int port, String mode) {
+    try (RespClient plain = RespClient.connect(port);
+        RespClient reader = RespClient.connect(port);
+        RespClient stranger = RespClient.connect(port);
+        RespClient queuing = RespClient.connect(port)) {
+      plain.call("ACL", "SETUSER", "reader", "on", "nopass", "~*", "+get");
+      reader.call("AUTH", "reader", "any");
+      stranger.call("PING");
+      queuing.call("MULTI");
+      plain.call("CONFIG", "SET", "min-replicas-to-write", "1", "requirepass", "secret");
+      stranger.call("RESET");
+      plain.call("CLIENT", "PAUSE", "100000", mode);
+      return List.of(
+          wire(plain, "SET", "key"),
+          wire(plain, "GET"),
+          wire(plain, "NOSUCH", "key"),
+          wire(plain, "XGROUP", "NOSUCH"),
+          wire(plain, "XGROUP", "CREATE", "key"),
+          wire(plain, "SET", "key", "value"),
+          wire(reader, "SET", "key", "value"),
+          wire(stranger, "SET", "key", "value"),
+          wire(queuing, "SET", "key"),
+          wire(queuing, "SAVE"));
+    }
+  }
+
+  private static String wire(RespClient client, String... command) {
+    client.send(command);
+    return client.readWire();
+  }
+
+  @Test
+  void shouldRefuseAWriteToAPausedReplicaAtOnce() {
+    try (InProcessServer master = InProcessServer.start();
+        InProcessServer replica = InProcessServer.start(directory)) {
+      replica.client().call("REPLICAOF", "127.0.0.1", Integer.toString(master.port()));
+      replica.client().call("CLIENT", "PAUSE", "100000", "WRITE");
+
+      assertThat(wire(replica.client(), "SET", "key", "value")).startsWith("-READONLY");
     }
   }
 
