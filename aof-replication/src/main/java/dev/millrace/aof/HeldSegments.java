@@ -31,6 +31,7 @@ final class HeldSegments {
   // Written before a segment is deleted; the room after it.
   private volatile long firstHeld;
   private volatile long roomBytes = Long.MAX_VALUE;
+  private volatile RetentionLimit lastLimit = RetentionLimit.SIZE;
 
   HeldSegments(
       SegmentStore store,
@@ -82,6 +83,24 @@ final class HeldSegments {
   /** See {@link SegmentedLog#roomBytes}. */
   long roomBytes() {
     return roomBytes;
+  }
+
+  /** See {@link SegmentedLog#lastLimit}. */
+  RetentionLimit lastLimit() {
+    return lastLimit;
+  }
+
+  /** See {@link SegmentedLog#headroom}. */
+  @Nullable Headroom headroom(long offset, long end, LogOptions options) {
+    Segment[] all = segments;
+    if (store.isInMemory() || offset < all[0].start()) {
+      return null;
+    }
+    int i = all.length - 1;
+    while (all[i].start() > offset) {
+      i--;
+    }
+    return Retention.headroom(all[i], bases.all(), end, roomBytes, options, clockMillis.getAsLong());
   }
 
   /** Keeps the segments from {@code offset} on; null if that offset is no longer held. */
@@ -145,7 +164,7 @@ final class HeldSegments {
     }
     while (true) {
       Segment[] all = segments;
-      String reason =
+      Retention.Reason reason =
           inMemory
               ? Retention.reasonToForget(all, written.getAsLong(), clockMillis.getAsLong())
               : Retention.reasonToRetire(
@@ -161,7 +180,7 @@ final class HeldSegments {
       }
       Segment oldest = all[0];
       long end = oldest.end(written.getAsLong());
-      if (!inMemory && end > bases.all().getLast().offset()) {
+      if (!inMemory && Retention.isBaseFirst(reason, end, bases.all(), written.getAsLong(), options.get())) {
         free += bases.deleteOldest();
         continue;
       }
@@ -173,7 +192,8 @@ final class HeldSegments {
       }
       // Crash: it is gone or it is there again; in front of the first listed one both are good.
       segments = Arrays.copyOfRange(all, 1, all.length);
-      ledger.append(new LedgerRecord.Retired(oldest.start(), end, clockMillis.getAsLong(), reason));
+      lastLimit = reason.limit();
+      ledger.append(new LedgerRecord.Retired(oldest.start(), end, clockMillis.getAsLong(), reason.text()));
       store.delete(oldest.name().fileName());
       free += end - oldest.start();
     }

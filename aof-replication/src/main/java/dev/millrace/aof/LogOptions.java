@@ -7,7 +7,8 @@ package dev.millrace.aof;
  *     <name>.manifest}
  * @param segmentBytes size at which the executor should roll to a new segment
  * @param retentionBytes segments no longer needed to recover are deleted oldest first while the log
- *     holds more than this many bytes; 0 keeps none of them, {@link Long#MAX_VALUE} has no limit
+ *     holds more than this many bytes; 0 keeps none of them, {@link Long#MAX_VALUE} has no limit,
+ *     {@link #AUTO_RETENTION} follows the size of the base
  * @param retentionMillis such segments are also deleted once they were sealed this long ago; {@link
  *     Long#MAX_VALUE} has no limit
  * @param fsync when bytes are forced to the disk
@@ -20,18 +21,26 @@ public record LogOptions(
     long retentionMillis,
     FsyncPolicy fsync,
     int basesKept) {
+  /** As {@code retentionBytes}: twice the size of the newest base, and at least 1 GB. */
+  public static final long AUTO_RETENTION = -1;
+
   /** What a server starts with when its configuration says nothing. */
   public static final LogOptions DEFAULTS =
       new LogOptions(
-          "appendonly.aof", 64L << 20, 1L << 30, Long.MAX_VALUE, FsyncPolicy.EVERYSEC, 1);
+          "appendonly.aof", 64L << 20, AUTO_RETENTION, Long.MAX_VALUE, FsyncPolicy.EVERYSEC, 1);
 
   public LogOptions {
     if (name.isEmpty() || name.indexOf('/') >= 0) {
       throw new IllegalArgumentException("not a file name: '" + name + "'");
     }
-    if (segmentBytes < 1 || retentionBytes < 0 || retentionMillis < 0 || basesKept < 1) {
+    if (segmentBytes < 1 || retentionBytes < AUTO_RETENTION || retentionMillis < 0 || basesKept < 1) {
       throw new IllegalArgumentException("out of range: " + segmentBytes + ", " + retentionBytes);
     }
+  }
+
+  /** Whether the retention size follows the size of the base. */
+  boolean isRetentionAuto() {
+    return retentionBytes == AUTO_RETENTION;
   }
 
   /** The same with another fsync policy. */

@@ -21,6 +21,9 @@ public final class ResyncPolicy {
   /** The setting that keeps older segments on disk. */
   public static final String RETENTION_SETTING = "aof-retention-size";
 
+  /** The setting that deletes older segments by their age. */
+  public static final String RETENTION_TIME_SETTING = "aof-retention-time";
+
   /** The setting that bounds the gap served from disk. */
   public static final String GAP_SETTING = "repl-log-max-gap-percent";
 
@@ -64,7 +67,8 @@ public final class ResyncPolicy {
       return full(asked, Rule.BEFORE_BACKLOG, "it is gone from memory", LOG_SETTING);
     }
     if (!log.serves(start)) {
-      return full(asked, Rule.BEFORE_LOG, "it is gone from the log", RETENTION_SETTING);
+      RetentionLimit limit = asked.sources().logLimit();
+      return full(asked, Rule.BEFORE_LOG, limit.explanation(), limit.setting());
     }
     long allowedBytes = allowedGap(asked.sources());
     if (gapBytes > allowedBytes) {
@@ -74,7 +78,8 @@ public final class ResyncPolicy {
     return new Answer(asked).as(Outcome.FROM_LOG, Rule.IN_LOG, "it is in the log", BACKLOG_SETTING);
   }
 
-  private static long allowedGap(ResyncSources sources) {
+  /** How many bytes a replica may have missed to be served from the AOF. */
+  public static long allowedGap(ResyncSources sources) {
     if (sources.maxGapPercent() <= 0 || sources.snapshotBytes() <= 0) {
       return Long.MAX_VALUE;
     }

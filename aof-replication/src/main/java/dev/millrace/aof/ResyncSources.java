@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param end offset where the stream ends now
  * @param backlog what memory holds; null when there is no backlog
  * @param log what the disk holds and may serve; null when no log is kept
+ * @param logLimit why the disk holds no more than that
  * @param snapshotBytes about how many bytes a full sync would send; 0 when unknown
  * @param maxGapPercent a gap served from the log may cost this much of a snapshot; 0 for any
  */
@@ -20,5 +21,6 @@ public record ResyncSources(
     long end,
     @Nullable OffsetRange backlog,
     @Nullable OffsetRange log,
+    RetentionLimit logLimit,
     long snapshotBytes,
     int maxGapPercent) {}

@@ -3,14 +3,26 @@ package dev.millrace.aof;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Which segment may go. Pure. */
+/** Which segment may go, and how far an offset is from that. Pure. */
 final class Retention {
+  // By default the AOF is kept while a partial resync is cheaper than a full sync, which writes a
+  // base, sends it and loads it. The minimum carries a small dataset through a write peak.
+  private static final int AUTO_BASES = 2;
+  private static final long AUTO_BYTES_MIN = 1L << 30;
+
   // In memory: what a replica that lags for a moment is not sent yet.
   private static final long MEMORY_BYTES_MAX = 64L << 20;
   private static final long MEMORY_MILLIS = 2000;
 
   // As much as Redis keeps for a replica by default before it closes the link.
   private static final long UNSENT_MEMORY_BYTES_MAX = 256L << 20;
+
+  /**
+   * Why a segment goes.
+   *
+   * @param text for the ledger
+   */
+  record Reason(RetentionLimit limit, String text) {}
 
   private Retention() {}
 
@@ -23,13 +35,13 @@ final class Retention {
   }
 
   /** Why the oldest segment of a log in memory, which no restart needs, should go; or null. */
-  static @Nullable String reasonToForget(Segment[] segments, long written, long nowMillis) {
+  static @Nullable Reason reasonToForget(Segment[] segments, long written, long nowMillis) {
     Segment oldest = segments[0];
     if (segments.length == 1 || !oldest.isSealed()) {
       return null;
     }
     boolean much = written - oldest.start() > MEMORY_BYTES_MAX;
-    return much || nowMillis - oldest.sealedMillis() >= MEMORY_MILLIS ? "it takes memory" : null;
+    return much || nowMillis - oldest.sealedMillis() >= MEMORY_MILLIS ? new Reason(RetentionLimit.MEMORY, "it takes memory") : null;
   }
 
   /** Bytes that no restart needs: for replicas, and for a server that goes back itself. */
@@ -37,6 +49,28 @@ final class Retention {
     return bases.isEmpty()
         ? 0
         : Math.max(0, bases.getFirst().offset() - segments[0].start()) + formerBytes(bases);
+  }
+
+  /** The retention size in bytes: as it is set, or by the newest base. */
+  static long sizeLimit(List<BaseInfo> bases, LogOptions options) {
+    return options.isRetentionAuto()
+        ? Math.max(AUTO_BYTES_MIN, AUTO_BASES * newestBytes(bases))
+        : options.retentionBytes();
+  }
+
+  /**
+   * How many bytes of the AOF the volume can keep for replicas: half of what would be free without
+   * any segment, while the next base is being written.
+   *
+   * @param roomBytes see {@link SegmentedLog#roomBytes}
+   */
+  static long volumeLimit(List<BaseInfo> bases, long written, long roomBytes) {
+    long afterBase = bases.isEmpty() ? 0 : Math.max(0, written - bases.getFirst().offset());
+    return Math.max(0, roomBytes / 2 + (afterBase - newestBytes(bases)) / 2);
+  }
+
+  private static long newestBytes(List<BaseInfo> bases) {
+    return bases.isEmpty() ? 0 : bases.getFirst().bytes();
   }
 
   /** What those bases take that a newer one has replaced. */
@@ -48,7 +82,9 @@ final class Retention {
    * Why the oldest segment should be deleted, pins aside; null when it stays. It stays while it is
    * open, while the newest base needs it, and while no limit is exceeded. One limit is the volume:
    * what no restart needs takes no more of it than is left free, however large it is. A base that a
-   * newer one has replaced counts as such, and goes before the first segment it needs.
+   * newer one has replaced counts as such, and goes before the first segment it needs. It also
+   * counts towards an explicit retention size, but not towards the automatic one, of which it would
+   * take half.
    *
    * <p>Somebody who follows the stream from a segment on keeps it beyond the limits that are for
    * replicas, but takes no more of the volume.
@@ -56,7 +92,7 @@ final class Retention {
    * @param followedFrom where that begins; {@link Long#MAX_VALUE} when nobody follows
    * @param freeBytes room left on the volume
    */
-  static @Nullable String reasonToRetire(
+  static @Nullable Reason reasonToRetire(
       Segment[] segments,
       List<BaseInfo> bases,
       long written,
@@ -72,19 +108,72 @@ final class Retention {
       return null;
     }
     boolean isFollowed = oldest.end(written) > followedFrom;
-    long heldBytes = written - oldest.start() + formerBytes(bases);
-    if (!isFollowed && heldBytes > options.retentionBytes()) {
-      return "the log holds " + heldBytes + " bytes";
+    long heldBytes = written - oldest.start() + (options.isRetentionAuto() ? 0 : formerBytes(bases));
+    if (!isFollowed && heldBytes > sizeLimit(bases, options)) {
+      return new Reason(RetentionLimit.SIZE, "the log holds " + heldBytes + " bytes");
     }
     if (bytesForReplicas(segments, bases) > freeBytes) {
-      return "the volume has " + freeBytes + " bytes left";
+      return new Reason(RetentionLimit.VOLUME, "the volume has " + freeBytes + " bytes left");
     }
     long age = nowMillis - oldest.sealedMillis();
     if (!isFollowed
         && options.retentionMillis() != Long.MAX_VALUE
         && age >= options.retentionMillis()) {
-      return "sealed " + age + " ms ago";
+      return new Reason(RetentionLimit.TIME, "sealed " + age + " ms ago");
     }
     return null;
+  }
+
+  /**
+   * Whether the oldest base goes in place of the oldest segment, which ends at {@code end} and has a
+   * reason to go: when the base needs that segment, and by default also when the volume is too
+   * small for both a former base and the AOF that is cheaper than a full sync.
+   */
+  static boolean isBaseFirst(
+      Reason reason, long end, List<BaseInfo> bases, long written, LogOptions options) {
+    return end > bases.getLast().offset()
+        || (reason.limit() == RetentionLimit.VOLUME
+            && options.isRetentionAuto()
+            && bases.size() > 1
+            && written - end < AUTO_BASES * newestBytes(bases));
+  }
+
+  /**
+   * How far a segment is from having a {@link #reasonToRetire}.
+   *
+   * @param end where the replication stream ends, which may be beyond what is written
+   * @param roomBytes see {@link SegmentedLog#roomBytes}
+   */
+  static Headroom headroom(
+      Segment segment,
+      List<BaseInfo> bases,
+      long end,
+      long roomBytes,
+      LogOptions options,
+      long nowMillis) {
+    long usedBytes = end - segment.start();
+    if (!options.isRetentionAuto() && options.basesKept() > 1) {
+      // A base after the segment outlives it, and the next base makes it a former one.
+      long segmentEnd = segment.end(end);
+      usedBytes +=
+          bases.stream()
+              .filter(base -> segment.isSealed() && base.offset() >= segmentEnd)
+              .mapToLong(BaseInfo::bytes)
+              .max()
+              .orElse(0);
+    }
+    long sizeLimit = sizeLimit(bases, options);
+    long volumeLimit = volumeLimit(bases, end, roomBytes);
+    long windowBytes = Math.min(sizeLimit, volumeLimit);
+    RetentionLimit limit = volumeLimit < sizeLimit ? RetentionLimit.VOLUME : RetentionLimit.SIZE;
+    long windowMillis = options.retentionMillis();
+    boolean ages = windowMillis != Long.MAX_VALUE && segment.isSealed();
+    long ageMillis = ages ? Math.clamp(nowMillis - segment.sealedMillis(), 0, windowMillis) : 0;
+    return new Headroom(
+        Math.max(0, windowBytes - usedBytes),
+        windowBytes,
+        limit.setting(),
+        windowMillis - ageMillis,
+        windowMillis);
   }
 }

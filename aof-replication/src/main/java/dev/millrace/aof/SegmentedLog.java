@@ -176,6 +176,27 @@ public final class SegmentedLog implements AutoCloseable {
     return segments.roomBytes();
   }
 
+  /** About how many bytes of the stream are kept for replicas, by all limits now. Any thread. */
+  public long retentionBytes() {
+    List<BaseInfo> all = bases.all();
+    return Math.min(
+        Retention.sizeLimit(all, options), Retention.volumeLimit(all, written, roomBytes()));
+  }
+
+  /** The limit that deleted a segment last; the size if none has since the start. Any thread. */
+  public RetentionLimit lastLimit() {
+    return segments.lastLimit();
+  }
+
+  /**
+   * How far {@code offset} is from being deleted, in a stream that ends at {@code end}. Any thread.
+   *
+   * @return null when it is not on disk
+   */
+  public @Nullable Headroom headroom(long offset, long end) {
+    return segments.headroom(offset, end, options);
+  }
+
   /** Whether a restart recovers from it: not before its first base, when it began beyond 0. */
   public boolean isRecoverable() {
     return manifest.isListed();

@@ -37,7 +37,7 @@ class ResyncPolicyTest {
             id,
             start,
             true,
-            new ResyncSources(HISTORY, 1000, BACKLOG, log, snapshot, percent)));
+            new ResyncSources(HISTORY, 1000, BACKLOG, log, RetentionLimit.SIZE, snapshot, percent)));
   }
 
   private static void expect(ResyncDecision decision, Outcome outcome, Rule rule, String setting) {
@@ -70,6 +70,20 @@ class ResyncPolicyTest {
   }
 
   @Test
+  void shouldNameTheLimitThatDeletedTheOffset() {
+    expect(lostTo(RetentionLimit.TIME), Outcome.FULL, Rule.BEFORE_LOG, "aof-retention-time");
+    expect(lostTo(RetentionLimit.MEMORY), Outcome.FULL, Rule.BEFORE_LOG, "repl-backlog-size");
+    expect(lostTo(RetentionLimit.VOLUME), Outcome.FULL, Rule.BEFORE_LOG, "");
+    assertThat(lostTo(RetentionLimit.VOLUME).explanation()).contains("free space");
+  }
+
+  private static ResyncDecision lostTo(RetentionLimit limit) {
+    return ResyncPolicy.decide(
+        new ResyncRequest(
+            "r", OURS, 99, true, new ResyncSources(HISTORY, 1000, BACKLOG, LOG, limit, 0, 0)));
+  }
+
+  @Test
   void l5_aForeignOrDivergedHistoryIsNeverContinued() {
     expect(decide(null, 900), Outcome.FULL, Rule.FIRST_SYNC, "");
     expect(decide(FOREIGN, 900), Outcome.FULL, Rule.UNKNOWN_HISTORY, "");
@@ -83,7 +97,7 @@ class ResyncPolicyTest {
     for (long start : new long[] {100, 900, 1000}) {
       ResyncRequest asked =
           new ResyncRequest(
-              "r", OURS, start, false, new ResyncSources(HISTORY, 1000, BACKLOG, LOG, 0, 0));
+              "r", OURS, start, false, new ResyncSources(HISTORY, 1000, BACKLOG, LOG, RetentionLimit.SIZE, 0, 0));
       expect(ResyncPolicy.decide(asked), Outcome.FULL, Rule.WITHIN_COMMAND, "");
     }
   }

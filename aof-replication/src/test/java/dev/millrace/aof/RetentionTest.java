@@ -74,6 +74,7 @@ class RetentionTest {
     fixture.store.setCapacity(fixture.store.used());
     fixture.log.retire();
     long start = fixture.log.held().start();
+    assertThat(fixture.log.lastLimit()).isEqualTo(RetentionLimit.VOLUME);
     assertThat(kept - start).isBetween(1L, fixture.store.usableBytes());
     assertThat(fixture.log.roomBytes()).isEqualTo(kept);
     SegmentInfo needed = fixture.log.segments().getLast();

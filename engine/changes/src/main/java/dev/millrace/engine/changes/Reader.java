@@ -275,7 +275,7 @@ final class Reader implements AutoCloseable {
     keptBytes =
         question.changesGroups()
             ? retentionBytes.getAsLong()
-            : now.log().options().retentionBytes();
+            : now.log().retentionBytes();
     if (question.changesGroups()) {
       unsaved = true;
       if (question.isAboutGroupsAlone()) {

@@ -15,12 +15,18 @@ public final class NumberDirective extends Directive {
     /** The same, or a percentage of what there is for this process. */
     SHARE_OF_MEMORY,
     /** Memory, or a percentage of {@code maxmemory}, which is stored as a negative number. */
-    MEMORY_OR_PERCENT
+    MEMORY_OR_PERCENT,
+    /** Memory, or the word {@code auto}, which is stored as {@link #AUTO}. */
+    MEMORY_OR_AUTO
   }
+
+  /** The value of a directive that is set to {@code auto}. */
+  public static final long AUTO = -1;
 
   /** What is restored where a percentage was given. */
   private record Share(int percent, long bytes) {}
 
+  private static final String AUTO_WORD = "auto";
   private static final String NO_MEMORY_OR_PERCENT = "argument must be a memory or percent value";
 
   private final Form form;
@@ -101,6 +107,10 @@ public final class NumberDirective extends Directive {
       case MEMORY, UNSIGNED_MEMORY, SHARE_OF_MEMORY ->
           inRange(memory(text, "argument must be a memory value"));
       case MEMORY_OR_PERCENT -> memoryOrPercent(text);
+      case MEMORY_OR_AUTO ->
+          text.equalsIgnoreCase(AUTO_WORD)
+              ? AUTO
+              : inRange(memory(text, "argument must be a memory value or 'auto'"));
     };
   }
 
@@ -196,6 +206,7 @@ public final class NumberDirective extends Directive {
       case OCTAL -> Long.toOctalString(now);
       case UNSIGNED_MEMORY, SHARE_OF_MEMORY -> Long.toUnsignedString(now);
       case MEMORY_OR_PERCENT -> now < 0 ? -now + "%" : Long.toString(now);
+      case MEMORY_OR_AUTO -> now == AUTO ? AUTO_WORD : Long.toString(now);
     };
   }
 
@@ -205,7 +216,7 @@ public final class NumberDirective extends Directive {
     return switch (form) {
       case MEMORY, UNSIGNED_MEMORY -> MemoryText.format(now);
       case SHARE_OF_MEMORY -> share > 0 ? share + "%" : MemoryText.format(now);
-      case MEMORY_OR_PERCENT -> now < 0 ? text() : MemoryText.format(now);
+      case MEMORY_OR_PERCENT, MEMORY_OR_AUTO -> now < 0 ? text() : MemoryText.format(now);
       case INTEGER, OCTAL -> text();
     };
   }

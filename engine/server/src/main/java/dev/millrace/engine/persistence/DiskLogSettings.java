@@ -5,6 +5,7 @@ import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.RecoveryTerms;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.NumberDirective;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
@@ -34,10 +35,11 @@ public final class DiskLogSettings {
   /** How the log is written and what of it is kept, as it is set now. */
   public static LogOptions options(PersistenceSettings settings) {
     long seconds = settings.aofRetentionTime.value();
+    long bytes = settings.aofRetentionSize.value();
     return new LogOptions(
         settings.appendfilename.value(),
         settings.aofSegmentSize.value(),
-        settings.aofRetentionSize.value(),
+        bytes == NumberDirective.AUTO ? LogOptions.AUTO_RETENTION : bytes,
         seconds == 0 ? Long.MAX_VALUE : TimeUnit.SECONDS.toMillis(seconds),
         fsync(settings),
         BASES_KEPT);

@@ -122,6 +122,7 @@ final class ReplicationFacts implements ReplicationStatus {
       out.field("log_written_offset", open.writtenOffset());
       out.field("log_durable_offset", open.durableOffset());
       out.field("log_segments", open.segments().size());
+      out.field("log_retention_bytes", open.isInMemory() ? 0 : open.retentionBytes());
     }
     out.field("repl_bytes_from_backlog", sent.backlogBytes());
     out.field("repl_bytes_from_log", sent.logBytes());

@@ -4,6 +4,8 @@ import dev.millrace.aof.ResyncDecision;
 import dev.millrace.aof.ResyncPolicy;
 import dev.millrace.aof.ResyncRequest;
 import dev.millrace.aof.ResyncSources;
+import dev.millrace.aof.RetentionLimit;
+import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.backlog.StreamEvent;
@@ -235,18 +237,20 @@ final class Resyncs {
   private ResyncDecision decide(
       Connection connection, @Nullable ReplicationId id, long start, boolean betweenCommands) {
     return ResyncPolicy.decide(
-        new ResyncRequest(
-            connection.remoteAddress(),
-            id,
-            start,
-            betweenCommands,
-            new ResyncSources(
-                master.history(),
-                stream.offset(),
-                feeds.backlog().held(),
-                feeds.log().isRunning() ? feeds.log().require().held() : null,
-                fullSyncs.datasetBytes(),
-                settings.maxGapPercent())));
+        new ResyncRequest(connection.remoteAddress(), id, start, betweenCommands, sources()));
+  }
+
+  /** What a replica that asked now could be served from. */
+  ResyncSources sources() {
+    SegmentedLog log = feeds.log().isRunning() ? feeds.log().require() : null;
+    return new ResyncSources(
+        master.history(),
+        stream.offset(),
+        feeds.backlog().held(),
+        log == null ? null : log.held(),
+        log == null ? RetentionLimit.SIZE : log.lastLimit(),
+        fullSyncs.datasetBytes(),
+        settings.maxGapPercent());
   }
 
   private Connection begin(Client client) {

@@ -26,6 +26,23 @@ class ConfigTest {
   }
 
   @Test
+  void theRetentionSizeShouldBeAutoOrAnAmountOfMemory() throws Exception {
+    NumberDirective size = config.persistence.aofRetentionSize;
+    assertThat(size.text()).isEqualTo("auto");
+
+    set("aof-retention-size", "1gb");
+    assertThat(size.text()).isEqualTo("1073741824");
+    assertThat(size.fileLines())
+        .containsExactly(new Directive.FileLine("aof-retention-size 1gb", true));
+
+    assertThatThrownBy(() -> set("aof-retention-size", "-1"))
+        .hasMessageEndingWith("argument must be a memory value or 'auto'");
+    set("aof-retention-size", "AUTO");
+    assertThat(size.fileLines())
+        .containsExactly(new Directive.FileLine("aof-retention-size auto", false));
+  }
+
+  @Test
   void shouldSetNothingWhenOneValueIsRefused() {
     assertThatThrownBy(() -> set("timeout", "5", "hz", "20", "maxmemory-samples", "0"))
         .hasMessage(
