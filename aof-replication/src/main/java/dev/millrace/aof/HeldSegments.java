@@ -100,7 +100,8 @@ final class HeldSegments {
     while (all[i].start() > offset) {
       i--;
     }
-    return Retention.headroom(all[i], bases.all(), end, roomBytes, options, clockMillis.getAsLong());
+    return Retention.headroom(
+        all[i], bases.all(), end, roomBytes, options, clockMillis.getAsLong());
   }
 
   /** Keeps the segments from {@code offset} on; null if that offset is no longer held. */
@@ -180,7 +181,8 @@ final class HeldSegments {
       }
       Segment oldest = all[0];
       long end = oldest.end(written.getAsLong());
-      if (!inMemory && Retention.isBaseFirst(reason, end, bases.all(), written.getAsLong(), options.get())) {
+      if (!inMemory
+          && Retention.isBaseFirst(reason, end, bases.all(), written.getAsLong(), options.get())) {
         free += bases.deleteOldest();
         continue;
       }
@@ -193,7 +195,8 @@ final class HeldSegments {
       // Crash: it is gone or it is there again; in front of the first listed one both are good.
       segments = Arrays.copyOfRange(all, 1, all.length);
       lastLimit = reason.limit();
-      ledger.append(new LedgerRecord.Retired(oldest.start(), end, clockMillis.getAsLong(), reason.text()));
+      ledger.append(
+          new LedgerRecord.Retired(oldest.start(), end, clockMillis.getAsLong(), reason.text()));
       store.delete(oldest.name().fileName());
       free += end - oldest.start();
     }

@@ -33,7 +33,10 @@ public record LogOptions(
     if (name.isEmpty() || name.indexOf('/') >= 0) {
       throw new IllegalArgumentException("not a file name: '" + name + "'");
     }
-    if (segmentBytes < 1 || retentionBytes < AUTO_RETENTION || retentionMillis < 0 || basesKept < 1) {
+    if (segmentBytes < 1
+        || retentionBytes < AUTO_RETENTION
+        || retentionMillis < 0
+        || basesKept < 1) {
       throw new IllegalArgumentException("out of range: " + segmentBytes + ", " + retentionBytes);
     }
   }

@@ -41,7 +41,9 @@ final class Retention {
       return null;
     }
     boolean much = written - oldest.start() > MEMORY_BYTES_MAX;
-    return much || nowMillis - oldest.sealedMillis() >= MEMORY_MILLIS ? new Reason(RetentionLimit.MEMORY, "it takes memory") : null;
+    return much || nowMillis - oldest.sealedMillis() >= MEMORY_MILLIS
+        ? new Reason(RetentionLimit.MEMORY, "it takes memory")
+        : null;
   }
 
   /** Bytes that no restart needs: for replicas, and for a server that goes back itself. */
@@ -108,7 +110,8 @@ final class Retention {
       return null;
     }
     boolean isFollowed = oldest.end(written) > followedFrom;
-    long heldBytes = written - oldest.start() + (options.isRetentionAuto() ? 0 : formerBytes(bases));
+    long heldBytes =
+        written - oldest.start() + (options.isRetentionAuto() ? 0 : formerBytes(bases));
     if (!isFollowed && heldBytes > sizeLimit(bases, options)) {
       return new Reason(RetentionLimit.SIZE, "the log holds " + heldBytes + " bytes");
     }
@@ -125,8 +128,8 @@ final class Retention {
   }
 
   /**
-   * Whether the oldest base goes in place of the oldest segment, which ends at {@code end} and has a
-   * reason to go: when the base needs that segment, and by default also when the volume is too
+   * Whether the oldest base goes in place of the oldest segment, which ends at {@code end} and has
+   * a reason to go: when the base needs that segment, and by default also when the volume is too
    * small for both a former base and the AOF that is cheaper than a full sync.
    */
   static boolean isBaseFirst(

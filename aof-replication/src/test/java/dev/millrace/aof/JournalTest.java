@@ -368,7 +368,8 @@ class JournalTest {
                 null,
                 0,
                 true,
-                new ResyncSources(fork, 0, null, new OffsetRange(0, 0), RetentionLimit.SIZE, 0, 0)));
+                new ResyncSources(
+                    fork, 0, null, new OffsetRange(0, 0), RetentionLimit.SIZE, 0, 0)));
     control(StreamEvent.Kind.CONTROL, decision);
     stop();
     assertThat(log.history()).isEqualTo(fork);

@@ -116,7 +116,13 @@ class LedgerTest {
                     10,
                     true,
                     new ResyncSources(
-                        history, 90, new OffsetRange(50, 90), new OffsetRange(0, 80), RetentionLimit.SIZE, 0, 0)))));
+                        history,
+                        90,
+                        new OffsetRange(50, 90),
+                        new OffsetRange(0, 80),
+                        RetentionLimit.SIZE,
+                        0,
+                        0)))));
     records.add(new LedgerRecord.ResyncEnded(9, new ResyncEnd("[::1]:6379", 80, 1234, true)));
     for (LedgerRecord record : records) {
       assertThat(decode(LedgerCodec.encode(record))).isEqualTo(record);
@@ -132,11 +138,19 @@ class LedgerTest {
     ResyncDecision one =
         ResyncPolicy.decide(
             new ResyncRequest(
-                "one", null, 0, true, new ResyncSources(history, 0, null, null, RetentionLimit.SIZE, 0, 0)));
+                "one",
+                null,
+                0,
+                true,
+                new ResyncSources(history, 0, null, null, RetentionLimit.SIZE, 0, 0)));
     ResyncDecision two =
         ResyncPolicy.decide(
             new ResyncRequest(
-                "two", null, 0, true, new ResyncSources(history, 0, null, null, RetentionLimit.SIZE, 0, 0)));
+                "two",
+                null,
+                0,
+                true,
+                new ResyncSources(history, 0, null, null, RetentionLimit.SIZE, 0, 0)));
     ResyncEnd lost = new ResyncEnd("one", 10, 20, false);
     ResyncEnd done = new ResyncEnd("one", 30, 40, true);
     assertThat(

@@ -37,7 +37,8 @@ class ResyncPolicyTest {
             id,
             start,
             true,
-            new ResyncSources(HISTORY, 1000, BACKLOG, log, RetentionLimit.SIZE, snapshot, percent)));
+            new ResyncSources(
+                HISTORY, 1000, BACKLOG, log, RetentionLimit.SIZE, snapshot, percent)));
   }
 
   private static void expect(ResyncDecision decision, Outcome outcome, Rule rule, String setting) {
@@ -97,7 +98,11 @@ class ResyncPolicyTest {
     for (long start : new long[] {100, 900, 1000}) {
       ResyncRequest asked =
           new ResyncRequest(
-              "r", OURS, start, false, new ResyncSources(HISTORY, 1000, BACKLOG, LOG, RetentionLimit.SIZE, 0, 0));
+              "r",
+              OURS,
+              start,
+              false,
+              new ResyncSources(HISTORY, 1000, BACKLOG, LOG, RetentionLimit.SIZE, 0, 0));
       expect(ResyncPolicy.decide(asked), Outcome.FULL, Rule.WITHIN_COMMAND, "");
     }
   }

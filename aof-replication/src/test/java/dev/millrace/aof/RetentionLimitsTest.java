@@ -120,7 +120,8 @@ class RetentionLimitsTest {
 
   @Test
   void theHeadroomShouldBeWhatIsLeftOfSizeAndTime() {
-    Volume volume = afterTwoBases(AUTO.withRetention(LogOptions.AUTO_RETENTION, 60_000), 100 * GB, 2 * GB);
+    Volume volume =
+        afterTwoBases(AUTO.withRetention(LogOptions.AUTO_RETENTION, 60_000), 100 * GB, 2 * GB);
     Segment segment = volume.segments.getLast();
     volume.write(GB);
     volume.nowMillis += 45_000;

@@ -11,7 +11,7 @@
  *   <li>{@code rdb-reader}, {@code log-decoder}: read ahead of the executor while it loads, through
  *       a bounded queue ({@code WorkAhead}).
  *   <li>{@code log-start}, {@code background}: rare file work, such as starting an AOF or CONFIG
- *       REWRITE.
+ *       REWRITE. A second {@code background} thread saves the positions of replicas.
  *   <li>{@code lua-start}: creates the Lua state at the first script, or after two seconds.
  *   <li>{@code prepared-pages}: maps memory before the allocator needs it (decision 0012).
  *   <li>{@code network-start}: initializes the classes of the event loops until the port is open.

@@ -272,10 +272,7 @@ final class Reader implements AutoCloseable {
       return false;
     }
     readNanos += System.nanoTime() - begin;
-    keptBytes =
-        question.changesGroups()
-            ? retentionBytes.getAsLong()
-            : now.log().retentionBytes();
+    keptBytes = question.changesGroups() ? retentionBytes.getAsLong() : now.log().retentionBytes();
     if (question.changesGroups()) {
       unsaved = true;
       if (question.isAboutGroupsAlone()) {

@@ -112,7 +112,13 @@ public final class PersistenceSettings {
     aofRewriteIncrementalFsync = declare.bool("aof-rewrite-incremental-fsync", true);
     aofDisableAutoGc = declare.bool("aof-disable-auto-gc", false);
     aofSegmentSize = declare.memory("aof-segment-size", 64 * MEGA, 4096, 1L << 40);
-    aofRetentionSize = declare.number("aof-retention-size", NumberDirective.Form.MEMORY_OR_AUTO, NumberDirective.AUTO, 0, LONG_MAX);
+    aofRetentionSize =
+        declare.number(
+            "aof-retention-size",
+            NumberDirective.Form.MEMORY_OR_AUTO,
+            NumberDirective.AUTO,
+            0,
+            LONG_MAX);
     aofRetentionTime = declare.integer("aof-retention-time", 0, 0, INT_MAX);
     save = declare.value("save", new SavePoint.Format(), SavePoint.DEFAULT, MANY_ARGUMENTS);
     dir =

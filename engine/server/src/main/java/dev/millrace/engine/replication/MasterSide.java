@@ -1,9 +1,12 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.ResyncEntry;
 import dev.millrace.backlog.Pace;
+import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.InfoSection;
 import dev.millrace.engine.admin.ReplicationInfo;
 import dev.millrace.engine.command.CommandGroup;
+import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.persistence.Storage;
@@ -11,6 +14,7 @@ import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.pubsub.MessageRoute;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,12 +30,16 @@ public final class MasterSide implements AutoCloseable {
   private final FullSyncs fullSyncs;
   private final Replication replication;
   private final FeederPacing feederPacing;
+  // Not the one of commands, which a slow fsync of the positions would hold up.
+  private final BackgroundThread saver;
+  private final AbsenceWatch absences;
 
   /** Serves the stream of {@code storage}, which has not started yet. */
   public MasterSide(Core core, Storage storage) {
     this.core = core;
     this.storage = storage;
-    ReplicationSettings settings = core.config().replication;
+    Config config = core.config();
+    ReplicationSettings settings = config.replication;
     StreamStore store = storage.store();
     Feeder feeder = new Feeder();
     Pace pace = store.addConsumer("feeder", feeder);
@@ -57,6 +65,24 @@ public final class MasterSide implements AutoCloseable {
             storage.keptLog(),
             new ReplicationDirectives(settings));
     feederPacing = new FeederPacing(pace, replication);
+    saver = new BackgroundThread(core.requests()::submit);
+    absences =
+        new AbsenceWatch(
+            replication,
+            new ReplicasOnDisk(
+                new ReplicasFile(config.persistence.logDirectory()), saver, core.clock()),
+            () -> config.mode().keepsData() && storage.keptLog().isWanted(),
+            settings.replBacklogSize::value);
+  }
+
+  /**
+   * Takes up what earlier starts knew of replicas, before the executor starts. Does I/O.
+   *
+   * @param resyncs their resync decisions
+   */
+  public void remember(List<ResyncEntry> resyncs) {
+    replication.audit().remember(resyncs);
+    absences.restore();
   }
 
   public Replication replication() {
@@ -71,6 +97,11 @@ public final class MasterSide implements AutoCloseable {
   /** The job that sets how promptly replicas are fed. */
   public Periodic feederPacing() {
     return feederPacing;
+  }
+
+  /** The job that watches the replicas that went away. */
+  public Periodic absenceWatch(Role role) {
+    return now -> absences.tick(role, now);
   }
 
   /** Passes published messages to replicas. */
@@ -110,13 +141,15 @@ public final class MasterSide implements AutoCloseable {
   public InfoSection infoSection(Role role, Failover failover, InfoSection.Fields ofReplica) {
     ReplicationFacts facts =
         new ReplicationFacts(
-            replication, failover, storage.store().log(), role, ofReplica, core.clock());
+            replication, absences, failover, storage.store().log(), role, ofReplica, core.clock());
     return new ReplicationInfo(facts, core.config().replication).section();
   }
 
-  /** Ends the transfers. */
+  /** Ends the transfers and saves the positions of replicas; the executor has ended. */
   @Override
   public void close() {
     transfers.close();
+    absences.close();
+    saver.close();
   }
 }

@@ -20,6 +20,7 @@ import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.HelpText;
 import dev.millrace.engine.command.once.OnceCommand;
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.persistence.DigestsAtOffset;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.Iterator;
@@ -130,6 +131,12 @@ public final class MillraceCommand implements CommandGroup {
                     .summary("Returns the AOF files and the offsets that each holds.")
                     .handledBy(call -> LogFilesReply.write(call.reply(), replication)))
             .subcommand(
+                subcommand("forget", 4)
+                    .complexity("O(1)")
+                    .summary("Removes a replica that will not return from the absent replicas.")
+                    .arguments(Argument.of("ip", "string"), Argument.of("port", "integer"))
+                    .handledBy(this::forget))
+            .subcommand(
                 subcommand("guard", 3)
                     .complexity("O(1)")
                     .summary(
@@ -159,6 +166,9 @@ public final class MillraceCommand implements CommandGroup {
         "    The digest of the dataset at this replication offset, or at the",
         "    first end of a unit after it, as DEBUG DIGEST computes it; with",
         "    the digests of 4096 parts, or of the keys of one part.",
+        "FORGET <ip> <port>",
+        "    Remove a replica that will not return from the absent replicas that",
+        "    INFO lists. Returns 1, or 0 if it is not listed.",
         "GUARD <milliseconds>",
         "    Sent by Sentinel: if the master restarts without its data, the replica",
         "    keeps its own for this long, so that Sentinel can fail over.",
@@ -186,6 +196,15 @@ public final class MillraceCommand implements CommandGroup {
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .group("server")
         .since("7.0.0");
+  }
+
+  private void forget(Call call) {
+    long port = call.longArgument(3);
+    if (port < 0 || port > 65_535) {
+      throw new CommandError("ERR Invalid port");
+    }
+    ReplicaOf address = new ReplicaOf(call.text(2), (int) port);
+    call.reply().integer(replication.replicas().absent().forget(address) ? 1 : 0);
   }
 
   private void guard(Call call) {

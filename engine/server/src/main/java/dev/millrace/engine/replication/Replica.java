@@ -1,8 +1,10 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Connection;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,9 @@ public final class Replica {
     NOTHING
   }
 
+  private static final int PORT_MAX = 65_535;
+  private static final Pattern UNPRINTABLE = Pattern.compile("[^!-~]|[,=]");
+
   private final Client client;
   private State state = State.HANDSHAKE;
   private int listeningPort;
@@ -63,6 +68,8 @@ public final class Replica {
   private @Nullable Replica main;
   private @Nullable Replica channel;
   private boolean acknowledges = true;
+  private @Nullable ReplicationId followedId;
+  private boolean isPositionKnown;
   private long ackOffset;
   private long durableOffset = -1;
   private long ackMillis;
@@ -96,7 +103,15 @@ public final class Replica {
   }
 
   void announcedAddress(String address) {
-    this.announcedAddress = address;
+    this.announcedAddress = printable(address);
+  }
+
+  /**
+   * An address with {@code ?} for each character that would end a field or a line of INFO or of the
+   * server log. No host name or IP address has one.
+   */
+  static String printable(String address) {
+    return UNPRINTABLE.matcher(address).replaceAll("?");
   }
 
   /** The name it gave itself among nodes that agree on who leads; empty for others. */
@@ -113,7 +128,7 @@ public final class Replica {
     if (!announcedAddress.isEmpty()) {
       return announcedAddress;
     }
-    return withoutPort(remoteAddress());
+    return printable(withoutPort(remoteAddress()));
   }
 
   /** The address in an address with a port, where IPv6 stands in brackets. */
@@ -252,6 +267,32 @@ public final class Replica {
     ackOffset = Math.max(ackOffset, offset);
     durableOffset = Math.max(durableOffset, durable);
     ackMillis = nowMillis;
+    isPositionKnown = true;
+  }
+
+  /** It is sent the stream of this history. */
+  void follows(ReplicationId id) {
+    followedId = id;
+  }
+
+  /** Whether it is a server. Backup tools and slot imports announce no port. */
+  boolean isServer() {
+    return listeningPort > 0 && listeningPort <= PORT_MAX;
+  }
+
+  /** It seems to have returned by another connection; wrongly, if it acknowledges again here. */
+  void superseded() {
+    isPositionKnown = false;
+  }
+
+  /** What is to be remembered if its link ends now; null when it has nothing to resume from. */
+  @Nullable AbsentReplica position() {
+    if (!isServer() || !isPositionKnown || state != State.ONLINE || followedId == null) {
+      return null;
+    }
+    long sent = Math.max(ackOffset, sender == null ? 0 : sender.sentOffset());
+    return new AbsentReplica(
+        announced(), followedId, ackOffset, sent, ackMillis, Outlook.State.RESUMABLE);
   }
 
   /**

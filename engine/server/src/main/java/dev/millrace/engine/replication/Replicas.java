@@ -1,18 +1,24 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas attached now, and what they have acknowledged together.
+ * The replicas attached now, what they have acknowledged together, and those that went away.
  *
  * <p>Owned by: executor thread.
  */
 public final class Replicas {
+  // A replica acknowledges once a second.
+  private static final long SILENT_MILLIS = 3000;
+
+  private final AbsentReplicas absent = new AbsentReplicas();
   private final List<Replica> attached = new ArrayList<>();
   private final List<Replica> channels = new ArrayList<>();
   private boolean haveComeBefore;
@@ -33,6 +39,42 @@ public final class Replicas {
     haveComeBefore = true;
   }
 
+  /**
+   * A replica that is not attached yet asks for the stream: if it is a known one, by its address or
+   * else by its position, it is no longer absent.
+   *
+   * @param askedId null when it has no position of its own
+   */
+  void returns(Replica replica, @Nullable ReplicationId askedId, long askedOffset, long nowMillis) {
+    ReplicaOf address = replica.announced();
+    if (!replica.isServer()
+        || absent.forget(address)
+        || at(address) != null
+        || askedId == null
+        || absent.forgetMoved(address, askedId, askedOffset)) {
+      return;
+    }
+    // It may have moved before its former connection has timed out.
+    for (Replica former : attached) {
+      AbsentReplica position = former.position();
+      if (position != null
+          && position.mayAskFor(askedId, askedOffset)
+          && nowMillis - former.ackMillis() >= SILENT_MILLIS) {
+        former.superseded();
+        return;
+      }
+    }
+  }
+
+  AbsentReplicas absent() {
+    return absent;
+  }
+
+  /** Where the attached replicas stand that could resume. */
+  List<AbsentReplica> positions() {
+    return attached.stream().map(Replica::position).filter(Objects::nonNull).toList();
+  }
+
   /** Whether there has been one since the start. */
   public boolean haveComeBefore() {
     return haveComeBefore;
@@ -48,9 +90,12 @@ public final class Replicas {
     return channels;
   }
 
-  /** Forgets a replica whose connection is gone. */
+  /** A replica's connection is gone: it is absent, unless it has already made another. */
   void detach(Replica replica) {
-    attached.remove(replica);
+    AbsentReplica position = attached.remove(replica) ? replica.position() : null;
+    if (position != null && at(position.address()) == null) {
+      absent.left(position);
+    }
     channels.remove(replica);
     ReplicaSender sender = replica.sender();
     if (sender != null) {

@@ -1,6 +1,5 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.ResyncEntry;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.StreamEvent;
@@ -70,11 +69,6 @@ public final class Replication implements Periodic {
         new RdbChannels(replicas, feeds.backlog(), clients, feeds.feeder(), fullSyncs, audit, ring);
     this.resyncs =
         new Resyncs(this, stream, feeds, fullSyncs, rdbChannels, clients, ring, settings);
-  }
-
-  /** Takes up the decisions of earlier starts; before this one's first. */
-  public void remember(List<ResyncEntry> before) {
-    audit.remember(before);
   }
 
   /** The log on disk. */
@@ -196,6 +190,7 @@ public final class Replication implements Periodic {
     replica.sender(sender);
     replica.client().replyMode(Client.ReplyMode.STREAM);
     replica.heardOf(nowMillis);
+    replica.follows(history().id());
     replicas.attach(replica);
     return sender;
   }

@@ -21,6 +21,7 @@ final class ReplicationFacts implements ReplicationStatus {
   private static final String NO_ID = "0".repeat(ReplicationId.LENGTH);
 
   private final Replication replication;
+  private final AbsenceWatch absences;
   private final Failover failover;
   private final DiskLog log;
   private final Role role;
@@ -29,12 +30,14 @@ final class ReplicationFacts implements ReplicationStatus {
 
   ReplicationFacts(
       Replication replication,
+      AbsenceWatch absences,
       Failover failover,
       DiskLog log,
       Role role,
       InfoSection.Fields master,
       LongSupplier clockMillis) {
     this.replication = replication;
+    this.absences = absences;
     this.failover = failover;
     this.log = log;
     this.role = role;
@@ -130,6 +133,7 @@ final class ReplicationFacts implements ReplicationStatus {
     out.field("repl_transfers", sent.transfers());
     out.field("repl_transfer_microseconds", sent.transferNanos() / 1000);
     out.field("repl_demotions", sent.demotions());
+    absences.writeInfo(out, clockMillis.getAsLong());
     ResyncAudit.Entry last = replication.audit().last();
     if (last != null) {
       out.field("last_resync", last.decision().explanation());

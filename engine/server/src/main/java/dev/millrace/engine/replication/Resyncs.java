@@ -112,6 +112,8 @@ final class Resyncs {
     }
     boolean full = decision.outcome() == ResyncDecision.Outcome.FULL;
     Replica channel = replica.channel();
+    // With a second connection, the position is that of the base which is being sent there.
+    master.replicas().returns(replica, channel == null ? id : null, firstByte - 1, nowMillis);
     if (full && isForTwoByValkey(replica)) {
       // What is decided is noted when the dataset is asked for.
       if (!asked.equals("?")) {
@@ -209,6 +211,7 @@ final class Resyncs {
       return;
     }
     replica.neverAcknowledges();
+    master.replicas().returns(replica, null, -1, nowMillis);
     note(replica, decide(connection, null, -1), nowMillis);
     fullSync(replica, master.attach(replica, connection, nowMillis), false);
   }

@@ -16,6 +16,9 @@
  *       replicas that ask for it (Redis 8.0, Valkey 8.0).
  * </ol>
  *
+ * <p>{@code AbsentReplicas} remembers where those stand that went away. {@code AbsenceWatch}
+ * reports their {@code Outlook}, and {@code ReplicasOnDisk} saves them for the next start.
+ *
  * <p>{@code Failover} holds writes until a replica has acknowledged everything, then follows it
  * with PSYNC FAILOVER, which makes it the master.
  */

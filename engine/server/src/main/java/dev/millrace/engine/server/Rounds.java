@@ -62,6 +62,7 @@ final class Rounds {
                     List.of(
                         storage.journalPacing(),
                         server.master().feederPacing(),
+                        server.master().absenceWatch(following.role()),
                         expiry,
                         limits.roomCheck())),
             List.of(

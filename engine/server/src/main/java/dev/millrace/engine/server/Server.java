@@ -76,7 +76,7 @@ public final class Server {
     Storage storage = subsystems.storage();
     Startup startup = Startup.find(config, storage.directories());
     storage.store().resume(startup.history(), startup.offset());
-    subsystems.master().replication().remember(startup.resyncs());
+    subsystems.master().remember(startup.resyncs());
 
     subsystems
         .entrances()

@@ -120,14 +120,34 @@ final class Metrics {
       String label =
           "slave_ip=\"%s\",slave_port=\"%s\",slave_state=\"%s\",source=\"%s\""
               .formatted(
-                  parts.get("ip"), parts.get("port"), parts.get("state"), parts.get("source"));
+                  escapedIp(parts), parts.get("port"), parts.get("state"), parts.get("source"));
       add("redis_connected_slave_offset_bytes", label, parts.getOrDefault("offset", "0"));
       add("redis_connected_slave_lag_seconds", label, parts.getOrDefault("lag", "0"));
+    } else if (field.matches("absent_replica\\d+")) {
+      absentReplica(parts);
     } else if (field.matches("change_stream_group\\d+")) {
       String label = "group=\"" + parts.getOrDefault("name", "").replaceAll("[\\\\\"]", "_") + "\"";
       add("millrace_change_stream_behind_bytes", label, parts.getOrDefault("behind_bytes", "0"));
       add("millrace_change_stream_pending", label, parts.getOrDefault("pending", "0"));
     }
+  }
+
+  private void absentReplica(Map<String, String> parts) {
+    String name = "millrace_absent_replica_";
+    String label =
+        "slave_ip=\"%s\",slave_port=\"%s\"".formatted(escapedIp(parts), parts.get("port"));
+    for (String number : List.of("absent_seconds", "missed_bytes", "left_bytes")) {
+      add(name + number, label, parts.getOrDefault(number, "0"));
+    }
+    // Not INFO's -1, which an alert on too little time would take for the least.
+    String seconds = parts.getOrDefault("left_seconds", "0");
+    add(name + "left_seconds", label, seconds.equals("-1") ? "+Inf" : seconds);
+    add(name + "resumable", label, "lost".equals(parts.get("state")) ? "0" : "1");
+  }
+
+  /** A replica announces any text as its address. */
+  private static String escapedIp(Map<String, String> parts) {
+    return parts.getOrDefault("ip", "").replace("\\", "\\\\").replace("\"", "\\\"");
   }
 
   private void add(String name, String labels, String value) {

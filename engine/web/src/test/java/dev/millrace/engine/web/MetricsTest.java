@@ -47,4 +47,29 @@ class MetricsTest {
             "millrace_log_durable_offset 99")
         .noneMatch(line -> line.contains("7.0.15") || line.contains("human"));
   }
+
+  @Test
+  void anAbsentReplicaShouldHaveItsFiguresUnderAnEscapedAddress() {
+    String info =
+        """
+        slave0:ip=a"}\\,port=1,state=online,offset=120,lag=1,source=log
+        absent_replicas:2
+        absent_replica0:ip=a"}\\,port=2,state=at-risk,offset=5,absent_seconds=9,missed_bytes=70,\
+        left_bytes=30,left_seconds=-1,setting=aof-retention-size
+        absent_replica1:ip=::1,port=3,state=lost,offset=1,absent_seconds=9,missed_bytes=74,\
+        left_bytes=0,left_seconds=0,setting=
+        """
+            .replace("\n", "\r\n");
+    String ip = "slave_ip=\"a\\\"}\\\\\"";
+    assertThat(Metrics.of(info).lines())
+        .contains(
+            "millrace_absent_replicas 2",
+            "millrace_absent_replica_missed_bytes{" + ip + ",slave_port=\"2\"} 70",
+            "millrace_absent_replica_left_bytes{" + ip + ",slave_port=\"2\"} 30",
+            "millrace_absent_replica_left_seconds{" + ip + ",slave_port=\"2\"} +Inf",
+            "millrace_absent_replica_resumable{" + ip + ",slave_port=\"2\"} 1",
+            "millrace_absent_replica_left_seconds{slave_ip=\"::1\",slave_port=\"3\"} 0",
+            "millrace_absent_replica_resumable{slave_ip=\"::1\",slave_port=\"3\"} 0")
+        .anyMatch(line -> line.startsWith("redis_connected_slave_lag_seconds{" + ip + ","));
+  }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.ProcessPeer;
 import dev.millrace.engine.testing.Program;
+import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ class PageTest {
             LiveServer.startLean(
                 "--http-port", Integer.toString(http), "--aof-segment-size", "1mb");
         ProcessPeer replica = LiveServer.startLean()) {
+      leaveAs(master, "10.0.0.7");
       for (int i = 0; i < KEYS; i++) {
         master.client().text("SET", "key:" + i, "v".repeat(1000));
       }
@@ -47,6 +49,7 @@ class PageTest {
 
       assertThat(browse("--dump-dom", address))
           .contains("a master, port " + master.port(), "<circle", "127.0.0.1:" + replica.port())
+          .contains("<td>10.0.0.7:6379</td><td>can resume</td>", "<td>aof-retention-size</td>")
           .contains("<dt>keys</dt><dd>3,000</dd>", "<span id=\"trouble\" role=\"status\"></span>");
       for (String colours : List.of("light", "dark")) {
         Path picture = pictures().resolve("page-" + colours + ".png");
@@ -57,7 +60,21 @@ class PageTest {
             address);
         assertThat(picture).isNotEmptyFile();
       }
+
+      leaveAs(master, "<i>host</i>");
+      assertThat(browse("--dump-dom", address))
+          .contains("<td>&lt;i&gt;host&lt;/i&gt;:6379</td>")
+          .doesNotContain("<i>");
     }
+  }
+
+  /** Resumes at the end of the stream as a replica that announces this address, and hangs up. */
+  private static void leaveAs(ProcessPeer master, String ip) {
+    try (RespClient replica = RespClient.connect(master.port())) {
+      replica.text("REPLCONF", "ip-address", ip, "listening-port", 6379);
+      replica.text("PSYNC", master.infoField("replication", "master_replid"), master.offset() + 1);
+    }
+    await().until(() -> master.client().text("INFO").contains("ip=" + ip + ",port=6379,state=res"));
   }
 
   private static Path pictures() {
@@ -77,7 +94,7 @@ class PageTest {
                 "--disable-component-update",
                 "--disable-sync",
                 "--hide-scrollbars",
-                "--window-size=1000,1000",
+                "--window-size=1000,1100",
                 "--virtual-time-budget=3000",
                 "--user-data-dir=" + profile));
     if (System.getProperty("user.name").equals("root")) {

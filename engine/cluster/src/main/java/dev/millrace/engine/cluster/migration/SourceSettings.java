@@ -10,6 +10,12 @@ final class SourceSettings extends ConfiguredLink {
     super(config, layer);
   }
 
+  /** None, or the source would remember this node as a replica that went away. */
+  @Override
+  public int listeningPort() {
+    return 0;
+  }
+
   @Override
   public boolean syncLess() {
     return false;

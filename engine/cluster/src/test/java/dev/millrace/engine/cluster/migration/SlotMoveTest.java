@@ -32,6 +32,8 @@ class SlotMoveTest {
         writer.endAndCompare(cluster);
       }
       assertThat(Values.changed(cluster, before)).isEmpty();
+      await().until(() -> cluster.first.infoNumber("replication", "connected_slaves") == 0);
+      assertThat(cluster.first.infoNumber("replication", "absent_replicas")).isZero();
     }
   }
 

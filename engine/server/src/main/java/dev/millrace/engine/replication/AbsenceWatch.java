@@ -1,0 +1,188 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.ResyncDecision;
+import dev.millrace.aof.ResyncSources;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.InfoWriter;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches the {@link AbsentReplicas}: reports them in INFO, warns in the server log before and when
+ * one can no longer resume, and has them saved for the next start.
+ *
+ * <p>Owned by: executor thread; {@link #restore} before it starts, {@link #close} after it has
+ * ended.
+ */
+final class AbsenceWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(AbsenceWatch.class);
+  private static final long SECOND_MILLIS = 1000;
+
+  // A write peak may use up an allowance within a second, so growth brings the next check forward.
+  private static final long CHECK_BYTES = 256 << 10;
+
+  private final Replication replication;
+  private final AbsentReplicas absent;
+  private final ReplicasOnDisk disk;
+  private final BooleanSupplier isLogKept;
+  private final LongSupplier backlogBytes;
+  private final WriteRate rate = new WriteRate();
+
+  // Whether the known replicas followed this server as a master.
+  private boolean ofMaster;
+  private @Nullable ReplicationId rateId;
+  private long checkedMillis;
+  private long checkedOffset;
+
+  /**
+   * Watches the replicas of {@code replication}.
+   *
+   * @param isLogKept whether the next start finds the AOF; without it no position is worth saving
+   * @param backlogBytes {@code repl-backlog-size}
+   */
+  AbsenceWatch(
+      Replication replication,
+      ReplicasOnDisk disk,
+      BooleanSupplier isLogKept,
+      LongSupplier backlogBytes) {
+    this.replication = replication;
+    this.absent = replication.replicas().absent();
+    this.disk = disk;
+    this.isLogKept = isLogKept;
+    this.backlogBytes = backlogBytes;
+  }
+
+  /** Takes up the replicas of the last start, which are all absent now. Does I/O. */
+  void restore() {
+    if (!isLogKept.getAsBoolean()) {
+      disk.replaceUnread();
+      return;
+    }
+    ReplicasFile.Content found = disk.read();
+    ofMaster = found.ofMaster();
+    found.replicas().forEach(absent::left);
+  }
+
+  /** Does what is due; ten times a second. */
+  void tick(Role role, long nowMillis) {
+    if (!replication.history().id().equals(rateId)) {
+      // After a full sync the offset has jumped.
+      rateId = replication.history().id();
+      rate.restart();
+    }
+    rate.sample(replication.offset(), nowMillis);
+    // Not by the link, which a replica that is shutting down has ended already.
+    boolean isMaster = !role.master().isSet();
+    LinkStatus link = role.link();
+    if (isMaster) {
+      ofMaster = true;
+    } else if (ofMaster && link != null && link.isConnected()) {
+      // A failover: its replicas follow the new master now, and any that stay here reconnect.
+      absent.forgetAll();
+      ofMaster = false;
+    }
+    boolean isSteppingDown = ofMaster && !isMaster;
+    if (!isSteppingDown && !absent.all().isEmpty() && isCheckDue(nowMillis)) {
+      checkedMillis = nowMillis;
+      checkedOffset = replication.offset();
+      ResyncSources sources = replication.resyncs().sources();
+      absent.update(replica -> report(replica, outlook(replica, sources, nowMillis)));
+    }
+    if (isLogKept.getAsBoolean()) {
+      disk.update(ofMaster, absent.all(), replication.replicas().positions());
+    }
+  }
+
+  private boolean isCheckDue(long nowMillis) {
+    return Math.abs(nowMillis - checkedMillis) >= SECOND_MILLIS
+        || replication.offset() - checkedOffset >= CHECK_BYTES;
+  }
+
+  private Outlook outlook(AbsentReplica replica, ResyncSources sources, long nowMillis) {
+    SegmentedLog log = replication.log().log();
+    return Outlook.of(
+        replica,
+        sources,
+        log == null ? null : log.headroom(replica.offset(), sources.end()),
+        backlogBytes.getAsLong(),
+        rate.bytesPerSecond(sources.end(), nowMillis));
+  }
+
+  /** Warns when the state has become worse than what was reported. */
+  private static AbsentReplica report(AbsentReplica replica, Outlook outlook) {
+    Outlook.State state = outlook.stateAfter(replica.reported());
+    if (state == replica.reported()) {
+      return replica;
+    }
+    if (state == Outlook.State.LOST) {
+      LOG.warn(
+          "Absent replica {} can no longer resume and will need a full sync: it has missed {} ({}).{}",
+          replica.address().text(),
+          InfoWriter.human(outlook.missedBytes()),
+          MillraceCommand.word(outlook.rule()),
+          isOutOfReach(outlook) ? " To keep more in future, " + remedy(outlook) + "." : "");
+    } else if (replica.reported() == Outlook.State.RESUMABLE) {
+      LOG.warn(
+          "Absent replica {} will soon need a full sync: it has missed {} and can miss {} more{}."
+              + " To keep more of the AOF for it, {}.",
+          replica.address().text(),
+          InfoWriter.human(outlook.missedBytes()),
+          InfoWriter.human(outlook.leftBytes()),
+          outlook.leftSeconds() == Outlook.UNLIMITED
+              ? ""
+              : ", and stay away for about " + outlook.leftSeconds() + " more seconds",
+          remedy(outlook));
+    }
+    return replica.withReported(state);
+  }
+
+  /** Whether it is lost by a limit, and not because its history is not this server's. */
+  private static boolean isOutOfReach(Outlook outlook) {
+    return outlook.rule() == ResyncDecision.Rule.BEFORE_LOG || !outlook.setting().isEmpty();
+  }
+
+  private static String remedy(Outlook outlook) {
+    if (outlook.rule() == ResyncDecision.Rule.BEFORE_BACKLOG) {
+      return "set appendonly yes";
+    }
+    return outlook.setting().isEmpty()
+        ? "free space on the volume, which is a tighter limit than aof-retention-size"
+        : "raise " + outlook.setting();
+  }
+
+  /** The fields of INFO. */
+  void writeInfo(InfoWriter out, long nowMillis) {
+    List<AbsentReplica> all = absent.all();
+    out.field("absent_replicas", all.size());
+    ResyncSources sources = replication.resyncs().sources();
+    for (int i = 0; i < all.size(); i++) {
+      AbsentReplica replica = all.get(i);
+      Outlook outlook = outlook(replica, sources, nowMillis);
+      out.field(
+          "absent_replica" + i,
+          String.join(
+              ",",
+              "ip=" + replica.address().host(),
+              "port=" + replica.address().port(),
+              "state=" + MillraceCommand.word(outlook.state()),
+              "offset=" + replica.offset(),
+              "absent_seconds=" + Math.max(0, nowMillis - replica.sinceMillis()) / SECOND_MILLIS,
+              "missed_bytes=" + outlook.missedBytes(),
+              "left_bytes=" + outlook.leftBytes(),
+              "left_seconds=" + outlook.leftSeconds(),
+              "setting=" + outlook.setting()));
+    }
+  }
+
+  /** Saves the last positions. Does I/O. */
+  void close() {
+    if (isLogKept.getAsBoolean()) {
+      disk.close(ofMaster, absent.all(), replication.replicas().positions());
+    }
+  }
+}

@@ -1,0 +1,111 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.Headroom;
+import dev.millrace.aof.ResyncDecision;
+import dev.millrace.aof.ResyncPolicy;
+import dev.millrace.aof.ResyncRequest;
+import dev.millrace.aof.ResyncSources;
+import dev.millrace.backlog.OffsetRange;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an absent replica would get if it returned now, and how long that will stay so. Pure.
+ *
+ * @param rule the rule that would decide its PSYNC
+ * @param missedBytes how much of the stream it has not acknowledged
+ * @param leftBytes how much more it can miss, at least
+ * @param leftSeconds how long that takes at the present write rate, or {@link #UNLIMITED}
+ * @param leftShare the part of its allowance, in bytes or time, that is left: from 0 to 1
+ * @param setting the directive that would give it more; empty when none would
+ */
+record Outlook(
+    ResyncDecision.Rule rule,
+    long missedBytes,
+    long leftBytes,
+    long leftSeconds,
+    double leftShare,
+    String setting) {
+
+  /** As {@code leftSeconds}: nothing is being written, and no time limit applies. */
+  static final long UNLIMITED = -1;
+
+  private static final double AT_RISK_SHARE = 0.5;
+
+  // Well above the other, because the free space on a volume goes up and down.
+  private static final double SAFE_AGAIN_SHARE = 0.75;
+
+  /** Stored by name in the {@link ReplicasFile}: never rename one. */
+  enum State {
+    /** It would get a partial resync. */
+    RESUMABLE,
+    /** The same, but more than half of its allowance is used. */
+    AT_RISK,
+    /** It would get a full sync. */
+    LOST
+  }
+
+  /**
+   * The outlook of a replica.
+   *
+   * @param onDisk of its offset in the AOF; null when that is not on disk
+   * @param backlogBytes {@code repl-backlog-size}
+   * @param bytesPerSecond how fast the stream grows
+   */
+  static Outlook of(
+      AbsentReplica replica,
+      ResyncSources sources,
+      @Nullable Headroom onDisk,
+      long backlogBytes,
+      double bytesPerSecond) {
+    long offset = replica.offset();
+    long missed = Math.max(0, sources.end() - offset);
+    ResyncDecision decision =
+        ResyncPolicy.decide(new ResyncRequest("", replica.id(), offset, true, sources));
+    if (decision.outcome() == ResyncDecision.Outcome.FULL) {
+      return new Outlook(decision.rule(), missed, 0, 0, 0, decision.setting());
+    }
+    OffsetRange backlog = sources.backlog();
+    long memoryBytes = backlog != null && backlog.serves(offset) ? backlogBytes : 0;
+    Headroom memory = Headroom.within(memoryBytes, missed, ResyncPolicy.BACKLOG_SETTING);
+    OffsetRange log = sources.log();
+    // The AOF may not have reached the offset yet, but it will.
+    Headroom disk =
+        onDisk == null || log == null || offset < log.start()
+            ? memory
+            : onDisk.limitedBy(
+                Headroom.within(
+                    ResyncPolicy.allowedGap(sources), missed, ResyncPolicy.GAP_SETTING));
+    // It can resume for as long as either source has its offset.
+    double seconds = Math.max(seconds(memory, bytesPerSecond), seconds(disk, bytesPerSecond));
+    return new Outlook(
+        decision.rule(),
+        missed,
+        Math.max(memory.bytes(), disk.bytes()),
+        Double.isInfinite(seconds) ? UNLIMITED : (long) seconds,
+        Math.max(memory.bytesShare(), Math.min(disk.bytesShare(), disk.millisShare())),
+        disk.millisShare() < disk.bytesShare()
+            ? ResyncPolicy.RETENTION_TIME_SETTING
+            : disk.setting());
+  }
+
+  private static double seconds(Headroom headroom, double bytesPerSecond) {
+    double byBytes = headroom.bytes() == 0 ? 0 : headroom.bytes() / bytesPerSecond;
+    return headroom.windowMillis() == Long.MAX_VALUE
+        ? byBytes
+        : Math.min(byBytes, headroom.millis() / 1000.0);
+  }
+
+  State state() {
+    if (rule != ResyncDecision.Rule.IN_BACKLOG && rule != ResyncDecision.Rule.IN_LOG) {
+      return State.LOST;
+    }
+    return leftShare < AT_RISK_SHARE ? State.AT_RISK : State.RESUMABLE;
+  }
+
+  /** The state to report after {@code reported}, which does not flap at the threshold. */
+  State stateAfter(State reported) {
+    State now = state();
+    boolean isBarelySafe = now == State.RESUMABLE && leftShare < SAFE_AGAIN_SHARE;
+    return isBarelySafe && reported != State.RESUMABLE ? State.AT_RISK : now;
+  }
+}

@@ -1,0 +1,120 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.WholeFile;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.config.ReplicaOf;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The file next to the AOF directory that carries the positions of replicas across a restart. It
+ * exists only while a replica is known, and nothing but reports depends on it.
+ *
+ * <pre>
+ * millrace-replicas 1 master|replica
+ * host port replication-id offset sent-offset since-millis reported      one line per replica
+ * </pre>
+ *
+ * <p>Any thread but the executor.
+ */
+final class ReplicasFile {
+  private static final String HEADER = "millrace-replicas 1 ";
+  private static final String OF_MASTER = HEADER + "master";
+  private static final String OF_REPLICA = HEADER + "replica";
+  private static final int FIELDS = 7;
+  private static final int BYTES_MAX = 4 << 20;
+
+  /**
+   * What the file holds.
+   *
+   * @param ofMaster whether these replicas followed this server as a master, or as a replica
+   */
+  record Content(boolean ofMaster, List<AbsentReplica> replicas) {}
+
+  private final Path file;
+  private boolean closed;
+
+  ReplicasFile(Path logDirectory) {
+    this.file = logDirectory.resolveSibling(logDirectory.getFileName() + ".replicas");
+  }
+
+  Path path() {
+    return file;
+  }
+
+  /**
+   * What was written last; no replicas when there is no file.
+   *
+   * @throws IOException also when it is corrupt
+   */
+  Content read() throws IOException {
+    if (!Files.exists(file)) {
+      return new Content(false, List.of());
+    }
+    List<String> lines;
+    try (InputStream in = Files.newInputStream(file)) {
+      lines = new String(in.readNBytes(BYTES_MAX), StandardCharsets.ISO_8859_1).lines().toList();
+    }
+    String header = lines.isEmpty() ? "" : lines.getFirst();
+    if (!header.equals(OF_MASTER) && !header.equals(OF_REPLICA)) {
+      throw new IOException("its first line is not a known header");
+    }
+    List<AbsentReplica> replicas = new ArrayList<>();
+    for (int i = 1; i < lines.size(); i++) {
+      try {
+        replicas.add(parse(lines.get(i)));
+      } catch (IllegalArgumentException e) {
+        throw new IOException("line " + (i + 1) + " is corrupt", e);
+      }
+    }
+    return new Content(header.equals(OF_MASTER), replicas);
+  }
+
+  private static AbsentReplica parse(String line) {
+    String[] fields = line.split(" ", -1);
+    if (fields.length != FIELDS) {
+      throw new IllegalArgumentException(fields.length + " fields");
+    }
+    return new AbsentReplica(
+        new ReplicaOf(Replica.printable(fields[0]), Integer.parseInt(fields[1])),
+        ReplicationId.parse(fields[2]),
+        Long.parseLong(fields[3]),
+        Long.parseLong(fields[4]),
+        Long.parseLong(fields[5]),
+        Outlook.State.valueOf(fields[6]));
+  }
+
+  /** Replaces the content atomically; does nothing after {@link #writeLast}. */
+  synchronized void write(Content content) throws IOException {
+    if (closed) {
+      return;
+    }
+    if (content.replicas().isEmpty()) {
+      Files.deleteIfExists(file);
+      return;
+    }
+    StringBuilder text = new StringBuilder(content.ofMaster() ? OF_MASTER : OF_REPLICA);
+    for (AbsentReplica each : content.replicas()) {
+      text.append('\n').append(each.address().host()).append(' ').append(each.address().port());
+      text.append(' ').append(each.id()).append(' ').append(each.offset());
+      text.append(' ').append(each.sentOffset()).append(' ').append(each.sinceMillis());
+      text.append(' ').append(each.reported());
+    }
+    byte[] bytes = text.append('\n').toString().getBytes(StandardCharsets.ISO_8859_1);
+    WholeFile.write(file, file.resolveSibling(file.getFileName() + ".tmp"), bytes);
+  }
+
+  /** Writes for the last time, so that an older write that is still queued cannot follow. */
+  synchronized void writeLast(Content content) throws IOException {
+    try {
+      write(content);
+    } finally {
+      closed = true;
+    }
+  }
+}

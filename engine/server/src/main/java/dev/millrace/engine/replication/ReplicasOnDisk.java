@@ -1,0 +1,131 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.FileTrouble;
+import dev.millrace.engine.admin.OffExecutor;
+import dev.millrace.engine.statefile.StateFileWriter;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@link ReplicasFile} up to date, by another thread. It lists the connected replicas
+ * too, because a crash makes them absent without notice. A replica's arrival or departure is
+ * written at once, its progress once a second.
+ *
+ * <p>Owned by: executor thread; {@link #read} before it starts, {@link #close} after it has ended.
+ */
+final class ReplicasOnDisk {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicasOnDisk.class);
+  private static final long PROGRESS_MILLIS = 1000;
+
+  private final ReplicasFile file;
+  private final OffExecutor thread;
+  private final LongSupplier clockMillis;
+  private final StateFileWriter writer;
+
+  private boolean ofMaster;
+  private List<AbsentReplica> absent = List.of();
+  // Without the times, which change while nothing else does.
+  private List<AbsentReplica> connected = List.of();
+  private long changedMillis;
+  private boolean isFailing;
+
+  ReplicasOnDisk(ReplicasFile file, OffExecutor thread, LongSupplier clockMillis) {
+    this.file = file;
+    this.thread = thread;
+    this.clockMillis = clockMillis;
+    this.writer = new StateFileWriter(this::write, clockMillis, this::report);
+  }
+
+  /** What the last start left. A file that cannot be read does not keep a server from starting. */
+  ReplicasFile.Content read() {
+    try {
+      ReplicasFile.Content found = file.read();
+      ofMaster = found.ofMaster();
+      absent = found.replicas();
+      return found;
+    } catch (IOException e) {
+      LOG.warn(
+          "Ignoring {}, so replicas that were absent before this start are not listed: {}",
+          file.path(),
+          FileTrouble.of(e));
+      long _ = writer.changed();
+      return new ReplicasFile.Content(false, List.of());
+    }
+  }
+
+  /** The file was not read, and may be left from an earlier start. */
+  void replaceUnread() {
+    long _ = writer.changed();
+  }
+
+  /** Begins a write if one is due for the replicas as they are now. */
+  void update(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
+    boolean isProgressDue = Math.abs(clockMillis.getAsLong() - changedMillis) >= PROGRESS_MILLIS;
+    take(isMaster, absentNow, connectedNow, isProgressDue);
+    writer.writeIfDue();
+  }
+
+  /** Writes what is not written yet, on the calling thread. */
+  void close(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
+    take(isMaster, absentNow, connectedNow, true);
+    if (!writer.isSaved(writer.changes())) {
+      try {
+        file.writeLast(content());
+      } catch (IOException e) {
+        report(FileTrouble.of(e));
+      }
+    }
+  }
+
+  private void take(
+      boolean isMaster,
+      List<AbsentReplica> absentNow,
+      List<AbsentReplica> connectedNow,
+      boolean withProgress) {
+    List<AbsentReplica> timeless = connectedNow.stream().map(each -> each.afterCrash(0)).toList();
+    boolean isChanged =
+        !absentNow.equals(absent)
+            || timeless.size() != connected.size()
+            || (isMaster != ofMaster && !(absent.isEmpty() && connected.isEmpty()))
+            || (withProgress && !timeless.equals(connected));
+    if (isChanged) {
+      ofMaster = isMaster;
+      absent = List.copyOf(absentNow);
+      connected = timeless;
+      changedMillis = clockMillis.getAsLong();
+      long _ = writer.changed();
+    }
+  }
+
+  private ReplicasFile.Content content() {
+    List<AbsentReplica> all = new ArrayList<>(absent);
+    connected.forEach(each -> all.add(each.afterCrash(changedMillis)));
+    return new ReplicasFile.Content(ofMaster, all);
+  }
+
+  private void write(Consumer<@Nullable String> then) {
+    ReplicasFile.Content content = content();
+    thread.run(
+        () -> {
+          file.write(content);
+          return content;
+        },
+        (_, failure) -> then.accept(failure == null ? null : FileTrouble.of(failure)));
+  }
+
+  private void report(@Nullable String failure) {
+    if (failure != null && !isFailing) {
+      LOG.warn(
+          "Cannot save the positions of replicas to {}; a restart would list them as they were: {}",
+          file.path(),
+          failure);
+    }
+    isFailing = failure != null;
+  }
+}

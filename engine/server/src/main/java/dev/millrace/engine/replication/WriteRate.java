@@ -1,0 +1,53 @@
+package dev.millrace.engine.replication;
+
+/**
+ * How fast the replication stream grows: the higher of its averages over the last five seconds and
+ * the last minute, so that a write peak counts at once and a short pause does not.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class WriteRate {
+  private static final int SHORT_SECONDS = 5;
+  private static final int LONG_SECONDS = 60;
+  private static final int SAMPLES = LONG_SECONDS + 1;
+  private static final long SECOND_MILLIS = 1000;
+
+  private final long[] offsets = new long[SAMPLES];
+  private final long[] millis = new long[SAMPLES];
+  private long count;
+
+  /** Notes where the stream ends; takes one sample per second, however often it is called. */
+  void sample(long offset, long nowMillis) {
+    if (count > 0 && (offset < offsets[back(0)] || nowMillis < millis[back(0)])) {
+      restart();
+    }
+    if (count == 0 || nowMillis - millis[back(0)] >= SECOND_MILLIS) {
+      count++;
+      offsets[back(0)] = offset;
+      millis[back(0)] = nowMillis;
+    }
+  }
+
+  /** Forgets the samples: the offsets that follow may belong to another stream. */
+  void restart() {
+    count = 0;
+  }
+
+  /** The rate up to now, when the stream ends at {@code offset}. */
+  double bytesPerSecond(long offset, long nowMillis) {
+    return count == 0
+        ? 0
+        : Math.max(
+            average(SHORT_SECONDS, offset, nowMillis), average(LONG_SECONDS, offset, nowMillis));
+  }
+
+  private double average(int seconds, long offset, long nowMillis) {
+    int first = back(Math.min(seconds, count - 1));
+    long elapsedMillis = Math.max(SECOND_MILLIS, nowMillis - millis[first]);
+    return (double) Math.max(0, offset - offsets[first]) * SECOND_MILLIS / elapsedMillis;
+  }
+
+  private int back(long samples) {
+    return (int) ((count - 1 - samples) % SAMPLES);
+  }
+}

@@ -1,0 +1,96 @@
+package dev.millrace.engine.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.aof.Headroom;
+import dev.millrace.aof.ResyncDecision.Rule;
+import dev.millrace.aof.ResyncSources;
+import dev.millrace.aof.RetentionLimit;
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.replication.Outlook.State;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** A stream of 10,000 bytes: the last 100 in memory, and those from 2,000 on in the AOF. */
+class OutlookTest {
+  private static final SplittableRandom RANDOM = new SplittableRandom(1);
+  private static final ReplicationId ID = ReplicationId.random(RANDOM);
+  private static final String SIZE = "aof-retention-size";
+
+  private ReplicationHistory history = ReplicationHistory.startingWith(ID);
+  private int gapPercent;
+  private double bytesPerSecond = 10;
+
+  private Outlook at(long offset, @Nullable Headroom onDisk) {
+    return Outlook.of(
+        new AbsentReplica(new ReplicaOf("r", 1), ID, offset, offset, 0, State.RESUMABLE),
+        new ResyncSources(
+            history,
+            10_000,
+            new OffsetRange(9_900, 10_000),
+            new OffsetRange(2_000, 9_990),
+            RetentionLimit.SIZE,
+            1_000,
+            gapPercent),
+        onDisk,
+        100,
+        bytesPerSecond);
+  }
+
+  private Outlook missing(long bytes) {
+    return at(10_000 - bytes, Headroom.within(8_000, bytes, SIZE));
+  }
+
+  @Test
+  void theTimeLeftShouldBeTheBytesLeftAtThePresentRate() {
+    assertThat(missing(2_000)).isEqualTo(new Outlook(Rule.IN_LOG, 2_000, 6_000, 600, 0.75, SIZE));
+    bytesPerSecond = 0;
+    assertThat(missing(2_000).leftSeconds()).isEqualTo(Outlook.UNLIMITED);
+    assertThat(missing(8_000).leftSeconds()).isZero();
+  }
+
+  @Test
+  void aReplicaShouldBeAtRiskPastHalfOfItsAllowanceAndLostBeforeTheAof() {
+    assertThat(missing(4_000).state()).isEqualTo(State.RESUMABLE);
+    assertThat(missing(4_001).state()).isEqualTo(State.AT_RISK);
+    assertThat(missing(8_000).state()).isEqualTo(State.AT_RISK);
+    assertThat(missing(8_001)).isEqualTo(new Outlook(Rule.BEFORE_LOG, 8_001, 0, 0, 0, SIZE));
+    assertThat(missing(8_001).state()).isEqualTo(State.LOST);
+  }
+
+  @Test
+  void aWarningShouldBeRepeatedOnlyAfterTheReplicaWasClearlySafe() {
+    assertThat(missing(3_000).stateAfter(State.RESUMABLE)).isEqualTo(State.RESUMABLE);
+    assertThat(missing(3_000).stateAfter(State.AT_RISK)).isEqualTo(State.AT_RISK);
+    assertThat(missing(1_000).stateAfter(State.AT_RISK)).isEqualTo(State.RESUMABLE);
+  }
+
+  @Test
+  void theTightestLimitShouldBeNamed() {
+    assertThat(at(9_000, new Headroom(7_000, 8_000, SIZE, 15_000, 60_000)))
+        .isEqualTo(new Outlook(Rule.IN_LOG, 1_000, 7_000, 15, 0.25, "aof-retention-time"));
+    gapPercent = 200;
+    assertThat(missing(1_500))
+        .isEqualTo(new Outlook(Rule.IN_LOG, 1_500, 500, 50, 0.25, "repl-log-max-gap-percent"));
+    assertThat(missing(2_001).rule()).isEqualTo(Rule.GAP_TOO_COSTLY);
+  }
+
+  @Test
+  void whatIsInTheBacklogShouldOutlastTheLimitsOfTheAof() {
+    assertThat(at(9_980, null))
+        .isEqualTo(new Outlook(Rule.IN_BACKLOG, 20, 80, 8, 0.8, "repl-backlog-size"));
+    assertThat(at(9_980, new Headroom(0, 0, SIZE, 0, 1_000)))
+        .isEqualTo(new Outlook(Rule.IN_BACKLOG, 20, 80, 8, 0.8, SIZE));
+  }
+
+  @Test
+  void aReplicaThatHasWritesWhichACrashLostShouldBeLost() {
+    history = history.fork(ReplicationId.random(RANDOM), 9_000);
+    assertThat(missing(1_000).state()).isEqualTo(State.RESUMABLE);
+    assertThat(missing(999).state()).isEqualTo(State.LOST);
+  }
+}

@@ -1,0 +1,132 @@
+package dev.millrace.engine.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.protocol.DroppedReplies;
+import dev.millrace.engine.protocol.ReplyPool;
+import dev.millrace.engine.protocol.ReplyWriter;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Which replicas count as absent, as they come and go. */
+class ReplicasTest {
+  private static final ReplicationId ID = ReplicationId.parse("a".repeat(40));
+  private static final ReplicationId FOREIGN = ReplicationId.parse("b".repeat(40));
+
+  private final ReplyPool pool = new ReplyPool();
+  private final Replicas replicas = new Replicas();
+  private long nowMillis;
+
+  @AfterEach
+  void close() {
+    pool.close();
+  }
+
+  private Replica asks(String host, int port, @Nullable ReplicationId id, long offset) {
+    Replica replica =
+        replicas.of(new Client(1, null, new ReplyWriter(pool, new DroppedReplies()), 0));
+    replica.announcedAddress(host);
+    replica.listeningPort(port);
+    replicas.returns(replica, id, offset, nowMillis);
+    replica.follows(ID);
+    replicas.attach(replica);
+    replica.state(Replica.State.ONLINE);
+    return replica;
+  }
+
+  private Replica resumes(String host, int port, long offset) {
+    Replica replica = asks(host, port, ID, offset);
+    replica.acknowledged(offset, -1, nowMillis);
+    return replica;
+  }
+
+  private Replica syncs(String host, int port, long offset) {
+    Replica replica = asks(host, port, null, -1);
+    replica.acknowledged(offset, -1, nowMillis);
+    return replica;
+  }
+
+  private List<String> absent() {
+    return replicas.absent().all().stream()
+        .map(each -> each.address().text() + "@" + each.offset())
+        .toList();
+  }
+
+  @Test
+  void aReplicaShouldBeAbsentFromItsDepartureUntilItReturnsEvenWithoutData() {
+    replicas.detach(syncs("a", 1, 10));
+    replicas.detach(syncs("b", 1, 10));
+    assertThat(absent()).containsExactly("a:1@10", "b:1@10");
+    resumes("b", 1, 10);
+    assertThat(absent()).containsExactly("a:1@10");
+    asks("a", 1, null, -1);
+    assertThat(absent()).isEmpty();
+  }
+
+  @Test
+  void aToolWithoutAPortOrAReplicaThatNeverLoadedItsBaseShouldLeaveNoEntryAndTakeNone() {
+    replicas.detach(syncs("a", 1, 10));
+    replicas.detach(resumes("tool", 0, 10));
+    replicas.detach(asks("b", 1, null, -1));
+    assertThat(absent()).containsExactly("a:1@10");
+  }
+
+  @Test
+  void aReplicaUnderANewAddressShouldBeRecognizedByItsPositionAndPreferablyItsPort() {
+    replicas.detach(syncs("a", 1, 10));
+    replicas.detach(syncs("b", 2, 10));
+    asks("stranger", 2, FOREIGN, 10);
+    resumes("behind", 2, 9);
+    resumes("ahead", 2, 11);
+    assertThat(absent()).hasSize(2);
+    resumes("b-moved", 2, 10);
+    assertThat(absent()).containsExactly("a:1@10");
+    resumes("a-moved", 3, 10);
+    assertThat(absent()).isEmpty();
+  }
+
+  @Test
+  void aConnectionThatTimesOutAfterItsReplicaHasReturnedShouldLeaveNoEntry() {
+    replicas.detach(syncs("away", 1, 10));
+    Replica stale = syncs("a", 1, 10);
+    Replica staleOfMoved = syncs("b", 1, 20);
+    nowMillis += 10_000;
+    resumes("a", 1, 10);
+    resumes("b-moved", 1, 20);
+    replicas.detach(stale);
+    replicas.detach(staleOfMoved);
+    assertThat(absent()).containsExactly("away:1@10");
+  }
+
+  @Test
+  void aLiveReplicaShouldNotBeTakenForOneThatHasMoved() {
+    Replica recent = syncs("recent", 1, 10);
+    resumes("b", 1, 10);
+    Replica slow = syncs("slow", 1, 20);
+    nowMillis += 10_000;
+    resumes("c", 1, 20);
+    slow.acknowledged(30, -1, nowMillis);
+    replicas.detach(recent);
+    replicas.detach(slow);
+    assertThat(absent()).containsExactly("recent:1@10", "slow:1@30");
+  }
+
+  @Test
+  void l7_aFullListDropsALostReplicaFirstAndThenTheOldest() {
+    for (int port = 1; port <= AbsentReplicas.ENTRIES_MAX; port++) {
+      nowMillis++;
+      replicas.detach(syncs("a", port, 10));
+    }
+    replicas
+        .absent()
+        .update(each -> each.address().port() == 5 ? each.withReported(Outlook.State.LOST) : each);
+    replicas.detach(syncs("b", 1, 10));
+    assertThat(absent()).contains("a:1@10").doesNotContain("a:5@10");
+    replicas.detach(syncs("b", 2, 10));
+    assertThat(absent()).hasSize(AbsentReplicas.ENTRIES_MAX).doesNotContain("a:1@10");
+  }
+}
