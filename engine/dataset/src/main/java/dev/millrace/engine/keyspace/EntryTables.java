@@ -1,7 +1,9 @@
 package dev.millrace.engine.keyspace;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.EntryVisitor;
+import dev.millrace.engine.struct.Relocation;
 import dev.millrace.engine.struct.Walk;
 import java.util.random.RandomGenerator;
 
@@ -252,7 +254,46 @@ class EntryTables implements AutoCloseable {
 
   boolean rehashStep(int buckets) {
     boolean more = entries.isRehashing() && entries.rehashStep(buckets);
-    return (expiring.isRehashing() && expiring.rehashStep(buckets)) || more;
+    more |= expiring.rehashStep(buckets);
+    more |= withExpiringFields.rehashStep(buckets);
+    return ownExpiring.rehashStep(buckets) || more;
+  }
+
+  /**
+   * One step of a compaction: a bucket of one of the tables.
+   *
+   * @param relocation is offered each entry once, and calls {@link #moved} if it moves it
+   * @return whether more steps are needed
+   */
+  final boolean compact(CompactionCursor cursor, BlockMover mover, Relocation relocation) {
+    long at = cursor.position();
+    switch (cursor.part()) {
+      case 0 -> cursor.advance(compactEntries(at, mover, relocation));
+      case 1 -> cursor.advance(expiring.compact(at, mover, Relocation.NONE));
+      case 2 -> cursor.advance(withExpiringFields.compact(at, mover, Relocation.NONE));
+      case 3 -> cursor.advance(ownExpiring.compact(at, mover, Relocation.NONE));
+      default -> {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** As {@link Dict#compact}, for the table of all entries. */
+  long compactEntries(long position, BlockMover mover, Relocation relocation) {
+    return entries.compact(position, mover, relocation);
+  }
+
+  /** Follows an entry that a compaction has moved, in every table but that of all entries. */
+  final void moved(long old, long entry, EntryKeys keys) {
+    if (Entry.hasExpiry(entry)) {
+      long hash = keys.hash(entry);
+      expiring.moved(old, entry, hash);
+      ownExpiring.moved(old, entry, hash);
+    }
+    if (Entry.hasExpiringFields(entry)) {
+      withExpiringFields.moved(old, entry, keys.hash(entry));
+    }
   }
 
   /** Memory of the table of all keys alone. */

@@ -35,6 +35,7 @@ public final class Keyspace implements AutoCloseable {
   private final ActiveExpiry activeExpiry;
   private final ExpiryTurns expiryTurns;
   private final Eviction eviction;
+  private final ActiveDefrag defrag;
   private final Database[] databases;
   private final Database aside;
   private final @Nullable Slots slots;
@@ -84,6 +85,7 @@ public final class Keyspace implements AutoCloseable {
     this.activeExpiry = new ActiveExpiry(this);
     this.expiryTurns = new ExpiryTurns(this, activeExpiry);
     this.eviction = new Eviction(this);
+    this.defrag = new ActiveDefrag(this);
     this.aside = new Database(this, -1, new EntryTables(store, keys));
     this.databases = new Database[databases];
     boolean bySlots = hashing.tellsSlots();
@@ -339,6 +341,11 @@ public final class Keyspace implements AutoCloseable {
   /** How the deletion of expired entries nobody asked for gets its time. */
   public ExpiryTurns expiryTurns() {
     return expiryTurns;
+  }
+
+  /** What returns the memory of sparse slabs to the system. */
+  public ActiveDefrag defrag() {
+    return defrag;
   }
 
   /** Frees what waits to be freed, for at most about that long; returns whether more remains. */

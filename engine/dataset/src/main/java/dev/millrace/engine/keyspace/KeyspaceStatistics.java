@@ -13,6 +13,12 @@ public final class KeyspaceStatistics {
   long expireTimeCapReached;
   long expiryNanos;
   double expiredStaleFraction;
+  long defragHits;
+  long defragMisses;
+  long defragKeyHits;
+  long defragKeyMisses;
+  long defragNanos;
+  long currentDefragNanos;
 
   KeyspaceStatistics() {}
 
@@ -56,6 +62,36 @@ public final class KeyspaceStatistics {
     return expiredStaleFraction;
   }
 
+  /** active_defrag_hits: blocks that were moved. */
+  public long defragHits() {
+    return defragHits;
+  }
+
+  /** active_defrag_misses: blocks that were examined and left in place. */
+  public long defragMisses() {
+    return defragMisses;
+  }
+
+  /** active_defrag_key_hits: keys of which a block was moved. */
+  public long defragKeyHits() {
+    return defragKeyHits;
+  }
+
+  /** active_defrag_key_misses: keys that were examined and left in place. */
+  public long defragKeyMisses() {
+    return defragKeyMisses;
+  }
+
+  /** total_active_defrag_time, here in ns: elapsed time during which passes were running. */
+  public long defragNanos() {
+    return defragNanos;
+  }
+
+  /** current_active_defrag_time, here in ns: the same since it last started; 0 while it rests. */
+  public long currentDefragNanos() {
+    return currentDefragNanos;
+  }
+
   /** CONFIG RESETSTAT. */
   public void reset() {
     hits = 0;
@@ -66,5 +102,11 @@ public final class KeyspaceStatistics {
     expireTimeCapReached = 0;
     expiryNanos = 0;
     expiredStaleFraction = 0;
+    defragHits = 0;
+    defragMisses = 0;
+    defragKeyHits = 0;
+    defragKeyMisses = 0;
+    defragNanos = 0;
+    currentDefragNanos = 0;
   }
 }

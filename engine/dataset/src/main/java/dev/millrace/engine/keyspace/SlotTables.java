@@ -1,11 +1,13 @@
 package dev.millrace.engine.keyspace;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.DictWalks;
 import dev.millrace.engine.struct.EntryVisitor;
 import dev.millrace.engine.struct.PackedTable;
+import dev.millrace.engine.struct.Relocation;
 import dev.millrace.engine.struct.Walk;
 import java.util.BitSet;
 import java.util.random.RandomGenerator;
@@ -268,6 +270,23 @@ final class SlotTables extends EntryTables {
       dict.store(state);
     }
     return more || !rehashing.isEmpty();
+  }
+
+  /** The position is composed as the cursor of {@link #scan(long, EntryVisitor)} is. */
+  @Override
+  long compactEntries(long position, BlockMover mover, Relocation relocation) {
+    int slot = (int) position & SlotHashing.SLOTS - 1;
+    long state = state(states, slot);
+    if (Dict.isStored(state)) {
+      long next = takeUp(state).compact(position >>> SlotHashing.SLOT_BITS, mover, relocation);
+      dict.store(state);
+      packed[slot] = dict.packed();
+      if (next != 0) {
+        return next << SlotHashing.SLOT_BITS | slot;
+      }
+    }
+    // The inherited table is one empty bucket, but it too would keep a slab in use.
+    return slot + 1 < SlotHashing.SLOTS ? slot + 1 : super.compactEntries(0, mover, relocation);
   }
 
   @Override

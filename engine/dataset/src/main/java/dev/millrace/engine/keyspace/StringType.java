@@ -1,5 +1,6 @@
 package dev.millrace.engine.keyspace;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
@@ -47,5 +48,11 @@ final class StringType implements ValueType {
     long blob = memory.allocate(length);
     Memory.copy(Entry.valueAddress(from), blob, length);
     Memory.putLong(Entry.inlineAddress(to), blob);
+  }
+
+  @Override
+  public boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
+    mover.compactAt(Entry.inlineAddress(entry));
+    return false;
   }
 }

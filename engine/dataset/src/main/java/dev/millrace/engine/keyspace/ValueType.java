@@ -1,5 +1,6 @@
 package dev.millrace.engine.keyspace;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.struct.Dict;
 
 /**
@@ -51,6 +52,16 @@ public interface ValueType {
   default int expireSome(Database database, long entry, int effort) {
     return 0;
   }
+
+  /**
+   * One short step of a compaction: offers a few of the blocks that the value holds outside its
+   * entry for moving. The value stays the same for clients and for a snapshot, so nothing is
+   * announced by {@link Database#aboutToChange}.
+   *
+   * @param cursor where to go on; the step advances it
+   * @return whether more steps are needed
+   */
+  boolean compact(long entry, CompactionCursor cursor, BlockMover mover);
 
   /**
    * Gives a copy its own external memory.

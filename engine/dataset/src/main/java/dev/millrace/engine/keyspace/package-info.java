@@ -11,6 +11,10 @@
  * bucket, and before a command changes it; large collections go by buckets of their own (decision
  * 0010). In a cluster, database 0 has a table for each hash slot ({@code SlotTables}, decision
  * 0022).
+ *
+ * <p>{@code Compaction} moves entries and the blocks of values out of sparse slabs, between rounds,
+ * when {@code ActiveDefrag} finds waste. No address of an entry or a value is valid after the
+ * command that obtained it (decision 0029).
  */
 @NullMarked
 package dev.millrace.engine.keyspace;

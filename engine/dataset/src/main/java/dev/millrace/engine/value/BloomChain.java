@@ -1,5 +1,6 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.MurmurHash;
@@ -254,6 +255,11 @@ final class BloomChain {
     }
     putItems(chain, last, items(chain, last) + 1);
     putItems(chain, items(chain) + 1);
+  }
+
+  /** Offers a filter's bit array for moving. */
+  static void compactArray(long chain, int index, BlockMover mover) {
+    mover.compactAt(filter(chain, index) + ARRAY);
   }
 
   /** Frees a chain with its bit arrays. */

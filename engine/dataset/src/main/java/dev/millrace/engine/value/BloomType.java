@@ -1,7 +1,9 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.keyspace.CompactionCursor;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import java.io.IOException;
@@ -306,6 +308,18 @@ public final class BloomType implements StoredType {
     }
     memory.free(chain);
     return false;
+  }
+
+  @Override
+  public boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
+    long filter = cursor.position();
+    if (filter >= filters(entry)) {
+      mover.compactAt(Entry.inlineAddress(entry));
+      return false;
+    }
+    BloomChain.compactArray(chain(entry), (int) filter, mover);
+    cursor.advance(filter + 1);
+    return true;
   }
 
   @Override

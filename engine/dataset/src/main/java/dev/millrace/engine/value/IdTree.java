@@ -1,8 +1,10 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.EntryVisitor;
+import dev.millrace.engine.struct.Relocation;
 import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.struct.TreeCursor;
 
@@ -146,6 +148,13 @@ final class IdTree {
     }
     tree.store(state);
     return more;
+  }
+
+  /** As {@link Tree#compact}. */
+  long compact(long rank, BlockMover mover, Relocation blocks) {
+    long next = tree.compact(rank, mover, blocks);
+    tree.store(state);
+    return next;
   }
 
   private void stored(long before) {

@@ -1,12 +1,15 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.keyspace.CompactionCursor;
 import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.DictClear;
 import dev.millrace.engine.struct.DictWalks;
 import dev.millrace.engine.struct.EntryVisitor;
+import dev.millrace.engine.struct.Relocation;
 import dev.millrace.engine.struct.Walk;
 import java.util.random.RandomGenerator;
 
@@ -33,6 +36,9 @@ final class ItemTable {
 
   /** At most this many buckets are made beforehand for items that have only been promised. */
   private static final int RESERVED_MAX = 4096;
+
+  /** How many parts of a {@link CompactionCursor} the table has: its size, then its buckets. */
+  static final int COMPACTED_PARTS = 2;
 
   final Dict dict;
   private final SlabAllocator memory;
@@ -145,5 +151,14 @@ final class ItemTable {
     }
     clear.suspend(state);
     return true;
+  }
+
+  /** One step of the compaction of the open table, which must be stored afterwards. */
+  void compact(CompactionCursor cursor, BlockMover mover, Relocation items) {
+    if (cursor.part() > 0) {
+      cursor.advance(dict.compact(cursor.position(), mover, items));
+    } else if (!dict.fitStep(1)) {
+      cursor.advance(0);
+    }
   }
 }

@@ -1,7 +1,9 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.keyspace.CompactionCursor;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Element;
@@ -475,6 +477,16 @@ public final class ListType implements StoredType {
     background.load(state);
     boolean more = background.freeSome(effort);
     background.store(state);
+    return more;
+  }
+
+  @Override
+  public boolean compact(long entry, CompactionCursor at, BlockMover mover) {
+    long state = Entry.inlineAddress(entry);
+    background.load(state);
+    boolean more = background.compact(at.position() == 0, mover);
+    background.store(state);
+    at.advance(at.position() + 1);
     return more;
   }
 

@@ -1,8 +1,10 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.EntryVisitor;
+import dev.millrace.engine.struct.Relocation;
 import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.struct.TreeCursor;
 
@@ -88,6 +90,11 @@ final class NameTree {
     return tree.first(cursor) ? cursor.item() : 0;
   }
 
+  /** The block with that rank by name, or 0. */
+  long at(long rank) {
+    return tree.select(rank, cursor) ? cursor.item() : 0;
+  }
+
   /** The last block by name, or 0. */
   long last() {
     return tree.last(cursor) ? cursor.item() : 0;
@@ -126,6 +133,13 @@ final class NameTree {
     }
     tree.store(state);
     return more;
+  }
+
+  /** As {@link Tree#compact}. */
+  long compact(long rank, BlockMover mover, Relocation blocks) {
+    long next = tree.compact(rank, mover, blocks);
+    tree.store(state);
+    return next;
   }
 
   private void stored(long before) {

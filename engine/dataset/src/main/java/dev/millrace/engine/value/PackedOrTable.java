@@ -1,6 +1,10 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.keyspace.CompactionCursor;
+import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.struct.Relocation;
 
 /**
  * Hashes, sets and sorted sets as the keyspace sees them: a small one is {@link Packed}, a large
@@ -42,5 +46,23 @@ abstract class PackedOrTable implements StoredType {
   @Override
   public boolean isSavedInSlices(long entry) {
     return isTable(entry) && ItemTable.size(entry) > SAVED_AT_ONCE;
+  }
+
+  @Override
+  public boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
+    if (isTable(entry)) {
+      return compactTable(entry, cursor, mover);
+    }
+    mover.compactAt(Entry.inlineAddress(entry));
+    return false;
+  }
+
+  /** As {@link #compact}, for a large one. */
+  boolean compactTable(long entry, CompactionCursor cursor, BlockMover mover) {
+    ItemTable table = table();
+    table.open(entry);
+    table.compact(cursor, mover, Relocation.UNSHARED);
+    table.store(entry);
+    return cursor.part() < ItemTable.COMPACTED_PARTS;
   }
 }

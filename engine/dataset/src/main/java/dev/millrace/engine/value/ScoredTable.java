@@ -1,12 +1,15 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.keyspace.CompactionCursor;
 import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.DictWalks;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.EntryVisitor;
+import dev.millrace.engine.struct.Relocation;
 import dev.millrace.engine.struct.Tree;
 
 /**
@@ -39,6 +42,7 @@ final class ScoredTable {
   private final SlabAllocator memory;
   private final EntryVisitor removeFromDict = this::removeFromDict;
   private final EntryVisitor putInOrder = this::putInOrder;
+  private final Relocation relocation = this::relocate;
   private long last;
 
   ScoredTable(SlabAllocator memory, DictWalks walks) {
@@ -176,5 +180,28 @@ final class ScoredTable {
     tree.freeSome((long) effort * SLOTS_PER_NODE, NOTHING);
     tree.store(state);
     return true;
+  }
+
+  /**
+   * One step of the compaction of an entry's table; returns whether more are needed. Items are
+   * moved by way of the tree, because an item is found faster in the dict than in the tree.
+   */
+  boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
+    open(entry);
+    if (cursor.part() < ItemTable.COMPACTED_PARTS) {
+      items.compact(cursor, mover, Relocation.NONE);
+    } else {
+      cursor.advance(tree.compact(cursor.position(), mover, relocation));
+    }
+    store(entry);
+    return cursor.part() <= ItemTable.COMPACTED_PARTS;
+  }
+
+  private long relocate(long item, BlockMover mover) {
+    long moved = mover.compact(item);
+    if (moved != item) {
+      dict.moved(item, moved, ScoredItem.KEYS.hash(moved));
+    }
+    return moved;
   }
 }

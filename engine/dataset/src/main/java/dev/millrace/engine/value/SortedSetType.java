@@ -1,7 +1,9 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.keyspace.CompactionCursor;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.DictWalks;
@@ -431,6 +433,11 @@ public final class SortedSetType extends PackedOrTable {
   @Override
   public boolean freeSome(long entry, int effort) {
     return (isTable(entry) && table.freeSomeOfTree(entry, effort)) || super.freeSome(entry, effort);
+  }
+
+  @Override
+  boolean compactTable(long entry, CompactionCursor cursor, BlockMover mover) {
+    return table.compact(entry, cursor, mover);
   }
 
   @Override

@@ -5,7 +5,7 @@ import dev.millrace.engine.struct.Tree;
 
 /**
  * A consumer of a group: when it was last heard of, and what it has not acknowledged. One block;
- * its address names the consumer until it is deleted.
+ * its address names the consumer during a command.
  *
  * <pre>
  *   0 int length of the name   4 int where the name begins   8 long seen, Unix milliseconds

@@ -5,7 +5,7 @@ import dev.millrace.engine.struct.Tree;
 
 /**
  * A consumer group of a stream: how far it has read, what was read and not acknowledged, and its
- * consumers. One block; its address names the group until it is destroyed.
+ * consumers. One block; its address names the group during a command.
  *
  * <pre>
  *   0 int length of the name    4 int where the name begins

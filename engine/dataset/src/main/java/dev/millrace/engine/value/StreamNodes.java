@@ -20,7 +20,8 @@ import dev.millrace.engine.struct.Listpack;
  *   parts     how many elements the entry has before it, to walk backwards
  * </pre>
  *
- * <p>A deleted entry stays, marked, until its node is taken out whole. Owned by: executor thread.
+ * <p>A deleted entry stays, marked, until its node is taken out whole or, in a long stream, {@link
+ * #purge purged}. Owned by: executor thread.
  */
 final class StreamNodes {
   /** Bytes of the ID before the listpack. */
@@ -33,6 +34,11 @@ final class StreamNodes {
   static final long TEXT_BYTES_MAX = 1L << 30;
 
   private static final int ENTRY_HEAD = 3;
+
+  /** A stream of fewer nodes keeps its deleted entries, and so the very bytes that Redis has. */
+  private static final int PURGED_NODES_MIN = 64;
+
+  private static final int PURGED_ENTRIES_MIN = 4;
 
   private final SlabAllocator memory;
   private final EncodingLimits settings;
@@ -229,15 +235,68 @@ final class StreamNodes {
   /** Marks one entry of a node as deleted, or takes the node out when it was the last one in it. */
   void delete(long stream, long inNode, int flagsPosition) {
     of(stream);
-    long node = nodes.floor(IdTree.millisOf(inNode), IdTree.sequenceOf(inNode));
+    long millis = IdTree.millisOf(inNode);
+    long sequence = IdTree.sequenceOf(inNode);
+    long node = nodes.floor(millis, sequence);
     assert node == inNode : "a node that is not in its stream";
     if (entries(node) <= 1) {
       remove(stream, node);
     } else {
       mark(listpack(node), flagsPosition);
       recount(stream, node, 1);
+      if (StreamHead.nodes(stream) >= PURGED_NODES_MIN) {
+        purgeIfSparse(stream, nodes.floor(millis, sequence));
+      }
     }
     StreamHead.length(stream, StreamHead.length(stream) - 1);
+  }
+
+  /**
+   * Purges the node that {@link #nodes} answered last if a third of its entries are deleted. The
+   * last node is left alone, because its deleted entries count towards where the next one begins.
+   */
+  private void purgeIfSparse(long stream, long node) {
+    long lp = listpack(node);
+    long deleted = integer(lp, Listpack.next(lp, Listpack.first(lp)));
+    if (deleted >= PURGED_ENTRIES_MIN && 2 * deleted >= entries(node) && nodes.next() != 0) {
+      nodes.previous();
+      purge(lp);
+      resize(stream, node, Listpack.bytes(lp));
+    }
+  }
+
+  /**
+   * Removes the deleted entries from a listpack. The last entry stays even if it is deleted,
+   * because trimming by ID reads it: no command can tell a purged node from the original.
+   */
+  private void purge(long lp) {
+    int deletedPosition = Listpack.next(lp, Listpack.first(lp));
+    long deleted = integer(lp, deletedPosition);
+    int fieldsPosition = Listpack.next(lp, deletedPosition);
+    int firstEntry = fieldsPosition;
+    for (long i = integer(lp, fieldsPosition) + 2; i > 0; i--) {
+      firstEntry = Listpack.next(lp, firstEntry);
+    }
+    // From the end, so that the positions still to be visited stay as they are.
+    int entry = entryEndingAt(lp, Listpack.last(lp));
+    while (entry != firstEntry) {
+      int partsPosition = Listpack.previous(lp, entry);
+      entry = entryEndingAt(lp, partsPosition);
+      if ((integer(lp, entry) & DELETED) != 0) {
+        Listpack.remove(lp, entry, (int) integer(lp, partsPosition) + 1);
+        deleted--;
+      }
+    }
+    Listpack.replace(lp, deletedPosition, deleted);
+  }
+
+  /** The position of an entry's flags, from that of its last element. */
+  private int entryEndingAt(long lp, int partsPosition) {
+    int position = partsPosition;
+    for (long parts = integer(lp, partsPosition); parts > 0; parts--) {
+      position = Listpack.previous(lp, position);
+    }
+    return position;
   }
 
   /** Sets the deleted flag of an entry; the listpack keeps its length. */

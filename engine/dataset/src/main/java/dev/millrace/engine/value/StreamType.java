@@ -1,8 +1,10 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.keyspace.CompactionCursor;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.LazyFree;
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.EntryVisitor;
@@ -12,7 +14,7 @@ import java.io.IOException;
 /**
  * Streams: entries in nodes (see {@link StreamNodes}) in a tree by ID, and consumer groups (see
  * {@link StreamGroups}). The key's entry holds the address of the stream's {@link StreamHead},
- * which does not move and names the stream here.
+ * which moves only between commands and names the stream here.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,6 +30,7 @@ public final class StreamType implements StoredType {
   private final StreamGroups groups;
   private final StreamCursor cursor;
   private final StreamRdb rdb;
+  private final StreamCompaction compaction;
   private final EntryVisitor free;
 
   /** Streams in that memory, with nodes of the lengths the settings say. */
@@ -39,6 +42,7 @@ public final class StreamType implements StoredType {
     this.groups = new StreamGroups(memory);
     this.cursor = new StreamCursor(memory);
     this.rdb = new StreamRdb(memory, nodes, groups);
+    this.compaction = new StreamCompaction(memory);
     this.free = memory::free;
   }
 
@@ -260,6 +264,11 @@ public final class StreamType implements StoredType {
       }
     }
     return true;
+  }
+
+  @Override
+  public boolean compact(long entry, CompactionCursor at, BlockMover mover) {
+    return compaction.step(entry, at, mover);
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.millrace.engine.keyspace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import org.junit.jupiter.api.AfterEach;
@@ -60,6 +61,11 @@ class ValueTypeTest {
     @Override
     public void duplicate(long from, long to) {
       fill(Entry.inlineAddress(to), freeEffort(from));
+    }
+
+    @Override
+    public boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
+      return false;
     }
 
     void fill(long inline, long nodes) {

@@ -131,6 +131,17 @@ final class PreparedPages {
     return map(bytes);
   }
 
+  /** Has the other thread unmap what was prepared for tables that have not grown into it. */
+  void releaseTables() {
+    for (int i = 0; i < KEPT; i++) {
+      Mapping mapping = kept[i];
+      if (mapping != null && mapping.bytes > Pages.HUGE_PAGE_BYTES) {
+        kept[i] = null;
+        THREAD.execute(mapping::giveBack);
+      }
+    }
+  }
+
   /** Gives all back; when it returns nothing is left mapped, not even what was given up before. */
   void close() {
     for (int i = 0; i < KEPT; i++) {
@@ -171,9 +182,14 @@ final class PreparedPages {
 
   private static long map(long bytes) {
     long address = Pages.mapAligned(bytes, Pages.HUGE_PAGE_BYTES);
+    adviseHuge(address, bytes);
+    return address;
+  }
+
+  /** Asks for huge pages, unless they are switched off. */
+  static void adviseHuge(long address, long bytes) {
     if (HUGE_PAGES) {
       Pages.adviseHuge(address, bytes);
     }
-    return address;
   }
 }

@@ -203,12 +203,28 @@ public final class SlabAllocator implements AutoCloseable {
     }
   }
 
-  /**
-   * Whether active defragmentation gains by moving this block: its slab is emptier than the average
-   * of its class, and the class has a slab's worth of room elsewhere.
-   */
-  public boolean worthMoving(long address) {
-    return !LargeBlocks.isLarge(address) && slabs.worthMoving(address);
+  /** Bytes of {@link #reservedBytes()} that moving blocks could return to the system. */
+  public long reclaimableBytes() {
+    return slabs.reclaimableBytes();
+  }
+
+  /** Whether moving this block of a slab helps to empty the slab. */
+  boolean worthMoving(long block) {
+    return slabs.worthMoving(block);
+  }
+
+  /** Copies a block of a slab, spare room included, to one of the same size, and frees it. */
+  long move(long block) {
+    long usable = usableBytes(block);
+    long moved = allocate(usable);
+    Memory.rawCopy(block, moved, usable);
+    free(block);
+    return moved;
+  }
+
+  /** Gives back the memory that was {@link #prepare prepared} for tables and not taken. */
+  public void releasePrepared() {
+    prepared.releaseTables();
   }
 
   /**
@@ -234,13 +250,16 @@ public final class SlabAllocator implements AutoCloseable {
     return slabs.reservedBytes() + large.reservedBytes();
   }
 
-  /** Gives back the empty slabs and regions that are kept for a quick return. */
+  /**
+   * Gives back the empty slabs and regions that are kept for a quick return, and prepared tables.
+   */
   public void trim() {
     if (Memory.CHECKED) {
       checkedHeap().releaseQuarantine();
     }
     slabs.trim();
     large.trim();
+    releasePrepared();
   }
 
   /** Lets the next thread that allocates or frees become the owner. */

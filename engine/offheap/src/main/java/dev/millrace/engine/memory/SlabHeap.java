@@ -17,11 +17,12 @@ import java.util.Arrays;
  *                                 [colour * 64 bytes unused] [slab header, 64 bytes] [block] [block] ...
  *
  * chunk header:  0 int  free slabs, one bit each       8 long previous, 16 long next with a free slab
- *                                                     24 long previous, 32 long next of all
+ *                4 int  whether it has small pages   24 long previous, 32 long next of all
  * slab header:   0 int  size class    4 int  capacity, in blocks
  *                8 int  used blocks  12 int  blocks ever cut, from the front
  *               16 long first freed block (each freed block begins with the address of the next)
- *               24 long previous,    32 long next slab of the class with room
+ *               24 long previous,    32 long next slab of its list
+ *               40 int  the list that it is in while it has room
  * </pre>
  *
  * A block finds its slab's header by masking its address. The colour, taken from the slab's number,
@@ -32,6 +33,10 @@ import java.util.Arrays;
  * <p>An empty slab gives its memory back unless it is the only one of its class with room; an empty
  * chunk is unmapped unless it is the only one with room. Keeping one each stops a program that
  * frees and allocates one block in turn from mapping in turn.
+ *
+ * <p>A slab that {@link #worthMoving} has chosen is <em>draining</em>: it is in a second list of
+ * its class, from which nothing is allocated while another slab has room. A draining slab is taken
+ * back before a new one is opened, so a compaction that stops halfway costs no memory.
  *
  * <p>Owned by: the thread of its allocator.
  */
@@ -48,18 +53,25 @@ final class SlabHeap {
   private static final int FREED = 16;
   private static final int PREVIOUS = 24;
   private static final int NEXT = 32;
+  private static final int LIST = 40;
+
+  /** Added to a size class, the list of its draining slabs. */
+  private static final int DRAINING = SizeClass.COUNT;
 
   private static final int CHUNK_FREE = 0;
+  private static final int CHUNK_SMALL_PAGES = 4;
   private static final int CHUNK_PREVIOUS = 8;
   private static final int CHUNK_NEXT = 16;
   private static final int CHUNK_ALL_PREVIOUS = 24;
   private static final int CHUNK_ALL_NEXT = 32;
 
-  /** By size class: the header of the first slab with room, or 0. */
-  private final long[] withRoom = new long[SizeClass.COUNT];
+  /** By list: the header of the first slab with room, or 0. */
+  private final long[] withRoom = new long[DRAINING + SizeClass.COUNT];
 
   private final long[] usedBlocks = new long[SizeClass.COUNT];
   private final long[] capacityBlocks = new long[SizeClass.COUNT];
+  private final long[] drainingCapacityBlocks = new long[SizeClass.COUNT];
+  private final long[] slabsOfClass = new long[SizeClass.COUNT];
   private final PreparedPages prepared;
   private final SlabListener listener;
   private long chunksWithRoom;
@@ -84,7 +96,7 @@ final class SlabHeap {
   long allocate(int sizeClass) {
     long header = withRoom[sizeClass];
     if (header == 0) {
-      header = openSlab(sizeClass);
+      header = withRoom[DRAINING + sizeClass] == 0 ? openSlab(sizeClass) : takeBack(sizeClass);
     }
     long block = rawLong(header + FREED);
     if (block != 0) {
@@ -115,7 +127,7 @@ final class SlabHeap {
     if (used == rawInt(header + CAPACITY)) {
       link(header, sizeClass);
     }
-    if (used == 1 && hasNeighbour(header)) {
+    if (used == 1 && (hasNeighbour(header) || isDraining(header))) {
       closeSlab(header, sizeClass);
     }
   }
@@ -125,21 +137,64 @@ final class SlabHeap {
     return rawInt(headerOf(block) + SIZE_CLASS);
   }
 
+  /** Bytes of the slabs that would be empty if the blocks of each class were packed tightly. */
+  long reclaimableBytes() {
+    long reclaimable = 0;
+    for (int sizeClass = 1; sizeClass < SizeClass.COUNT; sizeClass++) {
+      long capacity = capacityBlocks[sizeClass];
+      if (capacity > 0) {
+        reclaimable += (capacity - usedBlocks[sizeClass]) * slabsOfClass[sizeClass] / capacity;
+      }
+    }
+    return reclaimable * SLAB_BYTES;
+  }
+
   /**
-   * Whether the block's slab is emptier than its class is on average, so that moving the block to
-   * another slab helps this one to become empty.
+   * Whether the block's slab is draining and another has room for the block. A sparse slab starts
+   * to drain here, if the slabs that stay can hold all blocks of the class: so one pass over the
+   * blocks empties every slab that it chooses, and moves no block in vain.
    */
   boolean worthMoving(long block) {
     long header = headerOf(block);
     int sizeClass = rawInt(header + SIZE_CLASS);
-    long first = withRoom[sizeClass];
+    if (!isDraining(header) && shouldDrain(header, sizeClass)) {
+      unlink(header, sizeClass);
+      link(header, DRAINING + sizeClass);
+      drainingCapacityBlocks[sizeClass] += rawInt(header + CAPACITY);
+    }
+    return isDraining(header) && withRoom[sizeClass] != 0;
+  }
+
+  private boolean shouldDrain(long header, int sizeClass) {
     long used = rawInt(header + USED);
     long capacity = rawInt(header + CAPACITY);
-    // A block that would come back into its own slab, or a class too full to gain a slab, is left.
-    return used < capacity
-        && header != first
-        && capacityBlocks[sizeClass] - usedBlocks[sizeClass] >= capacity
-        && used * capacityBlocks[sizeClass] <= usedBlocks[sizeClass] * capacity;
+    long spare =
+        capacityBlocks[sizeClass] - drainingCapacityBlocks[sizeClass] - usedBlocks[sizeClass];
+    // The first slab with room is the one that moved blocks are filling.
+    if (spare < capacity || header == withRoom[sizeClass]) {
+      return false;
+    }
+    return 2 * used <= capacity
+        || used * capacityBlocks[sizeClass] <= usedBlocks[sizeClass] * capacity;
+  }
+
+  private static boolean isDraining(long header) {
+    return rawInt(header + LIST) >= DRAINING;
+  }
+
+  /** Makes a draining slab one to allocate from again. */
+  private long takeBack(int sizeClass) {
+    long header = withRoom[DRAINING + sizeClass];
+    leaveList(header, sizeClass);
+    link(header, sizeClass);
+    return header;
+  }
+
+  private void leaveList(long header, int sizeClass) {
+    if (isDraining(header)) {
+      drainingCapacityBlocks[sizeClass] -= rawInt(header + CAPACITY);
+    }
+    unlink(header, rawInt(header + LIST));
   }
 
   /** Gives back the empty slabs and chunks kept for a quick return. */
@@ -176,6 +231,7 @@ final class SlabHeap {
     chunksWithRoom = 0;
     slabs = 0;
     Arrays.fill(withRoom, 0);
+    Arrays.fill(slabsOfClass, 0);
   }
 
   private static long headerOf(long block) {
@@ -199,6 +255,7 @@ final class SlabHeap {
     rawPutLong(header + FREED, 0);
     link(header, sizeClass);
     slabs++;
+    slabsOfClass[sizeClass]++;
     capacityBlocks[sizeClass] += capacity;
     if (Memory.CHECKED) {
       listener.opened(slab, header + HEADER_BYTES, blockBytes, capacity);
@@ -207,8 +264,9 @@ final class SlabHeap {
   }
 
   private void closeSlab(long header, int sizeClass) {
-    unlink(header, sizeClass);
+    leaveList(header, sizeClass);
     slabs--;
+    slabsOfClass[sizeClass]--;
     capacityBlocks[sizeClass] -= rawInt(header + CAPACITY);
     long slab = header & -SLAB_BYTES;
     long chunk = slab & -CHUNK_BYTES;
@@ -222,6 +280,7 @@ final class SlabHeap {
     if (free == ALL_FREE && !only) {
       unmapChunk(chunk);
     } else {
+      useSmallPages(chunk, true);
       // The first page of a chunk holds the chunk's header and must keep its bytes.
       long from = slab == chunk ? slab + Pages.PAGE_BYTES : slab;
       Pages.discard(from, slab + SLAB_BYTES - from);
@@ -250,8 +309,25 @@ final class SlabHeap {
     rawPutInt(chunk + CHUNK_FREE, free);
     if (free == 0) {
       unlinkChunk(chunk);
+      useSmallPages(chunk, false);
     }
     return chunk + index * SLAB_BYTES;
+  }
+
+  /**
+   * A chunk that has given slabs back has small pages until it is full again. Otherwise khugepaged
+   * would make a huge page of it in the background, and the empty slabs would be resident again.
+   */
+  private static void useSmallPages(long chunk, boolean small) {
+    if (small == (rawInt(chunk + CHUNK_SMALL_PAGES) != 0)) {
+      return;
+    }
+    rawPutInt(chunk + CHUNK_SMALL_PAGES, small ? 1 : 0);
+    if (small) {
+      Pages.adviseSmall(chunk, CHUNK_BYTES);
+    } else {
+      PreparedPages.adviseHuge(chunk, CHUNK_BYTES);
+    }
   }
 
   private void unmapChunk(long chunk) {
@@ -295,21 +371,22 @@ final class SlabHeap {
     return rawLong(header + PREVIOUS) != 0 || rawLong(header + NEXT) != 0;
   }
 
-  private void link(long header, int sizeClass) {
-    long first = withRoom[sizeClass];
+  private void link(long header, int list) {
+    long first = withRoom[list];
+    rawPutInt(header + LIST, list);
     rawPutLong(header + PREVIOUS, 0);
     rawPutLong(header + NEXT, first);
     if (first != 0) {
       rawPutLong(first + PREVIOUS, header);
     }
-    withRoom[sizeClass] = header;
+    withRoom[list] = header;
   }
 
-  private void unlink(long header, int sizeClass) {
+  private void unlink(long header, int list) {
     long previous = rawLong(header + PREVIOUS);
     long next = rawLong(header + NEXT);
     if (previous == 0) {
-      withRoom[sizeClass] = next;
+      withRoom[list] = next;
     } else {
       rawPutLong(previous + NEXT, next);
     }

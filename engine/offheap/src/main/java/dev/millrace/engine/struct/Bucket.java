@@ -1,5 +1,6 @@
 package dev.millrace.engine.struct;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
@@ -105,14 +106,14 @@ final class Bucket {
   }
 
   /**
-   * Loads the first word of each entry, all at once as far as the processor can; returns a mixture.
+   * Loads the first byte of each entry, all at once as far as the processor can; returns a mixture.
    */
   static long touchEntries(long head) {
     long mixture = 0;
     for (int i = 1; i <= slots(head); i++) {
       long slot = slot(head, i);
       if (slot != 0) {
-        mixture ^= Memory.getLong(slot & ADDRESS_MASK);
+        mixture ^= Memory.getByte(slot & ADDRESS_MASK);
       }
     }
     return mixture;
@@ -255,6 +256,27 @@ final class Bucket {
       }
     }
     return freed;
+  }
+
+  /** Offers the entries and the child buckets of a chain for moving; their order stays. */
+  static void relocate(long head, BlockMover mover, Relocation entries) {
+    long bucket = head;
+    while (true) {
+      int slots = slots(bucket);
+      for (int i = 1; i <= slots; i++) {
+        long slot = slot(bucket, i);
+        long entry = slot & ADDRESS_MASK;
+        long moved = slot == 0 ? 0 : entries.relocate(entry, mover);
+        if (moved != entry) {
+          Memory.putLong(bucket + ((long) i << 3), (slot & ~ADDRESS_MASK) | moved);
+        }
+      }
+      if (slots == SLOTS) {
+        return;
+      }
+      mover.compactAt(bucket + CHILD);
+      bucket = child(bucket);
+    }
   }
 
   private static long firstHole(long chained) {

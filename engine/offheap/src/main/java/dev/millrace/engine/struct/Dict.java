@@ -1,5 +1,6 @@
 package dev.millrace.engine.struct;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
@@ -175,6 +176,71 @@ public final class Dict extends DictTables implements AutoCloseable {
       walk.before(head);
     }
     Memory.putLong(slot, table.fingerprint(hash) | newEntry);
+  }
+
+  /**
+   * Follows an entry that was moved unchanged. A walk that is on emits nothing for it, and the old
+   * address is not read.
+   *
+   * @return whether the entry is in this dict
+   */
+  public boolean moved(long oldEntry, long newEntry, long hash) {
+    DictTable table = tableOf(hash);
+    long slot = Bucket.slotOfEntry(table.bucket(hash), oldEntry);
+    if (slot != 0) {
+      Memory.putLong(slot, table.fingerprint(hash) | newEntry);
+    }
+    return slot != 0;
+  }
+
+  /**
+   * One step of a compaction: offers one bucket's chain and entries for moving, and with the first
+   * bucket the tables. No entry changes its bucket, so scans and walks are not affected. Buckets
+   * are taken in address order, which is faster than a scan's; the price is that entries may be
+   * missed while the table shrinks.
+   *
+   * @param index 0 to begin, then what the last call returned
+   * @return the next index, 0 at the end
+   */
+  public long compact(long index, BlockMover mover, Relocation entries) {
+    if (index == 0) {
+      current.set(mover.compact(current.base), current.log2);
+      if (next != current) {
+        next.set(mover.compact(next.base), next.log2);
+      }
+    }
+    if (index >= moved) {
+      compactBucket(current, index, mover, entries);
+    }
+    if (next != current) {
+      compactBucket(next, index, mover, entries);
+    }
+    return index < Math.max(current.mask, next.mask) ? index + 1 : 0;
+  }
+
+  private void compactBucket(DictTable table, long index, BlockMover mover, Relocation entries) {
+    if (index < table.mask && entries != Relocation.NONE) {
+      touched = Bucket.touchEntries(table.bucketAt(index + 1));
+    }
+    if (index <= table.mask) {
+      Bucket.relocate(table.bucketAt(index), mover, entries);
+    }
+  }
+
+  /**
+   * One step towards a single table that fits the entries, for a dict that commands no longer
+   * change. It does nothing during a walk, because moving a bucket emits it.
+   *
+   * @return whether more steps are needed
+   */
+  public boolean fitStep(int buckets) {
+    if (walk != null) {
+      return false;
+    }
+    if (!rehashStep(buckets) && size < shrinkBelow) {
+      shrink();
+    }
+    return isRehashing();
   }
 
   /** Announces that an entry with this hash is about to be changed in place, moved or freed. */

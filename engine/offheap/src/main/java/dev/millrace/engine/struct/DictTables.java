@@ -134,7 +134,7 @@ abstract class DictTables extends DictSource {
     }
   }
 
-  private void shrink() {
+  final void shrink() {
     if (size == 0 && walk == null) {
       tryShrink(0);
       return;

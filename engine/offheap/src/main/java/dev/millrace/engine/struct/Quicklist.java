@@ -20,12 +20,13 @@ import dev.millrace.engine.memory.SlabAllocator;
  */
 public final class Quicklist extends QuicklistChain {
   /** Length of the block that {@link #store} fills. */
-  public static final int STATE_BYTES = 32;
+  public static final int STATE_BYTES = 40;
 
   static final int HEAD = 0;
   static final int TAIL = 8;
   static final int LENGTH = 16;
   static final int NODES = 24;
+  static final int BOOKMARK = 32;
 
   /** How large a node may be by {@code list-max-listpack-size} -1 to -5, its header included. */
   private static final int[] NODE_BYTES = {4096, 8192, 16384, 32768, 65536};
@@ -82,6 +83,7 @@ public final class Quicklist extends QuicklistChain {
     tail = 0;
     length = 0;
     nodes = 0;
+    bookmark = 0;
   }
 
   /** Turns to the list whose state is there. */
@@ -90,6 +92,7 @@ public final class Quicklist extends QuicklistChain {
     tail = Memory.getLong(state + TAIL);
     length = Memory.getLong(state + LENGTH);
     nodes = Memory.getLong(state + NODES);
+    bookmark = Memory.getLong(state + BOOKMARK);
   }
 
   /** Puts the state there; {@link #STATE_BYTES}. */
@@ -98,6 +101,7 @@ public final class Quicklist extends QuicklistChain {
     Memory.putLong(state + TAIL, tail);
     Memory.putLong(state + LENGTH, length);
     Memory.putLong(state + NODES, nodes);
+    Memory.putLong(state + BOOKMARK, bookmark);
   }
 
   /** The first node of the list whose state is there, or 0. */

@@ -1,5 +1,6 @@
 package dev.millrace.engine.struct;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
@@ -17,6 +18,12 @@ abstract class QuicklistChain {
   long head;
   long tail;
   long nodes;
+
+  /**
+   * The node at which a compaction goes on, or 0. It is part of the list's state and follows its
+   * node, because seeking a node by its number would take time in proportion to the list.
+   */
+  long bookmark;
 
   /** Nodes taken out of the list in use, chained by their next; 0: none. */
   private long detached;
@@ -63,11 +70,30 @@ abstract class QuicklistChain {
     return head != 0;
   }
 
+  /**
+   * One step of a compaction: offers one node for moving.
+   *
+   * @param first whether to begin at the head, or to go on behind the node of the last step
+   * @return whether more nodes follow
+   */
+  public boolean compact(boolean first, BlockMover mover) {
+    long node = first ? head : bookmark;
+    if (node != 0) {
+      bookmark = QuicklistNode.next(node);
+      if (mover.shouldMove(node)) {
+        moved(node, mover.move(node));
+      }
+    }
+    return bookmark != 0;
+  }
+
   // Nodes taken out and not freed yet
 
   final void detach(long first, long last, long count) {
     bridge(QuicklistNode.previous(first), QuicklistNode.next(last));
     nodes -= count;
+    // It may be among them.
+    bookmark = 0;
     QuicklistNode.next(last, detached);
     detached = first;
     detachedNodes += count;
@@ -99,6 +125,7 @@ abstract class QuicklistChain {
     Memory.putLong(state + Quicklist.TAIL, 0);
     Memory.putLong(state + Quicklist.LENGTH, 0);
     Memory.putLong(state + Quicklist.NODES, detachedNodes);
+    Memory.putLong(state + Quicklist.BOOKMARK, 0);
     detached = 0;
     detachedNodes = 0;
   }
@@ -150,7 +177,7 @@ abstract class QuicklistChain {
       return node;
     }
     QuicklistNode.gap(node, 0);
-    return needed <= usable ? node : moved(memory.reallocate(node, needed));
+    return needed <= usable ? node : moved(node, memory.reallocate(node, needed));
   }
 
   /** As {@link #reserve}, with room for more growth, up to a listpack of so many bytes. */
@@ -187,7 +214,8 @@ abstract class QuicklistChain {
 
   private long withRoom(long node, long needed, int bytesMax) {
     long most = QuicklistNode.HEADER_BYTES + (long) bytesMax;
-    return moved(memory.reallocate(node, Math.max(needed, Math.min(needed + needed / 4, most))));
+    return moved(
+        node, memory.reallocate(node, Math.max(needed, Math.min(needed + needed / 4, most))));
   }
 
   /** Gives back the room of a node that is half empty; returns the node, which may have moved. */
@@ -198,11 +226,14 @@ abstract class QuicklistChain {
       return node;
     }
     QuicklistNode.gap(node, 0);
-    return moved(memory.reallocate(node, needed));
+    return moved(node, memory.reallocate(node, needed));
   }
 
   /** Tells a node's neighbours where it is now. */
-  private long moved(long node) {
+  private long moved(long from, long node) {
+    if (bookmark == from) {
+      bookmark = node;
+    }
     long previous = QuicklistNode.previous(node);
     long next = QuicklistNode.next(node);
     bridge(previous, node);
@@ -232,6 +263,9 @@ abstract class QuicklistChain {
   }
 
   final void free(long node) {
+    if (bookmark == node) {
+      bookmark = QuicklistNode.next(node);
+    }
     bridge(QuicklistNode.previous(node), QuicklistNode.next(node));
     nodes--;
     memory.free(node);

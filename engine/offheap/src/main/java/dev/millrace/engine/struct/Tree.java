@@ -1,5 +1,6 @@
 package dev.millrace.engine.struct;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
@@ -60,6 +61,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   private static final EntryVisitor NO_VISITOR = item -> {};
+  private static final int COMPACTED_PER_STEP = 8;
 
   private final ItemTarget sought;
 
@@ -268,6 +270,37 @@ public final class Tree extends TreeNodes implements AutoCloseable {
       long leaf = descendToRank(size - 1);
       cursor.set(leaf, indexOfRank + 1, size);
     }
+  }
+
+  /**
+   * One step of a compaction: offers a few items for moving, and with the first items of a node
+   * that node. Items may be missed when lower ranks are removed between the steps.
+   *
+   * @param rank 0 to begin, then what the last call returned
+   * @return the next rank, 0 at the end
+   */
+  public long compact(long rank, BlockMover mover, Relocation items) {
+    if (rank >= size) {
+      return 0;
+    }
+    long leaf = descendToRank(rank);
+    int first = indexOfRank;
+    if (first < COMPACTED_PER_STEP) {
+      leaf = compactPath(leaf, mover);
+    }
+    int end = TreeNode.count(leaf);
+    if (items != Relocation.NONE) {
+      end = Math.min(end, first + COMPACTED_PER_STEP);
+      for (int i = first; i < end; i++) {
+        long slot = TreeNode.leafSlot(leaf, i);
+        TreeNode.item(slot, items.relocate(TreeNode.item(slot), mover));
+      }
+      if (first == 0) {
+        firstChanged(leaf);
+      }
+    }
+    long nextRank = rank + end - first;
+    return nextRank < size ? nextRank : 0;
   }
 
   /** Bytes of the nodes, as the allocator accounts for them; items not included. */

@@ -126,6 +126,10 @@ final class TreeNode {
     return Memory.getLong(innerSlot(inner, index) + CHILD);
   }
 
+  static void child(long inner, int index, long child) {
+    Memory.putLong(innerSlot(inner, index) + CHILD, child);
+  }
+
   static long below(long inner, int index) {
     return Memory.getLong(innerSlot(inner, index) + BELOW);
   }

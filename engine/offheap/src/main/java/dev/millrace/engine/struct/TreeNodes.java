@@ -1,5 +1,6 @@
 package dev.millrace.engine.struct;
 
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
@@ -365,6 +366,39 @@ abstract class TreeNodes {
       nodeBytes -= SlabAllocator.accountedBytes(TreeNode.innerBytes());
     }
     memory.free(node);
+  }
+
+  /**
+   * Offers the leaf at the end of the kept path for moving, and the inner nodes whose first leaf it
+   * is. The path follows them.
+   *
+   * @return the leaf's address, old or new
+   */
+  final long compactPath(long leaf, BlockMover mover) {
+    long moved = mover.compact(leaf);
+    if (moved != leaf) {
+      setNode(height, moved);
+      if (TreeNode.previous(moved) != 0) {
+        TreeNode.next(TreeNode.previous(moved), moved);
+      }
+      if (TreeNode.next(moved) != 0) {
+        TreeNode.previous(TreeNode.next(moved), moved);
+      }
+    }
+    for (int level = height - 1; level >= 0 && indexes[level] == 0; level--) {
+      path[level] = mover.compact(path[level]);
+      setNode(level, path[level]);
+    }
+    return moved;
+  }
+
+  /** Writes the address of the kept path's node at a level into its parent. */
+  private void setNode(int level, long node) {
+    if (level == 0) {
+      root = node;
+    } else {
+      TreeNode.child(path[level - 1], indexes[level - 1], node);
+    }
   }
 
   /** Frees the last leaf, and what is above it when that is empty then; returns its slots. */

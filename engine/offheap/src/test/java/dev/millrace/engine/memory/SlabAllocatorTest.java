@@ -130,31 +130,4 @@ class SlabAllocatorTest {
       assertThat(allocator.reservedBytes()).isZero();
     }
   }
-
-  @Test
-  void shouldMarkBlocksOfSparseSlabsAsWorthMovingUntilNoneIsLeft() {
-    SplittableRandom random = new SplittableRandom(7);
-    try (SlabAllocator allocator = new SlabAllocator()) {
-      List<Long> kept = new ArrayList<>();
-      List<Long> dropped = new ArrayList<>();
-      for (int i = 0; i < 60_000; i++) {
-        (random.nextInt(8) == 0 ? kept : dropped).add(allocator.allocate(200));
-      }
-      dropped.forEach(allocator::free);
-      allocator.trim();
-      long sparse = allocator.reservedBytes();
-      for (int pass = 0; pass < 4; pass++) {
-        for (int i = 0; i < kept.size(); i++) {
-          if (allocator.worthMoving(kept.get(i))) {
-            long moved = allocator.allocate(200);
-            Memory.copy(kept.get(i), moved, 8);
-            allocator.free(kept.set(i, moved));
-          }
-        }
-      }
-      allocator.trim();
-      assertThat(allocator.reservedBytes()).isLessThan(sparse / 3);
-      kept.forEach(allocator::free);
-    }
-  }
 }

@@ -174,8 +174,8 @@ public final class MemoryCommands implements CommandGroup {
               + InfoWriter.human(memory.reservedBytes())
               + " for "
               + InfoWriter.human(memory.datasetBytes())
-              + " of data: slabs are partly empty after deletions. MEMORY PURGE releases the empty"
-              + " ones.\n";
+              + " of data: slabs are partly empty after deletions. Active defragmentation"
+              + " compacts them; see activedefrag and the active-defrag-* directives.\n";
     } else {
       text = "No memory problems detected.\n";
     }

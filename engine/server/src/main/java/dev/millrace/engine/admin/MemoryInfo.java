@@ -28,7 +28,7 @@ public record MemoryInfo(
     long resident = memory.residentBytes();
     long overhead = used - memory.datasetBytes() + keyspace.tableBytes();
     long dataset = Math.max(0, used - overhead);
-    long allocated = memory.datasetBytes();
+    long allocated = memory.allocatedBytes();
     long reserved = memory.reservedBytes();
     out.memory("used_memory", used);
     out.memory("used_memory_rss", resident);
@@ -62,7 +62,7 @@ public record MemoryInfo(
     out.field("mem_aof_buffer", 0);
     out.field("mem_java_heap", memory.heapBytes());
     out.field("mem_allocator", "slab");
-    out.field("active_defrag_running", 0);
+    out.field("active_defrag_running", keyspace.defrag().effortPercent());
     out.field("lazyfree_pending_objects", memory.lazyFreePending());
     out.field("lazyfreed_objects", keyspace.statistics().lazyFreedObjects());
   }

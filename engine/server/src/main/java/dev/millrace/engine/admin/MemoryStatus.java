@@ -8,6 +8,11 @@ public interface MemoryStatus {
   /** Off-heap memory of keys, values and their tables. */
   long datasetBytes();
 
+  /** The part of {@link #reservedBytes} that is in use: the dataset, and names kept for clients. */
+  default long allocatedBytes() {
+    return datasetBytes();
+  }
+
   /** Memory that the allocator has mapped from the system. */
   long reservedBytes();
 

@@ -97,12 +97,13 @@ public final class StatsInfo {
     out.field("total_forks", server.cuts());
     out.field("migrate_cached_sockets", 0);
     out.field("slave_expires_tracked_keys", keyspace.ownExpiring());
-    out.field("active_defrag_hits", 0);
-    out.field("active_defrag_misses", 0);
-    out.field("active_defrag_key_hits", 0);
-    out.field("active_defrag_key_misses", 0);
-    out.field("total_active_defrag_time", 0);
-    out.field("current_active_defrag_time", 0);
+    out.field("active_defrag_hits", keys.defragHits());
+    out.field("active_defrag_misses", keys.defragMisses());
+    out.field("active_defrag_key_hits", keys.defragKeyHits());
+    out.field("active_defrag_key_misses", keys.defragKeyMisses());
+    out.field("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(keys.defragNanos()));
+    out.field(
+        "current_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(keys.currentDefragNanos()));
     out.field("tracking_total_keys", tracking.totalKeys());
     out.field("tracking_total_items", tracking.totalItems());
     out.field("tracking_total_prefixes", tracking.totalPrefixes());

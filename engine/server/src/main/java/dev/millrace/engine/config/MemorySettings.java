@@ -51,12 +51,12 @@ public final class MemorySettings {
     lazyfreeLazyServerDel = declare.bool("lazyfree-lazy-server-del", false);
     lazyfreeLazyUserDel = declare.bool("lazyfree-lazy-user-del", false);
     lazyfreeLazyUserFlush = declare.bool("lazyfree-lazy-user-flush", false);
-    activedefrag = declare.bool("activedefrag", false);
+    activedefrag = declare.bool("activedefrag", true);
     activeDefragCycleMin = declare.integer("active-defrag-cycle-min", 1, 1, 99);
     activeDefragCycleMax = declare.integer("active-defrag-cycle-max", 25, 1, 99);
     activeDefragThresholdLower = declare.integer("active-defrag-threshold-lower", 10, 0, 1000);
     activeDefragThresholdUpper = declare.integer("active-defrag-threshold-upper", 100, 0, 1000);
-    activeDefragMaxScanFields = declare.integer("active-defrag-max-scan-fields", 1000, 1, LONG_MAX);
-    activeDefragIgnoreBytes = declare.memory("active-defrag-ignore-bytes", 100 * MEGA, 1, LONG_MAX);
+    activeDefragMaxScanFields = declare.integer("active-defrag-max-scan-fields", 16, 1, LONG_MAX);
+    activeDefragIgnoreBytes = declare.memory("active-defrag-ignore-bytes", 8 * MEGA, 1, LONG_MAX);
   }
 }

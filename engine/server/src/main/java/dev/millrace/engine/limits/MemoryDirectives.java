@@ -1,6 +1,7 @@
 package dev.millrace.engine.limits;
 
 import dev.millrace.engine.config.MemorySettings;
+import dev.millrace.engine.keyspace.DefragPolicy;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Keyspace;
 import java.util.Objects;
@@ -25,13 +26,39 @@ final class MemoryDirectives {
    * @param limitChanged told of another {@code maxmemory}
    */
   void watch(Runnable limitChanged) {
-    settings.maxmemory.onChange(limitChanged::run);
+    settings.maxmemory.onChange(() -> {
+      applyDefrag();
+      limitChanged.run();
+    });
     settings.maxmemoryPolicy.onChange(this::apply);
     settings.maxmemorySamples.onChange(this::apply);
     settings.lfuLogFactor.onChange(this::apply);
     settings.lfuDecayTime.onChange(this::apply);
     settings.activeExpireEffort.onChange(this::apply);
     apply();
+    settings.activedefrag.onChange(this::applyDefrag);
+    settings.activeDefragIgnoreBytes.onChange(this::applyDefrag);
+    settings.activeDefragThresholdLower.onChange(this::applyDefrag);
+    settings.activeDefragThresholdUpper.onChange(this::applyDefrag);
+    settings.activeDefragCycleMin.onChange(this::applyDefrag);
+    settings.activeDefragCycleMax.onChange(this::applyDefrag);
+    settings.activeDefragMaxScanFields.onChange(this::applyDefrag);
+    applyDefrag();
+  }
+
+  private void applyDefrag() {
+    keyspace
+        .defrag()
+        .policy(
+            new DefragPolicy(
+                settings.activedefrag.value(),
+                settings.activeDefragIgnoreBytes.value(),
+                settings.activeDefragThresholdLower.intValue(),
+                settings.activeDefragThresholdUpper.intValue(),
+                settings.activeDefragCycleMin.intValue(),
+                settings.activeDefragCycleMax.intValue(),
+                settings.activeDefragMaxScanFields.value(),
+                settings.maxmemory.value()));
   }
 
   private void apply() {

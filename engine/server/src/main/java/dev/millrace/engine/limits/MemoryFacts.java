@@ -48,6 +48,11 @@ final class MemoryFacts implements MemoryStatus {
   }
 
   @Override
+  public long allocatedBytes() {
+    return datasetBytes() + dataset.clientMemory.usedBytes();
+  }
+
+  @Override
   public long reservedBytes() {
     return dataset.memory.reservedBytes()
         + loading.memoryBytes()

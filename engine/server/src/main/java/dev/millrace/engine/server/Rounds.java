@@ -4,6 +4,7 @@ import dev.millrace.engine.admin.DebugActions;
 import dev.millrace.engine.admin.MemoryPeak;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Defragmentation;
 import dev.millrace.engine.core.ExpirySearch;
 import dev.millrace.engine.following.Following;
 import dev.millrace.engine.keyspace.Keyspace;
@@ -34,6 +35,7 @@ final class Rounds {
   private final ServerLifecycle lifecycle;
   private final Limits limits;
   private final ExpirySearch expiry;
+  private final Defragmentation defrag;
   private final Housekeeping housekeeping;
 
   Rounds(Subsystems server, ServerLifecycle lifecycle) {
@@ -53,6 +55,7 @@ final class Rounds {
             storage.store().stream()::hasRoom,
             core.statistics()::commands,
             server.observers().latency());
+    defrag = new Defragmentation(core.dataset().keyspace.defrag(), server.observers().latency());
     MemoryPeak memoryPeak = limits.memoryPeak();
     housekeeping =
         new Housekeeping(
@@ -64,6 +67,7 @@ final class Rounds {
                         server.master().feederPacing(),
                         server.master().absenceWatch(following.role()),
                         expiry,
+                        defrag,
                         limits.roomCheck())),
             List.of(
                 core.scripts().footprint(),
@@ -106,6 +110,7 @@ final class Rounds {
     slices.add(limits.keyEviction());
     slices.add(now -> keyspace.rehashSlice(SLICE_NANOS / 2));
     slices.add(now -> keyspace.lazyFreeSlice(SLICE_NANOS));
+    slices.add(housekeeping.unlessStopped(defrag));
     return slices;
   }
 

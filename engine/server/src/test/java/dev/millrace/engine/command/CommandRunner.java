@@ -215,6 +215,11 @@ public final class CommandRunner implements AutoCloseable {
     return keyspace;
   }
 
+  /** The allocator of the keyspace. */
+  public SlabAllocator memory() {
+    return memory;
+  }
+
   public CommandTable table() {
     return table;
   }

@@ -68,7 +68,7 @@ class ConfigAgainstRedisTest {
       for (int i = 0; i < theirs.size(); i += 2) {
         expected.put(theirs.get(i), theirs.get(i + 1));
       }
-      // The fixture sets these; the defaults of two differ on purpose.
+      // The fixture sets these; the defaults of some differ on purpose.
       for (String set :
           List.of(
               "port",
@@ -85,6 +85,9 @@ class ConfigAgainstRedisTest {
               "enable-module-command",
               "dbfilename",
               "loglevel",
+              "activedefrag",
+              "active-defrag-ignore-bytes",
+              "active-defrag-max-scan-fields",
               "repl-diskless-load",
               "repl-diskless-sync-delay")) {
         assertThat(ours).containsKey(set);
@@ -100,7 +103,15 @@ class ConfigAgainstRedisTest {
   @Test
   void shouldAnswerConfigSetAsRedisDoesForEveryDirective() {
     try (RealRedis redis =
-        RealRedis.start("--repl-diskless-load", "swapdb", "--repl-diskless-sync-delay", "5")) {
+        RealRedis.start(
+            "--repl-diskless-load",
+            "swapdb",
+            "--repl-diskless-sync-delay",
+            "5",
+            "--active-defrag-ignore-bytes",
+            "8mb",
+            "--active-defrag-max-scan-fields",
+            "16")) {
       RespClient client = redis.client();
       Config config = new Config();
       List<String> values =

@@ -59,4 +59,30 @@ class MemoryComesBackTest {
     await().until(() -> usedMemory() <= limit);
     assertThat((Long) client.call("DBSIZE")).isBetween(17L, 19L);
   }
+
+  private long info(String field) {
+    return Long.parseLong(client.text("INFO").replaceAll("(?s).*\r\n" + field + ":(\\d+).*", "$1"));
+  }
+
+  @Test
+  void shouldCompactSparseSlabsOnceActiveDefragIsOnAndReportIt() {
+    assertThat(client.text("CONFIG", "GET", "activedefrag")).contains("yes");
+    client.text("CONFIG", "SET", "activedefrag", "no");
+    client.call("EVAL", "for i = 1, 5000 do redis.call('set', i, string.rep('v', 4000)) end", "0");
+    client.call("EVAL", "for i = 1, 5000 do if i % 10 > 0 then redis.call('del', i) end end", "0");
+    String digest = client.text("DEBUG", "DIGEST");
+    long waste = info("allocator_frag_bytes");
+    assertThat(waste).isGreaterThan(15_000_000);
+    assertThat(info("active_defrag_hits")).isZero();
+
+    client.text("CONFIG", "SET", "activedefrag", "yes");
+    await().until(() -> info("active_defrag_hits") > 0 && info("active_defrag_running") == 0);
+
+    assertThat(info("allocator_frag_bytes")).isLessThan(waste / 2);
+    assertThat(info("active_defrag_key_hits")).isPositive();
+    assertThat(info("current_active_defrag_time")).isZero();
+    assertThat(client.text("DEBUG", "DIGEST")).isEqualTo(digest);
+    client.text("CONFIG", "RESETSTAT");
+    assertThat(info("active_defrag_hits") + info("total_active_defrag_time")).isZero();
+  }
 }

@@ -1,7 +1,9 @@
 package dev.millrace.engine.snapshot;
 
+import dev.millrace.engine.keyspace.CompactionCursor;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.value.StoredType;
@@ -133,4 +135,9 @@ final class SampleType implements StoredType {
 
   @Override
   public void duplicate(long from, long to) {}
+
+  @Override
+  public boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
+    return false;
+  }
 }

@@ -1,0 +1,134 @@
+package dev.millrace.engine.keyspace;
+
+import dev.millrace.engine.memory.BlockMover;
+import dev.millrace.engine.struct.Relocation;
+
+/**
+ * A pass over the whole keyspace, in short steps, that offers every block to a {@link BlockMover}:
+ * tables, entries, and what values hold outside their entries.
+ *
+ * <p>Steps run between commands, and commands run between steps. A step changes addresses and
+ * nothing that a client or a snapshot can see. Between steps the pass keeps positions, and the
+ * entries of one bucket whose values are still to be compacted; as in {@link Eviction}, such an
+ * entry is read only after its table has confirmed that it holds that address. What a pass misses
+ * because of commands is left to the next pass. Decision 0029 lists all other holders of addresses.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class Compaction {
+  private final Keyspace keyspace;
+  private final EntryKeys keys;
+  private final BlockMover mover;
+  private final KeyspaceStatistics statistics;
+  private final Relocation relocation = (old, unused) -> relocate(old);
+  private final CompactionCursor inTables = new CompactionCursor();
+  private final CompactionCursor inValue = new CompactionCursor();
+
+  /** For each value that waits: its entry, its key's hash, and 1 if the entry itself was moved. */
+  private final LongQueue waiting = new LongQueue();
+
+  /** One more than the last database is {@link Keyspace#aside}. */
+  private int database;
+
+  // The value that is being compacted; the entry is 0 when there is none.
+  private long entry;
+  private long hash;
+  private boolean keyHit;
+
+  /** A pass that is at its beginning. */
+  public Compaction(Keyspace keyspace, BlockMover mover) {
+    this.keyspace = keyspace;
+    this.keys = new EntryKeys(keyspace.hashing());
+    this.mover = mover;
+    this.statistics = keyspace.statistics();
+  }
+
+  /**
+   * Compacts one bucket of keys, or a piece of one value.
+   *
+   * @param blocksMax about how many blocks of a value to examine
+   * @return false when the pass is complete; the next step begins another
+   */
+  public boolean step(long blocksMax) {
+    long hits = mover.hits();
+    long misses = mover.misses();
+    boolean more = true;
+    if (entry == 0 && waiting.isEmpty()) {
+      more = stepInTables();
+    } else {
+      stepInValue(blocksMax);
+    }
+    statistics.defragHits += mover.hits() - hits;
+    statistics.defragMisses += mover.misses() - misses;
+    return more;
+  }
+
+  /** Abandons the pass: the next step begins another. */
+  void restart() {
+    database = 0;
+    entry = 0;
+    inTables.reset();
+    while (!waiting.isEmpty()) {
+      waiting.remove();
+    }
+  }
+
+  private EntryTables tables() {
+    return (database < keyspace.databases() ? keyspace.database(database) : keyspace.aside())
+        .tables();
+  }
+
+  private boolean stepInTables() {
+    if (tables().compact(inTables, mover, relocation)) {
+      return true;
+    }
+    inTables.reset();
+    database = database < keyspace.databases() ? database + 1 : 0;
+    return database != 0;
+  }
+
+  private long relocate(long old) {
+    long current = mover.compact(old);
+    if (current != old) {
+      tables().moved(old, current, keys);
+    }
+    if (Entry.isExternal(current)) {
+      waiting.add(current);
+      waiting.add(keys.hash(current));
+      waiting.add(current != old ? 1 : 0);
+    } else {
+      countKey(current != old);
+    }
+    return current;
+  }
+
+  private void stepInValue(long blocksMax) {
+    if (entry == 0) {
+      entry = waiting.remove();
+      hash = waiting.remove();
+      keyHit = waiting.remove() != 0;
+      inValue.reset();
+    }
+    boolean more = tables().holds(entry, hash, false) && Entry.isExternal(entry);
+    long hits = mover.hits();
+    long examined = 0;
+    while (more && examined < blocksMax) {
+      long before = mover.hits() + mover.misses();
+      more = keyspace.store().typeOf(entry).compact(entry, inValue, mover);
+      examined += Math.max(1, mover.hits() + mover.misses() - before);
+    }
+    keyHit |= mover.hits() != hits;
+    if (!more) {
+      entry = 0;
+      countKey(keyHit);
+    }
+  }
+
+  private void countKey(boolean hit) {
+    if (hit) {
+      statistics.defragKeyHits++;
+    } else {
+      statistics.defragKeyMisses++;
+    }
+  }
+}

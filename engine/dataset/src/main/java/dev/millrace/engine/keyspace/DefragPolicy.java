@@ -1,0 +1,65 @@
+package dev.millrace.engine.keyspace;
+
+/**
+ * When active defragmentation runs, and with how much of the executor's time: the {@code
+ * active-defrag-*} directives, with Redis's formulas. Waste is the memory of the slabs that a
+ * compaction could empty.
+ *
+ * @param enabled {@code activedefrag}
+ * @param ignoreBytes less waste than this starts no pass
+ * @param thresholdLower less waste than this percentage of the used memory starts no pass
+ * @param thresholdUpper the percentage at which the effort reaches {@code cycleMax}
+ * @param cycleMin the least effort, in percent of the executor's time
+ * @param cycleMax the most effort while memory is within {@code maxmemoryBytes}
+ * @param maxScanFields about how many blocks of one value are examined in one step
+ * @param maxmemoryBytes 0 for no limit
+ */
+public record DefragPolicy(
+    boolean enabled,
+    long ignoreBytes,
+    int thresholdLower,
+    int thresholdUpper,
+    int cycleMin,
+    int cycleMax,
+    long maxScanFields,
+    long maxmemoryBytes) {
+  /** Never runs. */
+  public static final DefragPolicy OFF = new DefragPolicy(false, 1, 0, 0, 1, 1, 1, 0);
+
+  // Waste beyond maxmemory, in percent of it, at which the effort starts and stops to rise.
+  private static final int EXCESS_LOWER = 5;
+  private static final int EXCESS_UPPER = 20;
+
+  private static final int EXCESS_FACTOR = 3;
+  private static final int EXCESS_EFFORT_MAX = 90;
+
+  /** Whether this much waste is worth a pass. */
+  boolean startsAt(long wasteBytes, long usedBytes) {
+    return enabled && wasteBytes >= ignoreBytes && percent(wasteBytes, usedBytes) >= thresholdLower;
+  }
+
+  /**
+   * The percentage of the executor's time for a pass. It exceeds {@code cycleMax} only while waste
+   * takes the process beyond {@code maxmemory}: writers can produce waste faster than that share
+   * removes it, and slower commands are better than an OOM kill.
+   */
+  int effortPercent(long wasteBytes, long usedBytes, long reservedBytes) {
+    double waste = percent(wasteBytes, usedBytes);
+    int effort = interpolate(waste, thresholdLower, thresholdUpper, cycleMin, cycleMax);
+    if (maxmemoryBytes <= 0) {
+      return effort;
+    }
+    double excess = percent(Math.min(wasteBytes, reservedBytes - maxmemoryBytes), maxmemoryBytes);
+    int most = Math.min(EXCESS_FACTOR * cycleMax, EXCESS_EFFORT_MAX);
+    return Math.max(effort, interpolate(excess, EXCESS_LOWER, EXCESS_UPPER, 0, most));
+  }
+
+  private static double percent(long part, long whole) {
+    return 100.0 * part / Math.max(1, whole);
+  }
+
+  private static int interpolate(double x, int fromX, int toX, int fromY, int toY) {
+    double share = x >= toX ? 1 : x <= fromX ? 0 : (x - fromX) / (toX - fromX);
+    return Math.max(fromY, (int) (fromY + share * (toY - fromY)));
+  }
+}

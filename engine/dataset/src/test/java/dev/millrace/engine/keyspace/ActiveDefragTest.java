@@ -1,0 +1,170 @@
+package dev.millrace.engine.keyspace;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** When active defragmentation runs, and how much time it takes. */
+class ActiveDefragTest {
+  private static final long MB = 1 << 20;
+  private static final int KEYS = 5_000;
+  private static final String VALUE = "v".repeat(1000);
+  private static final DefragPolicy ON = new DefragPolicy(true, MB, 10, 100, 1, 25, 16, 0);
+
+  private final KeyspaceFixture fixture = new KeyspaceFixture(1, 1);
+  private final ActiveDefrag defrag = fixture.keyspace.defrag();
+  private final KeyspaceStatistics statistics = fixture.keyspace.statistics();
+
+  @AfterEach
+  void close() {
+    fixture.close();
+  }
+
+  private void fill() {
+    for (int i = 0; i < KEYS; i++) {
+      fixture.set(0, "k" + i, VALUE, fixture.clock.millis + 1_000);
+    }
+  }
+
+  private void deleteNineTenths() {
+    for (int i = 0; i < KEYS; i++) {
+      if (i % 10 != 0) {
+        fixture.delete(0, "k" + i);
+      }
+    }
+    fixture.memory.trim();
+  }
+
+  private void start(DefragPolicy policy) {
+    defrag.policy(policy);
+    defrag.check();
+  }
+
+  private void runToEnd() {
+    for (int round = 0; round < 100_000 && defrag.effortPercent() > 0; round++) {
+      fixture.clock.pass(100);
+      defrag.slice();
+    }
+    assertThat(defrag.effortPercent()).isZero();
+  }
+
+  @Test
+  void shouldExamineNothingWhileThereIsNoWaste() {
+    fill();
+    start(new DefragPolicy(true, 1, 0, 100, 1, 25, 16, 0));
+    assertThat(defrag.slice()).isZero();
+    assertThat(defrag.effortPercent()).isZero();
+  }
+
+  @Test
+  void shouldStartOnlyWhenOnAndBothThresholdsAreReached() {
+    assertThat(ON.startsAt(MB, 10 * MB)).isTrue();
+    assertThat(ON.startsAt(MB - 1, MB)).isFalse();
+    assertThat(ON.startsAt(MB, 11 * MB)).isFalse();
+    assertThat(DefragPolicy.OFF.startsAt(100 * MB, MB)).isFalse();
+  }
+
+  @Test
+  void shouldRaiseItsEffortWithTheWasteAsRedisDoes() {
+    assertThat(ON.effortPercent(10, 100, 110)).isEqualTo(1);
+    assertThat(ON.effortPercent(55, 100, 155)).isEqualTo(13);
+    assertThat(ON.effortPercent(900, 100, 1000)).isEqualTo(25);
+  }
+
+  @Test
+  void shouldExceedItsMostEffortOnlyForWasteBeyondMaxmemory() {
+    DefragPolicy limited = new DefragPolicy(true, MB, 10, 100, 1, 25, 16, 1000);
+    assertThat(limited.effortPercent(900, 100, 1000)).isEqualTo(25);
+    assertThat(limited.effortPercent(200, 1000, 1200)).isEqualTo(75);
+    assertThat(limited.effortPercent(0, 2000, 2000)).isEqualTo(1);
+  }
+
+  @Test
+  void l6_shouldTakeItsShareOfTheTimeInSlicesAsShortAsTheRounds() {
+    fill();
+    deleteNineTenths();
+    fixture.clock.nanosPerLook = 1_000;
+    start(ON);
+    assertThat(defrag.effortPercent()).isEqualTo(25);
+    long spent = 0;
+    for (int round = 0; round < 20; round++) {
+      fixture.clock.pass(30_000);
+      long slice = defrag.slice();
+      assertThat(slice).isLessThanOrEqualTo(12_000);
+      spent += slice;
+    }
+    assertThat(100.0 * spent / statistics.currentDefragNanos()).isBetween(24.0, 26.0);
+    fixture.clock.nanosPerLook = 100_000;
+    fixture.clock.pass(60_000_000_000L);
+    assertThat(defrag.slice()).isEqualTo(1_000_000);
+  }
+
+  @Test
+  void shouldFinishDuringASnapshotWithoutMakingItEmitAnything() {
+    fill();
+    deleteNineTenths();
+    long reserved = fixture.memory.reservedBytes();
+    List<String> emitted = new ArrayList<>();
+    SnapshotWalk walk =
+        fixture.keyspace.startWalk((db, entry) -> emitted.add(fixture.string(entry)));
+    start(ON);
+    runToEnd();
+    fixture.memory.trim();
+
+    assertThat(emitted).isEmpty();
+    assertThat(fixture.memory.reservedBytes()).isLessThan(reserved / 2);
+    assertThat(statistics.defragKeyHits()).isPositive();
+    assertThat(statistics.defragNanos()).isPositive();
+    assertThat(statistics.currentDefragNanos()).isZero();
+    assertThat(walk.advance(Integer.MAX_VALUE / 2)).isFalse();
+    assertThat(emitted).hasSize(KEYS / 10).containsOnly(VALUE);
+  }
+
+  @Test
+  void shouldLetAReplicaExpireTheMovedKeysOfItsOwnClients() {
+    fixture.keyspace.expiryMode(ExpiryMode.HIDE);
+    fill();
+    deleteNineTenths();
+    start(ON);
+    runToEnd();
+    fixture.clock.millis += 2_000;
+    assertThat(fixture.keyspace.expireSlice(KeyspaceFixture.AMPLE_NANOS)).isEqualTo(KEYS / 10);
+    assertThat(fixture.keyspace.ownExpiring()).isZero();
+  }
+
+  @Test
+  void shouldStopAtOnceWhenSwitchedOff() {
+    fill();
+    deleteNineTenths();
+    start(ON);
+    defrag.policy(DefragPolicy.OFF);
+    fixture.clock.pass(1_000_000);
+    assertThat(defrag.slice()).isZero();
+    assertThat(defrag.effortPercent()).isZero();
+  }
+
+  @Test
+  void shouldRestAfterAPassThatCouldMoveNothing() {
+    List<Long> ofNoKey = new ArrayList<>();
+    for (int i = 0; i < KEYS; i++) {
+      ofNoKey.add(fixture.memory.allocate(1000));
+    }
+    for (int i = KEYS - 1; i >= 0; i--) {
+      if (i % 10 != 0) {
+        fixture.memory.free(ofNoKey.remove(i));
+      }
+    }
+    start(ON);
+    assertThat(defrag.effortPercent()).isPositive();
+    runToEnd();
+    defrag.check();
+    assertThat(defrag.effortPercent()).isZero();
+    fixture.clock.pass(10_000_000_000L);
+    defrag.check();
+    assertThat(defrag.effortPercent()).isPositive();
+    ofNoKey.forEach(fixture.memory::free);
+  }
+}

@@ -1,0 +1,258 @@
+package dev.millrace.engine.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.admin.RdbDigest;
+import dev.millrace.engine.command.CommandRunner;
+import dev.millrace.engine.config.ConfigException;
+import dev.millrace.engine.keyspace.Compaction;
+import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.keyspace.EvictionPolicy;
+import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.keyspace.SnapshotWalk;
+import dev.millrace.engine.memory.BlockMover;
+import dev.millrace.engine.memory.KeyHashing;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.SlotHashing;
+import dev.millrace.engine.snapshot.RdbHeader;
+import dev.millrace.engine.snapshot.SnapshotChannel;
+import dev.millrace.engine.snapshot.SnapshotEntries;
+import dev.millrace.engine.snapshot.SnapshotFile;
+import dev.millrace.engine.snapshot.SnapshotOutcome;
+import dev.millrace.engine.snapshot.SnapshotStore;
+import dev.millrace.engine.value.BloomType;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Random commands, snapshots and a compaction that moves every block take turns, and a twin that
+ * never compacts is the oracle. The checked mode reports any use of an old address, and any leak.
+ * Odd seeds keep their keys by hash slot, as a cluster node does.
+ */
+class CompactionModelTest {
+  private static final int SNAPSHOTS = 3;
+  private static final int COMMANDS_PER_SNAPSHOT = 800;
+
+  @TempDir Path directory;
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  void shouldChangeNeitherRepliesNorSnapshots(long seed) throws Exception {
+    try (Twins twins = new Twins(seed)) {
+      twins.run();
+    }
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(longs = {3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
+  void shouldChangeNeitherRepliesNorSnapshotsWithMoreSeeds(long seed) throws Exception {
+    shouldChangeNeitherRepliesNorSnapshots(seed);
+  }
+
+  private final class Twins implements AutoCloseable {
+    private final boolean bySlots;
+    private final SplittableRandom random;
+    private final CompactionCommands commands;
+    private final CommandRunner compacted;
+    private final CommandRunner twin;
+    private final Compaction compaction;
+    private final Region text = new Region(2 * Long.BYTES);
+    private int passes;
+
+    Twins(long seed) throws ConfigException {
+      bySlots = seed % 2 == 1;
+      random = new SplittableRandom(seed);
+      commands = new CompactionCommands(random);
+      compacted = runner(seed);
+      twin = runner(seed);
+      compaction = new Compaction(compacted.keyspace(), BlockMover.ofAllSlabs(compacted.memory()));
+    }
+
+    private CommandRunner runner(long seed) throws ConfigException {
+      CommandRunner runner = new CommandRunner(bySlots ? SlotHashing.KEYS : KeyHashing.PLAIN, seed);
+      runner
+          .config()
+          .set(List.of("list-max-listpack-size", "8", "stream-node-max-entries", "2"), false);
+      return runner;
+    }
+
+    void run() throws Exception {
+      assertThat(Memory.CHECKED).isTrue();
+      for (int round = 0; round < SNAPSHOTS; round++) {
+        if (round == 0) {
+          commands.slicedValues().forEach(this::both);
+        }
+        Map<Integer, String> atCut = new Snapshot(twin.keyspace(), "twin").finish();
+        Snapshot snapshot = new Snapshot(compacted.keyspace(), "compacted");
+        for (int i = 0; i < COMMANDS_PER_SNAPSHOT; i++) {
+          step();
+          snapshot.advance();
+        }
+        assertThat(snapshot.finish()).as("snapshot %d", round).isEqualTo(atCut);
+      }
+      assertThat(passes).isGreaterThan(3);
+      assertSameData();
+      expireAll(compacted);
+      expireAll(twin);
+      assertSameData();
+      evictAll();
+    }
+
+    private void step() {
+      both(commands.next());
+      long item = random.nextLong();
+      if (random.nextInt(4) == 0) {
+        assertThat(addToBloomFilter(compacted, item)).isEqualTo(addToBloomFilter(twin, item));
+      }
+      // Few steps leave a value halfway for many commands; many complete passes.
+      for (int i = random.nextInt(random.nextInt(8) == 0 ? 800 : 4); i > 0; i--) {
+        passes += compaction.step(1) ? 0 : 1;
+      }
+      for (CommandRunner runner : List.of(compacted, twin)) {
+        runner.advanceMillis(1);
+        runner.takeStream();
+      }
+      if (random.nextInt(50) == 0) {
+        compacted.keyspace().lazyFreeSlice(0);
+      }
+    }
+
+    private void both(List<Object> command) {
+      if (bySlots && Set.<Object>of("SWAPDB", "MOVE").contains(command.getFirst())) {
+        return;
+      }
+      if (command.getFirst().equals("SWAPDB")) {
+        // The runner does not have this command.
+        compacted.keyspace().swap(0, 1);
+        twin.keyspace().swap(0, 1);
+        return;
+      }
+      Object[] arguments = command.toArray();
+      assertThat(compacted.wire(arguments))
+          .as("%s %s", arguments[0], arguments[1])
+          .doesNotStartWith("-ERR unknown")
+          .isEqualTo(twin.wire(arguments));
+    }
+
+    /** The commands of Bloom filters are a plugin's, so the type is called directly. */
+    private BloomType.Added addToBloomFilter(CommandRunner runner, long item) {
+      Keyspace keyspace = runner.keyspace();
+      BloomType type = (BloomType) Objects.requireNonNull(keyspace.valueType(Entry.BLOOM));
+      Database database = keyspace.database(0);
+      long key = text.address();
+      Memory.putLong(key, item & 1);
+      Memory.putLong(key + Long.BYTES, item);
+      long hash = keyspace.hash(key, Long.BYTES);
+      long entry = database.findForWrite(key, Long.BYTES, hash);
+      if (entry == 0) {
+        entry = type.create(database, key, Long.BYTES, hash, 8, 0.01, 2, true);
+      }
+      return type.add(database, entry, hash, key + Long.BYTES, Long.BYTES);
+    }
+
+    private void assertSameData() throws Exception {
+      assertThat(new Snapshot(compacted.keyspace(), "compacted").finish())
+          .isEqualTo(new Snapshot(twin.keyspace(), "twin").finish());
+    }
+
+    /** Active expiry reads the tables of expiring keys and fields, which no command does. */
+    private static void expireAll(CommandRunner runner) {
+      runner.advanceMillis(TimeUnit.HOURS.toMillis(1));
+      runner.keyspace().expiryMode(ExpiryMode.DELETE);
+      for (int i = 0; i < 1_000; i++) {
+        runner.keyspace().expireSlice(1);
+      }
+    }
+
+    /** The eviction pool keeps addresses of entries from one eviction to the next. */
+    private void evictAll() {
+      Keyspace keyspace = compacted.keyspace();
+      keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
+      for (long left = keyspace.size(); left > 0; left--) {
+        assertThat(keyspace.evictOne()).isPositive();
+        for (int i = 0; i < 200; i++) {
+          compaction.step(1);
+        }
+      }
+      assertThat(keyspace.size()).isZero();
+    }
+
+    @Override
+    public void close() {
+      text.close();
+      compacted.close();
+      twin.close();
+    }
+  }
+
+  /** A snapshot into a file, whose walk the test advances. */
+  private final class Snapshot {
+    private final CompletableFuture<SnapshotOutcome> ended = new CompletableFuture<>();
+    private final Path path;
+    private final int databases;
+    private final SnapshotChannel channel;
+    private final SnapshotEntries entries;
+    private final SnapshotWalk walk;
+    private long ticks;
+
+    Snapshot(Keyspace keyspace, String name) {
+      path = directory.resolve(name + ".rdb");
+      databases = keyspace.databases();
+      List<SnapshotFile.DatabaseSize> sizes = new ArrayList<>();
+      for (int i = 0; i < databases; i++) {
+        Database database = keyspace.database(i);
+        sizes.add(new SnapshotFile.DatabaseSize(database.size(), database.expiring()));
+      }
+      RdbHeader header = new RdbHeader("7.0.15", 0, 0, null, true);
+      channel =
+          new SnapshotFile(
+                  SnapshotStore.FILES,
+                  path,
+                  header,
+                  sizes,
+                  SnapshotFile.Options.DEFAULT,
+                  System::nanoTime,
+                  ended::complete)
+              .start();
+      entries = new SnapshotEntries(channel, keyspace);
+      walk = keyspace.startWalk(entries);
+    }
+
+    /** One short step; returns whether more remains. */
+    boolean advance() {
+      if (entries.isWritingValues()) {
+        entries.advance(() -> ticks++, 2);
+        return true;
+      }
+      return walk.advance(1) || entries.isWritingValues();
+    }
+
+    /** The digests of the file's parts, which take in expiries and consumer groups. */
+    Map<Integer, String> finish() throws Exception {
+      while (!channel.hasRoom() || advance()) {
+        assertThat(channel.hasFailed()).isFalse();
+      }
+      channel.finish();
+      assertThat(ended.get(60, TimeUnit.SECONDS).failure()).isNull();
+      try (FileChannel file = FileChannel.open(path)) {
+        return RdbDigest.of(file, databases, Set.of()).parts();
+      }
+    }
+  }
+}
