@@ -85,7 +85,7 @@ public final class MemoryCommands implements CommandGroup {
     long tables = call.keyspace().tableBytes();
     long overhead = total - memory.datasetBytes() + tables;
     long dataset = Math.max(0, total - overhead);
-    long allocated = memory.datasetBytes();
+    long allocated = memory.allocatedBytes();
     long reserved = memory.reservedBytes();
     long resident = memory.residentBytes();
     reply.map(27 + databasesInUse(call.keyspace()));
