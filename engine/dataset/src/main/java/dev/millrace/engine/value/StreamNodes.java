@@ -38,8 +38,6 @@ final class StreamNodes {
   /** A stream of fewer nodes keeps its deleted entries, and so the very bytes that Redis has. */
   private static final int PURGED_NODES_MIN = 64;
 
-  private static final int PURGED_ENTRIES_MIN = 4;
-
   private final SlabAllocator memory;
   private final EncodingLimits settings;
   private final IdTree nodes;
@@ -258,7 +256,7 @@ final class StreamNodes {
   private void purgeIfSparse(long stream, long node) {
     long lp = listpack(node);
     long deleted = integer(lp, Listpack.next(lp, Listpack.first(lp)));
-    if (deleted >= PURGED_ENTRIES_MIN && 2 * deleted >= entries(node) && nodes.next() != 0) {
+    if (2 * deleted >= entries(node) && nodes.next() != 0) {
       nodes.previous();
       purge(lp);
       resize(stream, node, Listpack.bytes(lp));
@@ -266,8 +264,8 @@ final class StreamNodes {
   }
 
   /**
-   * Removes the deleted entries from a listpack. The last entry stays even if it is deleted,
-   * because trimming by ID reads it: no command can tell a purged node from the original.
+   * Removes the deleted entries from a listpack. The ID of the last entry stays even if it is
+   * deleted, because trimming by ID reads it, and must stop at the node where Redis stops.
    */
   private void purge(long lp) {
     int deletedPosition = Listpack.next(lp, Listpack.first(lp));
@@ -279,6 +277,9 @@ final class StreamNodes {
     }
     // From the end, so that the positions still to be visited stay as they are.
     int entry = entryEndingAt(lp, Listpack.last(lp));
+    if ((integer(lp, entry) & DELETED) != 0) {
+      blankLastEntry(lp, entry);
+    }
     while (entry != firstEntry) {
       int partsPosition = Listpack.previous(lp, entry);
       entry = entryEndingAt(lp, partsPosition);
@@ -288,6 +289,16 @@ final class StreamNodes {
       }
     }
     Listpack.replace(lp, deletedPosition, deleted);
+  }
+
+  /** Replaces each field and value of the last entry by 0, which is as short as an element gets. */
+  private void blankLastEntry(long lp, int flagsPosition) {
+    int head = (integer(lp, flagsPosition) & SAME_FIELDS) != 0 ? ENTRY_HEAD : ENTRY_HEAD + 1;
+    int position = Listpack.last(lp);
+    for (long texts = integer(lp, position) - head; texts > 0; texts--) {
+      position = Listpack.previous(lp, position);
+      Listpack.replace(lp, position, 0);
+    }
   }
 
   /** The position of an entry's flags, from that of its last element. */
