@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * pins; {@link #pin} first adds its pin and then checks {@code firstHeld}. So at least one of the
  * two sees the other, and no pin is granted on a segment that is being deleted.
  *
- * <p>Owned by: the holder of {@link SegmentedLog}'s lock, for {@link #add}, {@link #replace},
- * {@link #holdAll} and {@link #retire}. Everything else never blocks and is for any thread.
+ * <p>Owned by: the holder of {@link SegmentedLog}'s lock, for {@link #replace}, {@link #holdAll}
+ * and {@link #retire}. Everything else never blocks and is for any thread.
  */
 final class HeldSegments {
   private final SegmentStore store;
@@ -128,11 +128,15 @@ final class HeldSegments {
     followedFrom = offset;
   }
 
-  /** Appends a new open segment. */
-  void add(Segment segment) {
+  /** Appends a new open segment. Journal thread, which does not wait for the lock of the AOF. */
+  synchronized void add(Segment segment) {
     Segment[] all = Arrays.copyOf(segments, segments.length + 1);
     all[all.length - 1] = segment;
     segments = all;
+  }
+
+  private synchronized void dropOldest() {
+    segments = Arrays.copyOfRange(segments, 1, segments.length);
   }
 
   /**
@@ -193,7 +197,7 @@ final class HeldSegments {
         break;
       }
       // Crash: it is gone or it is there again; in front of the first listed one both are good.
-      segments = Arrays.copyOfRange(all, 1, all.length);
+      dropOldest();
       lastLimit = reason.limit();
       ledger.append(
           new LedgerRecord.Retired(oldest.start(), end, clockMillis.getAsLong(), reason.text()));

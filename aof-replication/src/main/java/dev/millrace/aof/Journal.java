@@ -7,56 +7,60 @@ import dev.millrace.backlog.Hold;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.StreamEvent;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
 /**
- * Brings the stream from the backlog to the disk: writes, forces by policy, rolls, notes
- * checkpoints. One write and, under {@code always}, one fsync cover a whole ring batch.
+ * Writes the stream from the backlog to the segments, and decides when they are fsynced. The
+ * fsyncs, seals, ledger and manifest are the work of a second thread ({@link BackgroundSync}), so a
+ * slow fsync delays the durable offset and not the written one.
  *
- * <p>Of the ring's events it acts on: ROLL and BASE_CUT (a segment begins at the offset),
+ * <p>Of the ring's events it acts on ROLL and BASE_CUT (a segment begins at the offset),
  * REPLICATION_ID (payload {@link ReplicationHistory}), SYNC_REQUEST (payload {@link
  * DurableListener}, called once), CONFIGURE (payload {@link LogOptions}), CONTROL (payload {@link
- * ResyncDecision}, noted in the ledger) and STOP (payload the journal that is to stop, for another
- * may read what was meant for one that gave up). Payloads of other types are others' business.
+ * ResyncDecision}, noted in the ledger) and STOP (payload the journal that is to stop, because
+ * another may read what was meant for one that gave up). Payloads of other types are ignored.
  *
- * <p>It holds what it has not written yet in the backlog (L3), so a slow or full disk makes the
- * backlog grow to its limit and the executor then stops taking writes; nothing is lost.
+ * <p>It holds what it has not written yet in the backlog (L3). It stops writing, and the executor
+ * then makes writers wait, only while the disk is full, a base needs the remaining space, a new
+ * replication ID is being fsynced (L5), or the second thread is too far behind (L7).
  *
- * <p>Owned by: journal thread, but for {@link #state} and {@link #giveUp}, which are for any.
+ * <p>Owned by: journal thread, except for {@link #state} and {@link #giveUp}.
  */
 public final class Journal implements EventHandler<StreamEvent> {
+  /** Beyond this many segments that wait for their fsync, the disk is not keeping up. */
+  static final int UNSYNCED_SEGMENTS_MAX = 16;
+
+  private static final int WAITING_REQUESTS_MAX = 4096;
   private static final int WRITE_BYTES_MAX = 8 << 20;
   private static final long SECOND_NANOS = 1_000_000_000L;
-  private static final long FULL_RETRY_NANOS = 100_000_000L;
   private static final long BASE_RETRY_NANOS = 5_000_000L;
 
   private final SegmentedLog log;
-  private final Backlog backlog;
-  private final DurableListener durableListener;
-  private final FailureListener failureListener;
   private final LongSupplier nanoClock;
   private final BacklogReader reader;
   private final Hold hold;
   private final LogWriter writer;
-  private final Step writingNext = this::writeNext;
-  private final Step forcing = this::force;
-  private volatile JournalState state = JournalState.RUNNING;
-  private volatile boolean givenUp;
+  private final LogSyncer syncer;
+  private final JournalHealth health;
+  private final BackgroundSync background;
+  private final DiskStep writingNext = this::writeNext;
 
-  private boolean isStartFinished;
   private int selectedDb = -1;
   private long pending;
-  private long lastSyncNanos;
+  private long fsyncRequestedUpTo;
+  private boolean hasRequests;
+  private long lastFsyncNanos;
   private long lastCheckpointNanos;
   private long lastRetireNanos;
 
   /**
-   * Takes the log over, from where it ends, which the backlog must hold. Makes no thread: give it
-   * to the stream ring.
+   * Takes the AOF over from where it ends, which the backlog must hold. Give it to the stream ring,
+   * whose consumer thread becomes the journal thread.
    *
+   * @param durableListener called by any thread when the durable offset has moved
    * @param nanoClock as {@link System#nanoTime}
    */
   public Journal(
@@ -66,10 +70,19 @@ public final class Journal implements EventHandler<StreamEvent> {
       FailureListener failureListener,
       LongSupplier nanoClock)
       throws IOException {
+    this(log, backlog, durableListener, failureListener, nanoClock, BackgroundSync.newThread());
+  }
+
+  /** The same with another way to run the fsyncs. */
+  Journal(
+      SegmentedLog log,
+      Backlog backlog,
+      DurableListener durableListener,
+      FailureListener failureListener,
+      LongSupplier nanoClock,
+      Executor syncThread)
+      throws IOException {
     this.log = log;
-    this.backlog = backlog;
-    this.durableListener = durableListener;
-    this.failureListener = failureListener;
     this.nanoClock = nanoClock;
     long from = log.writtenOffset();
     this.hold = backlog.hold(from);
@@ -81,34 +94,42 @@ public final class Journal implements EventHandler<StreamEvent> {
     }
     this.reader = opened;
     try {
-      this.writer = log.openWriter();
+      this.writer = log.openWriter(backlog::openReader);
     } catch (IOException e) {
       reader.close();
       hold.close();
       throw e;
     }
+    this.syncer = writer.syncer();
+    this.health = new JournalHealth(log, failureListener);
+    this.background = new BackgroundSync(log, syncer, health, syncThread);
     this.pending = from;
-    this.lastSyncNanos = nanoClock.getAsLong();
-    this.lastCheckpointNanos = lastSyncNanos;
-    this.lastRetireNanos = lastSyncNanos;
+    this.fsyncRequestedUpTo = from;
+    this.lastFsyncNanos = nanoClock.getAsLong();
+    this.lastCheckpointNanos = lastFsyncNanos;
+    this.lastRetireNanos = lastFsyncNanos;
+    syncer.onDurable(offset -> {
+      letGo();
+      durableListener.durable(offset);
+    });
   }
 
   /** How it fares. Any thread. */
   public JournalState state() {
-    return state;
+    return health.state();
   }
 
   /**
-   * Stops waiting for room on a full disk: what is not written yet will not be, and the journal
+   * Stops waiting for space on a full disk: what is not written yet will not be, and the journal
    * goes to FAILED. For a server that must stop now. Any thread.
    */
   public void giveUp() {
-    givenUp = true;
+    health.giveUp();
   }
 
   @Override
   public void onEvent(StreamEvent event, long sequence, boolean endOfBatch) {
-    if (isOver()) {
+    if (health.isOver()) {
       return;
     }
     try {
@@ -118,7 +139,7 @@ public final class Journal implements EventHandler<StreamEvent> {
         writePending();
         control(event);
       }
-      if (endOfBatch && !isOver()) {
+      if (endOfBatch && !health.isOver()) {
         writePending();
         afterBatch();
       }
@@ -133,7 +154,7 @@ public final class Journal implements EventHandler<StreamEvent> {
   /** Nothing came for a while: the time for what is due by the clock. */
   @Override
   public void onTimeout(long sequence) {
-    if (isOver()) {
+    if (health.isOver()) {
       return;
     }
     try {
@@ -149,19 +170,14 @@ public final class Journal implements EventHandler<StreamEvent> {
   /** The ring ends without a STOP, as in a crash test: leave everything as it is. */
   @Override
   public void onShutdown() {
-    if (!isOver()) {
-      release(JournalState.FAILED, "the stream ring shut down before the end of the stream");
-    }
-  }
-
-  private boolean isOver() {
-    return state == JournalState.FAILED || state == JournalState.STOPPED;
+    fail("the stream ring shut down before the end of the stream");
   }
 
   private void writePending() throws IOException {
+    background.requireSound();
     while (writer.written() < pending) {
       awaitBaseShortOfRoom();
-      withRoom(writingNext);
+      health.withRoom(writingNext);
       letGo();
     }
   }
@@ -169,27 +185,25 @@ public final class Journal implements EventHandler<StreamEvent> {
   /** What is not written meanwhile waits in the backlog, which bounds it (L7). */
   private void awaitBaseShortOfRoom() throws IOException {
     BaseDraft base = log.lastDraft();
-    while (base != null && !givenUp && base.isShortOfRoom(writer.written())) {
+    while (base != null && !health.isGivenUp() && base.isShortOfRoom(writer.written())) {
+      // A base is never adopted if the segment at its offset cannot be listed.
+      background.requireSound();
       LockSupport.parkNanos(this, BASE_RETRY_NANOS);
     }
   }
 
   /**
-   * Lets the backlog forget what is in the file. Where clients wait for the disk it keeps that
-   * until the force is done, which is soon, so that it can be {@link #writeDoubtfulAnew written
-   * anew}.
+   * Lets the backlog forget what is in the file. Under {@code always} it keeps that until the fsync
+   * is done, so that it can be written again if the fsync fails. Either thread.
    */
-  private void letGo() {
+  private synchronized void letGo() {
     long done =
-        log.options().fsync() == FsyncPolicy.ALWAYS ? log.durableOffset() : writer.written();
+        log.options().fsync() == FsyncPolicy.ALWAYS ? log.durableOffset() : log.writtenOffset();
     hold.advance(Math.max(hold.offset(), done));
   }
 
   private void writeNext() throws IOException {
-    if (!isStartFinished) {
-      log.finishStart();
-      isStartFinished = true;
-    }
+    log.finishStart();
     ByteBuffer bytes =
         Check.present(
             reader.peek(WRITE_BYTES_MAX, pending), "the backlog lost bytes the journal holds");
@@ -202,8 +216,9 @@ public final class Journal implements EventHandler<StreamEvent> {
     Object payload = event.payload();
     switch (event.kind()) {
       case ROLL, BASE_CUT -> {
-        withRoom(() -> writer.roll(selectedDb));
-        tellDurable();
+        health.withRoom(() -> writer.roll(selectedDb));
+        hasRequests = true;
+        startRequests();
       }
       case REPLICATION_ID -> {
         if (payload instanceof ReplicationHistory history) {
@@ -211,15 +226,16 @@ public final class Journal implements EventHandler<StreamEvent> {
         }
       }
       case SYNC_REQUEST -> {
-        sync();
+        requestFsync();
         if (payload instanceof DurableListener waiting) {
-          waiting.durable(log.durableOffset());
+          syncer.fsync(waiting);
         }
       }
       case CONFIGURE -> {
         if (payload instanceof LogOptions options) {
           log.configure(options);
-          retire();
+          letGo();
+          requestRetirement();
         }
       }
       case CONTROL -> {
@@ -231,8 +247,8 @@ public final class Journal implements EventHandler<StreamEvent> {
       }
       case STOP -> {
         if (payload == this) {
-          withRoom(() -> writer.finish(selectedDb));
-          tellDurable();
+          writer.finish(selectedDb);
+          background.complete();
           release(JournalState.STOPPED, "");
         }
       }
@@ -242,145 +258,67 @@ public final class Journal implements EventHandler<StreamEvent> {
 
   private void afterBatch() throws IOException {
     long now = nanoClock.getAsLong();
-    if (log.durableOffset() < writer.written()) {
-      boolean due =
-          switch (log.options().fsync()) {
-            case ALWAYS -> true;
-            case EVERYSEC -> now - lastSyncNanos >= SECOND_NANOS;
-            case NO -> false;
-          };
-      if (due) {
-        sync();
-      }
+    boolean due =
+        switch (log.options().fsync()) {
+          case ALWAYS -> true;
+          case EVERYSEC -> now - lastFsyncNanos >= SECOND_NANOS;
+          case NO -> false;
+        };
+    if (due && fsyncRequestedUpTo < writer.written()) {
+      requestFsync();
     }
-    // After the fsync, so that the checkpoint can say that its bytes are durable.
+    // In the same cycle as the fsync, so that the checkpoint can say that its bytes are durable.
     if (writer.bytesSinceCheckpoint() >= LogWriter.CHECKPOINT_BYTES
-        || now - lastCheckpointNanos >= SECOND_NANOS) {
+        || (now - lastCheckpointNanos >= SECOND_NANOS && writer.bytesSinceCheckpoint() > 0)) {
       writer.checkpoint(selectedDb);
       lastCheckpointNanos = now;
+      hasRequests = true;
     }
     if (now - lastRetireNanos >= SECOND_NANOS) {
-      retire();
+      requestRetirement();
     }
+    startRequests();
   }
 
-  private void retire() throws IOException {
+  private void requestFsync() {
+    syncer.fsync();
+    fsyncRequestedUpTo = writer.written();
+    lastFsyncNanos = nanoClock.getAsLong();
+    hasRequests = true;
+  }
+
+  private void requestRetirement() {
+    background.wantRetirement();
     lastRetireNanos = nanoClock.getAsLong();
-    log.retire();
+    hasRequests = true;
   }
 
-  private void sync() throws IOException {
-    withRoom(forcing);
-    lastSyncNanos = nanoClock.getAsLong();
-    tellDurable();
-  }
-
-  private void force() throws IOException {
-    writer.sync();
-  }
-
-  private void tellDurable() {
-    letGo();
-    durableListener.durable(log.durableOffset());
-  }
-
-  /**
-   * Brings bytes to the file a second time, for which there was no room when they were forced. The
-   * system may have dropped them, and to force the file again would succeed without them.
-   *
-   * <pre>
-   * 1. the force fails                    crash: the log ends somewhere past the durable offset, as
-   *                                              after any crash; nobody was told that it reaches
-   *                                              further
-   * 2. the same bytes from the backlog    crash: the same, for they are those that were there
-   *    are written to the same place
-   * 3. the file is forced                 from here on they are durable, and clients are told
-   * </pre>
-   *
-   * @throws IOException also when the backlog has let go of them: this ends the journal
-   */
-  private void writeDoubtfulAnew() throws IOException {
-    if (!writer.isDoubtful()) {
-      return;
-    }
-    long from = log.durableOffset();
-    try (BacklogReader again = backlog.openReader(from)) {
-      while (again != null && again.offset() < writer.written()) {
-        ByteBuffer bytes = again.peek(WRITE_BYTES_MAX, writer.written());
-        if (bytes == null) {
-          break;
-        }
-        int count = bytes.remaining();
-        writer.rewrite(bytes, again.offset());
-        again.advance(count);
-      }
-      if (again == null || again.offset() < writer.written()) {
-        throw new IOException(
-            "fsync failed for the data from offset "
-                + from
-                + " on, and that data is no longer in memory");
+  private void startRequests() throws IOException {
+    if (hasRequests) {
+      hasRequests = false;
+      if (syncer.endedSegments() > UNSYNCED_SEGMENTS_MAX
+          || syncer.waitingRequests() > WAITING_REQUESTS_MAX) {
+        background.complete();
+      } else {
+        background.start();
       }
     }
-    writer.rewritten();
-  }
-
-  /** A step that can be repeated when it finds no room. */
-  private interface Step {
-    void run() throws IOException;
-  }
-
-  /**
-   * Repeats a step until there is room for it. The journal thread waits here; the ring behind it
-   * fills, the backlog grows to its limit, and the executor refuses writes.
-   */
-  private void withRoom(Step step) throws IOException {
-    while (true) {
-      try {
-        writeDoubtfulAnew();
-        step.run();
-        if (state == JournalState.DISK_FULL) {
-          enter(JournalState.RUNNING, "");
-        }
-        return;
-      } catch (InterruptedIOException e) {
-        // An interrupt must not cost the log its journal: the same again.
-      } catch (DiskFullException e) {
-        if (givenUp) {
-          throw e;
-        }
-        if (state != JournalState.DISK_FULL) {
-          enter(JournalState.DISK_FULL, String.valueOf(e.getMessage()));
-        }
-        // By another program's files, or by a setting that has changed, more may go than before.
-        retire();
-        LockSupport.parkNanos(this, FULL_RETRY_NANOS);
-      }
-    }
+    background.requireSound();
   }
 
   private void fail(String why) {
-    if (!isOver()) {
+    if (!health.isOver()) {
+      // The other thread may be waiting for space.
+      health.giveUp();
       release(JournalState.FAILED, why);
     }
   }
 
   private void release(JournalState end, String why) {
-    if (end == JournalState.FAILED) {
-      writer.abandon();
-    }
+    background.close();
     reader.close();
     hold.close();
     log.writerClosed();
-    enter(end, why);
-  }
-
-  private void enter(JournalState newState, String why) {
-    state = newState;
-    if (newState == JournalState.RUNNING || newState == JournalState.STOPPED) {
-      SegmentedLog.LOGGER.info("AOF journal: {}", newState);
-    } else {
-      SegmentedLog.LOGGER.error("AOF journal: {}: {}", newState, why);
-    }
-    failureListener.journalIs(newState, why);
+    health.enter(end, why);
   }
 }

@@ -1,7 +1,8 @@
 package dev.millrace.aof;
 
 import java.io.IOException;
-import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * What a start has to bring to the disk before the log goes on there. A full disk keeps no server
@@ -11,16 +12,11 @@ import java.util.ArrayDeque;
  * <p>Owned by: the thread that starts the server, then the journal thread.
  */
 final class LateSteps {
-  /** A step that can be repeated when it finds no room. */
-  @FunctionalInterface
-  interface Step {
-    void run() throws IOException;
-  }
 
-  private final ArrayDeque<Step> left = new ArrayDeque<>();
+  private final Queue<DiskStep> left = new ConcurrentLinkedQueue<>();
 
   /** Does a step now if there is room for it and for those before it. */
-  void add(Step step) throws IOException {
+  void add(DiskStep step) throws IOException {
     left.add(step);
     try {
       finish();
@@ -37,8 +33,13 @@ final class LateSteps {
    */
   void finish() throws IOException {
     while (!left.isEmpty()) {
-      left.getFirst().run();
-      left.removeFirst();
+      left.element().run();
+      left.remove();
     }
+  }
+
+  /** Whether no step is left. Any thread. */
+  boolean isFinished() {
+    return left.isEmpty();
   }
 }

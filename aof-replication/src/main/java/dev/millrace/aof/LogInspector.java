@@ -139,12 +139,15 @@ public final class LogInspector {
   public List<Finding> verify() throws IOException {
     List<Finding> findings = new ArrayList<>();
     LogFiles files = LogFiles.list(store);
-    verifyManifest(files, findings);
+    Manifest manifest = verifyManifest(files, findings);
     LedgerState state = LedgerState.of(records);
+    List<SegmentName> torn =
+        ProvisionalSegments.of(files, manifest).afterTorn(store, scanner, state);
+    List<SegmentName> segments = files.segments().subList(0, files.segments().size() - torn.size());
     SegmentName before = null;
     long beforeEnd = 0;
-    for (int i = 0; i < files.segments().size(); i++) {
-      SegmentName name = files.segments().get(i);
+    for (int i = 0; i < segments.size(); i++) {
+      SegmentName name = segments.get(i);
       if (before != null && beforeEnd != name.startOffset()) {
         String gap =
             "ends at " + beforeEnd + " but the next segment starts at " + name.startOffset();
@@ -153,23 +156,33 @@ public final class LogInspector {
       }
       beforeEnd = name.startOffset() + sizeOf(name);
       before = name;
-      verifySegment(name, beforeEnd, i + 1 == files.segments().size(), state, findings);
+      verifySegment(name, beforeEnd, i + 1 == segments.size(), state, findings);
+    }
+    for (SegmentName name : torn) {
+      findings.add(
+          new Finding(
+              name.fileName(),
+              name.startOffset(),
+              "was never fsynced and follows a torn segment",
+              true));
     }
     return findings;
   }
 
-  private void verifyManifest(LogFiles files, List<Finding> findings) throws IOException {
+  /** Returns the manifest, or null if it is missing or cannot be read. */
+  private @Nullable Manifest verifyManifest(LogFiles files, List<Finding> findings)
+      throws IOException {
     String name = Manifest.fileName(options.name());
     Manifest manifest;
     try {
       manifest = manifest();
     } catch (IllegalArgumentException e) {
       findings.add(new Finding(name, -1, String.valueOf(e.getMessage()), false));
-      return;
+      return null;
     }
     if (manifest == null) {
       findings.add(new Finding(name, -1, "is missing", true));
-      return;
+      return null;
     }
     BaseName base = manifest.base();
     if (base != null && !files.bases().contains(base)) {
@@ -181,6 +194,7 @@ public final class LogInspector {
         findings.add(new Finding(entry.segment().fileName(), start, "is missing", false));
       }
     }
+    return manifest;
   }
 
   private void verifySegment(

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
  * Brings a log's directory in order at the start of a server, and says what it found.
  *
  * <p>A crash can leave: leftover temporary files; a last segment with a torn tail; a last segment
- * that was sealed and has no successor; an empty segment, or a base, that the manifest does not
- * list; an older base or deleted segments that came back; a replacement of the log half done; a
- * ledger that lacks its last records, or all of them. Each is put right and reported. So is the end
- * of a log that a volume has lost though it was forced to it, unless {@link
- * RecoveryTerms#loadTruncated} forbids it. Anything else is damage and stops the start, with the
- * place and the command that would mend it: nothing is dropped in silence.
+ * that was sealed and has no successor; segments, or a base, that the manifest does not list; an
+ * older base or deleted segments that came back; a replacement of the log half done; a ledger that
+ * lacks its last records, or all of them. Each is put right and reported. So is the end of a log
+ * that a volume has lost though it was forced to it, unless {@link RecoveryTerms#loadTruncated}
+ * forbids it. Anything else is damage and stops the start, with the place and the command that
+ * would mend it: nothing is dropped in silence.
  *
  * <p>While the ledger opens in its own thread, the segments are read, once: what has to wait for
  * the ledger is only comparing. Owned by: the thread that starts the server.
@@ -177,6 +177,7 @@ final class LogRecovery {
     Manifest listed = foundListed;
     BaseName base =
         listed != null ? listed.base() : files.bases().isEmpty() ? null : files.bases().getLast();
+    files = withoutTornSuccessors(files, listed);
     LostEnd lost = LostEnd.of(store, files, listed, base);
     if (!lost.isNone()) {
       listed = withoutLost(lost, listed);
@@ -203,6 +204,27 @@ final class LogRecovery {
       cut(last, end);
     }
     return assemble(files, listed, base, chain, checks, end, clean);
+  }
+
+  /**
+   * Deletes the provisional segments that follow a torn one, the newest first. After a crash midway
+   * the rest still follow the torn one, and are found again.
+   */
+  private LogFiles withoutTornSuccessors(LogFiles files, @Nullable Manifest listed)
+      throws IOException {
+    ProvisionalSegments provisional = ProvisionalSegments.of(files, listed);
+    if (provisional.isNone()) {
+      return files;
+    }
+    readLedger();
+    List<SegmentName> torn = provisional.afterTorn(store, scanner, state);
+    for (SegmentName name : torn.reversed()) {
+      store.delete(name.fileName());
+      report.add("removed " + name + ", which was never fsynced and follows a torn segment");
+    }
+    // The names of those that stay may not be durable yet either.
+    store.syncDirectory();
+    return LogFiles.list(store);
   }
 
   /**
@@ -318,7 +340,12 @@ final class LogRecovery {
     for (SegmentChain.Link older : chain.older()) {
       segments.add(sealed(older.name(), older.end(), null, now));
     }
+    List<SegmentName> unsealed = ProvisionalSegments.of(files, listed).unsealed();
+    long durable = state.durable();
     for (SegmentCheck check : checks.subList(0, checks.size() - 1)) {
+      if (unsealed.contains(check.name()) && check.fileEnd() > durable) {
+        late.add(() -> check.forceAnew(durable, check.fileEnd()));
+      }
       Segment segment = sealed(check.name(), check.fileEnd(), check.wholeCrc(), now);
       segment.markVerified();
       segments.add(segment);
@@ -370,7 +397,8 @@ final class LogRecovery {
     return new RecoveredLog(manifest, true, segments, bases, openCrc, recovery, late);
   }
 
-  private Segment sealed(SegmentName name, long end, @Nullable Integer knownCrc, long now) {
+  private Segment sealed(SegmentName name, long end, @Nullable Integer knownCrc, long now)
+      throws IOException {
     LedgerRecord.Sealed seal = state.sealed(name.startOffset());
     Segment segment = new Segment(name);
     if (seal != null && seal.end() == end) {
@@ -379,7 +407,9 @@ final class LogRecovery {
       // Without a note its age counts from now: kept rather too long than too short.
       segment.seal(end, knownCrc, now);
       if (knownCrc != null) {
-        ledger.append(new LedgerRecord.Sealed(name.startOffset(), end, now, knownCrc));
+        // After the fsync that it may need.
+        late.add(
+            () -> ledger.append(new LedgerRecord.Sealed(name.startOffset(), end, now, knownCrc)));
       }
     }
     return segment;

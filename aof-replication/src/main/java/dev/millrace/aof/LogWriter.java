@@ -5,9 +5,11 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Writes the open segment of a log: bytes, checkpoints, seal, and the step to the next one. Every
- * operation that throws {@link DiskFullException} may be tried again, once that is written anew
- * which {@link #isDoubtful} speaks of; after any other failure the writer must not be used.
+ * Appends to the open segment of an AOF, and starts the next segment. It never waits for an fsync
+ * or the ledger: it leaves those to its {@link LogSyncer}.
+ *
+ * <p>An operation that throws {@link DiskFullException} may be repeated; after any other failure
+ * the writer must not be used.
  *
  * <p>Owned by: journal thread.
  */
@@ -17,48 +19,60 @@ final class LogWriter {
 
   private final SegmentedLog log;
   private final SegmentStore store;
-  private final Ledger ledger;
+  private final LogSyncer syncer;
   private final CRC32C checkpointCrc = new CRC32C();
   private Segment open;
   private SegmentFile file;
   private long written;
   private long checkpointed;
-  // Of the open segment up to there.
+
+  // The checksum of the open segment up to the last checkpoint.
   private int wholeCrc;
-  // A force has failed: what was written since the last good one may be gone from the system's
-  // memory without having reached the disk, and the next force would not say so.
-  private boolean doubtful;
 
   /**
-   * Goes on where the log ends.
+   * Continues where the AOF ends.
    *
-   * @param wholeCrc the checksum over what the open segment holds already
+   * @param wholeCrc the checksum of what the open segment already holds
+   * @param original where bytes come from that must be written again after a failed fsync
    */
-  LogWriter(SegmentedLog log, Segment open, int wholeCrc) throws IOException {
+  LogWriter(SegmentedLog log, Segment open, int wholeCrc, LogSyncer.Original original)
+      throws IOException {
     this.log = log;
     this.store = log.store();
-    this.ledger = log.ledger();
     this.open = open;
     this.wholeCrc = wholeCrc;
     this.written = log.writtenOffset();
     this.checkpointed = written;
     this.file = store.open(open.name().fileName());
+    this.syncer =
+        new LogSyncer(log, new LogSyncer.OpenFile(open, file), original, this::writtenAtRest);
+  }
+
+  /** Does the slow part of what this writer begins. */
+  LogSyncer syncer() {
+    return syncer;
   }
 
   long written() {
     return written;
   }
 
-  /** The checksum over all that the open segment holds. */
+  /** The written offset, after a write that is under way has ended. Any thread. */
+  private synchronized long writtenAtRest() {
+    return written;
+  }
+
+  /** The checksum of all that the open segment holds. */
   int writtenCrc() {
     return JoinedCrc.of(wholeCrc, (int) checkpointCrc.getValue(), written - checkpointed);
   }
 
-  /** Writes all remaining bytes; from then on they can be read by anyone. */
-  void write(ByteBuffer bytes) throws IOException {
+  /**
+   * Writes all remaining bytes. From then on they survive the process, and anyone can read them.
+   */
+  synchronized void write(ByteBuffer bytes) throws IOException {
     int first = bytes.position();
     int end = bytes.limit();
-    Check.that(!open.isSealed(), "a sealed segment is never written");
     file.write(bytes, written - open.start());
     // Only after the write: one that found the disk full is repeated with the same bytes.
     checkpointCrc.update(bytes.position(first));
@@ -66,118 +80,52 @@ final class LogWriter {
     log.publishWritten(written);
   }
 
-  /** Forces what was written. After a failure all of it must be {@link #rewrite written anew}. */
-  void sync() throws IOException {
-    if (log.durableOffset() < written) {
-      Check.that(!doubtful, "what a force has failed for is written anew before the next");
-      doubtful = true;
-      file.sync();
-      doubtful = false;
-      log.publishDurable(written);
-    }
-  }
-
-  /** Whether a force has failed for what lies between the durable and the written offset. */
-  boolean isDoubtful() {
-    return doubtful;
-  }
-
-  /** Writes bytes again that the open segment was given at {@code offset} before. */
-  void rewrite(ByteBuffer bytes, long offset) throws IOException {
-    Check.that(
-        offset >= log.durableOffset(), "only what is not durable is written anew", offset, written);
-    file.write(bytes, offset - open.start());
-  }
-
-  /** All that was in doubt has been written anew, so that a force says again how it fares. */
-  void rewritten() {
-    doubtful = false;
-  }
-
   long bytesSinceCheckpoint() {
     return written - checkpointed;
   }
 
-  /** Notes in the ledger what was written so far, which ends at a command boundary. */
+  /** Has the ledger note what was written so far, which ends at a command boundary. */
   void checkpoint(int selectedDb) {
     if (written == checkpointed) {
       return;
     }
-    ledger.append(
+    long segment = open.start();
+    long from = checkpointed;
+    long to = written;
+    long millis = log.nowMillis();
+    int crc = (int) checkpointCrc.getValue();
+    syncer.note(durable ->
         new LedgerRecord.Checkpoint(
-            open.start(),
-            checkpointed,
-            written,
-            log.durableOffset(),
-            log.nowMillis(),
-            selectedDb,
-            (int) checkpointCrc.getValue()));
+            segment, from, to, Math.min(durable, to), millis, selectedDb, crc));
     wholeCrc = writtenCrc();
     checkpointed = written;
     checkpointCrc.reset();
   }
 
   /**
-   * Seals the open segment and begins the next where it ends.
-   *
-   * <pre>
-   * 1. force the bytes                crash: an ordinary end of the log
-   * 2. note the seal in the ledger,   crash: the start finds the last segment sealed and begins the
-   *    forced where it has room              next itself; without the note it goes on there
-   * 3. create the next segment        crash: an empty segment that the manifest does not list; the
-   *                                          start lists it
-   * 4. force the directory            crash: the same
-   * 5. replace the manifest           crash: the start finds the new segment, empty
-   * 6. note the roll in the ledger    crash: the note is missing and not missed
-   * </pre>
+   * Ends the open segment and continues in a new one at once. The new segment is provisional until
+   * the syncer has made the old one durable and listed the new one in the manifest.
    */
   void roll(int selectedDb) throws IOException {
     if (open.start() == written) {
       return;
     }
-    if (!open.isSealed()) {
-      sync();
-      checkpoint(selectedDb);
-      long now = log.nowMillis();
-      ledger.append(new LedgerRecord.Sealed(open.start(), written, now, wholeCrc));
-      ledger.syncWhereThereIsRoom();
-      open.seal(written, wholeCrc, now);
-    }
-    SegmentName name = new SegmentName(written);
-    // It exists when an earlier attempt found the disk full after this step.
-    SegmentFile next =
-        store.exists(name.fileName()) ? store.open(name.fileName()) : store.create(name.fileName());
-    Segment segment = new Segment(name);
-    try {
-      store.syncDirectory();
-      log.begin(segment);
-    } catch (IOException e) {
-      next.close();
-      throw e;
-    }
-    ledger.append(new LedgerRecord.Rolled(name.startOffset(), log.nowMillis()));
-    file.close();
-    file = next;
-    open = segment;
+    Segment next = new Segment(new SegmentName(written));
+    String name = next.name().fileName();
+    // It exists if an earlier attempt found the disk full halfway.
+    SegmentFile nextFile = store.exists(name) ? store.open(name) : store.create(name);
+    checkpoint(selectedDb);
+    open.seal(written, wholeCrc, log.nowMillis());
+    log.begin(next);
+    syncer.rolled(wholeCrc, new LogSyncer.OpenFile(next, nextFile));
+    file = nextFile;
+    open = next;
     wholeCrc = 0;
   }
 
-  /** Forces and notes everything, so that the next start finds a log in order. */
-  void finish(int selectedDb) throws IOException {
-    sync();
+  /** Has everything fsynced and noted, so that the next start finds a clean AOF. */
+  void finish(int selectedDb) {
     checkpoint(selectedDb);
-    ledger.append(new LedgerRecord.StoppedCleanly(written, log.nowMillis()));
-    ledger.syncWhereThereIsRoom();
-    file.close();
-  }
-
-  /** Closes the file and leaves everything as it is. */
-  void abandon() {
-    try {
-      file.close();
-    } catch (IOException e) {
-      // What the file holds past the durable offset is in doubt already.
-      SegmentedLog.LOGGER.warn("Error closing {}: {}", file.name(), e.toString());
-    }
+    syncer.stop();
   }
 }

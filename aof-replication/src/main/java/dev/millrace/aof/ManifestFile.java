@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import java.io.IOException;
+import java.util.List;
 
 /**
  * The manifest of an open log: what it lists now, and the only way to rewrite it.
@@ -14,7 +15,7 @@ final class ManifestFile {
   private final SegmentStore store;
   private final String logName;
   private Manifest manifest;
-  private LateSteps late;
+  private volatile LateSteps late;
   // Never goes back to false.
   private volatile boolean listed;
 
@@ -38,10 +39,14 @@ final class ManifestFile {
     listed = true;
   }
 
-  /** Lists a new open segment, if a manifest is kept. */
-  void addSegment(SegmentName segment) throws IOException {
+  /** Lists new segments, if a manifest is kept. */
+  void addSegments(List<SegmentName> segments) throws IOException {
     if (listed) {
-      write(manifest.plus(segment));
+      Manifest with = manifest;
+      for (SegmentName segment : segments) {
+        with = with.plus(segment);
+      }
+      write(with);
     }
   }
 
@@ -63,6 +68,11 @@ final class ManifestFile {
       listed = true;
       store.delete(LogFiles.REPLICAS_ONLY);
     }
+  }
+
+  /** Whether the start has postponed anything that is not written yet. Any thread. */
+  boolean hasLateSteps() {
+    return !late.isFinished();
   }
 
   /** Writes what the start postponed for lack of disk space. */

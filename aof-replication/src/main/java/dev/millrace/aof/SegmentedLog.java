@@ -39,6 +39,7 @@ public final class SegmentedLog implements AutoCloseable {
   private final LongSupplier clockMillis;
   private final Recovery recovery;
   private final LogNotes notes;
+  private final FsyncTimes fsyncs = new FsyncTimes();
 
   // Guards changes of manifest, segments and bases, and is held during their I/O. Never taken by
   // the executor.
@@ -48,6 +49,9 @@ public final class SegmentedLog implements AutoCloseable {
   private final HeldSegments segments;
   private final HeldBases bases;
   private boolean closed;
+
+  // The start of the newest segment that is not provisional.
+  private long listedUpTo;
   private @Nullable LogWriter writer;
   // Over what the open segment holds, while it has no writer.
   private int openCrc;
@@ -56,7 +60,7 @@ public final class SegmentedLog implements AutoCloseable {
   private volatile LogOptions options;
   private volatile ReplicationHistory history;
 
-  // Written by the journal thread, read by all.
+  // Written by the journal's threads, read by all.
   private volatile long written;
   private volatile long durable;
 
@@ -83,6 +87,7 @@ public final class SegmentedLog implements AutoCloseable {
     this.openCrc = (int) found.openCrc().getValue();
     this.written = recovery.end();
     this.durable = recovery.end();
+    this.listedUpTo = segments.open().start();
   }
 
   /**
@@ -166,6 +171,11 @@ public final class SegmentedLog implements AutoCloseable {
   /** Offset up to which the stream was forced to the disk. Never decreases. Any thread. */
   public long durableOffset() {
     return durable;
+  }
+
+  /** How long its fsyncs take. Any thread. */
+  public FsyncTimes fsyncs() {
+    return fsyncs;
   }
 
   /**
@@ -326,6 +336,7 @@ public final class SegmentedLog implements AutoCloseable {
       openCrc = (int) found.openCrc().getValue();
       written = found.recovery().end();
       durable = written;
+      listedUpTo = segments.open().start();
       segments.holdAll();
     } finally {
       structure.unlock();
@@ -341,11 +352,11 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /** The writer, of which there is one at a time. Journal thread. */
-  LogWriter openWriter() throws IOException {
+  LogWriter openWriter(LogSyncer.Original original) throws IOException {
     structure.lock();
     try {
       Check.that(writer == null && !closed, "a log has one journal");
-      LogWriter opened = new LogWriter(this, segments.open(), openCrc);
+      LogWriter opened = new LogWriter(this, segments.open(), openCrc, original);
       writer = opened;
       return opened;
     } finally {
@@ -376,18 +387,22 @@ public final class SegmentedLog implements AutoCloseable {
     durable = offset;
   }
 
-  /** Lists a new open segment, whose file exists. Journal thread. */
-  void begin(Segment segment) throws IOException {
+  /** Adds a new open segment, whose file exists, for readers. Takes no lock. Journal thread. */
+  void begin(Segment segment) {
+    Check.that(segment.start() == written, "a gap before a segment", segment.start(), written);
+    segments.add(segment);
+  }
+
+  /** Lists segments that were begun in the manifest; all before the last are durable. */
+  void list(List<SegmentName> begun) throws IOException {
     structure.lock();
     try {
-      Check.that(segment.start() == written, "a gap before a segment", segment.start(), written);
-      manifest.addSegment(segment.name());
-      segments.add(segment);
+      manifest.addSegments(begun);
+      listedUpTo = begun.getLast().startOffset();
       changed.signalAll();
     } finally {
       structure.unlock();
     }
-    retire();
   }
 
   /** Makes a finished draft the base. Crash steps: see {@link HeldBases#adopt}. */
@@ -395,7 +410,7 @@ public final class SegmentedLog implements AutoCloseable {
     structure.lock();
     try {
       awaitSegmentAt(draft.offset());
-      bases.adopt(draft, segments.all());
+      bases.adopt(draft, listedSegments());
       bases.keepNewest(options.basesKept());
     } finally {
       structure.unlock();
@@ -405,6 +420,9 @@ public final class SegmentedLog implements AutoCloseable {
 
   /** Brings to the disk what had no room there when the log was opened. */
   void finishStart() throws IOException {
+    if (!manifest.hasLateSteps()) {
+      return;
+    }
     structure.lock();
     try {
       manifest.finishLateSteps();
@@ -413,8 +431,14 @@ public final class SegmentedLog implements AutoCloseable {
     }
   }
 
+  private Segment[] listedSegments() {
+    return Arrays.stream(segments.all())
+        .filter(s -> s.start() <= listedUpTo)
+        .toArray(Segment[]::new);
+  }
+
   private void awaitSegmentAt(long offset) throws IOException {
-    while (Arrays.stream(segments.all()).noneMatch(s -> s.start() == offset)) {
+    while (Arrays.stream(listedSegments()).noneMatch(s -> s.start() == offset)) {
       if (closed || writer == null || offset < segments.all()[0].start()) {
         throw new IOException(
             "no segment starts at offset " + offset + ", and none will be created");

@@ -35,7 +35,7 @@ class JoinedCrcTest {
     first.writer.abandon();
     first.log.writerClosed();
 
-    LogWriter second = first.log.openWriter();
+    DirectWriter second = new DirectWriter(first.log);
     second.write(ByteBuffer.wrap(bytes, 300, 400));
     second.roll(0);
 

@@ -52,7 +52,12 @@ class JournalTest {
       ring = newRing();
       Journal started =
           new Journal(
-              log, backlog, durable::set, (state, why) -> states.add(state), System::nanoTime);
+              log,
+              backlog,
+              durable::set,
+              (state, why) -> states.add(state),
+              System::nanoTime,
+              Runnable::run);
       ring.addConsumer("journal", started);
       ring.start();
       return started;

@@ -76,7 +76,7 @@ class LedgerLossTest {
         new SplittableRandom(LogFixture.SEEDS.incrementAndGet()));
   }
 
-  private void writeSegment(LogWriter writer) throws IOException {
+  private void writeSegment(DirectWriter writer) throws IOException {
     writer.write(ByteBuffer.wrap(stream.add(TestStream.select(0))));
     for (int i = 0; i < 20; i++) {
       writer.write(ByteBuffer.wrap(stream.next()));
@@ -99,7 +99,7 @@ class LedgerLossTest {
   @EnumSource(Loss.class)
   void shouldKnowEverythingAgainInAnotherLedger(Loss loss) throws IOException {
     SegmentedLog log = open();
-    LogWriter writer = log.openWriter();
+    DirectWriter writer = new DirectWriter(log);
     writeSegment(writer);
     awaitLastNote(log);
     loss.of(parent.resolve("log").resolve(LedgerFiles.DIRECTORY));

@@ -18,14 +18,14 @@ final class LogFixture {
   final MemoryStore store;
   final MemoryLedger ledger;
   final SegmentedLog log;
-  final LogWriter writer;
+  final DirectWriter writer;
   long millis = 1_000_000;
 
   LogFixture(MemoryStore store, MemoryLedger ledger, LogOptions options) throws IOException {
     this.store = store;
     this.ledger = ledger;
     this.log = open(store, ledger, options);
-    this.writer = log.openWriter();
+    this.writer = new DirectWriter(log);
   }
 
   static LogFixture fresh() {

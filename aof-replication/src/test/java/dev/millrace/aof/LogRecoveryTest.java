@@ -379,10 +379,18 @@ class LogRecoveryTest {
         .contains("somebody-elses.txt");
   }
 
+  /** What a crash leaves of a roll in versions that seal before they create the next segment. */
+  private static void sealWithoutSuccessor(LogFixture fixture) throws IOException {
+    byte[] manifest = fixture.store.get(MANIFEST);
+    fixture.writer.roll(0);
+    fixture.store.delete(fixture.lastSegment());
+    fixture.store.put(MANIFEST, manifest);
+  }
+
   @Test
   void shouldBeginTheSuccessorOfASealedLastSegment() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
-    crashDuring(fixture, "create stream");
+    sealWithoutSuccessor(fixture);
     SegmentedLog log = reopen(fixture.store.copy(), fixture.ledger.reopened());
     assertThat(log.segments()).hasSize(4);
     assertThat(log.openSegmentStart()).isEqualTo(stream.end());
@@ -514,12 +522,16 @@ class LogRecoveryTest {
   @Test
   void shouldBeOpenedOnAFullDiskWhateverAStopHasLeftThere() throws IOException {
     expectToBeOpenedOnAFullDisk(new MemoryStore(), new MemoryLedger(List.of()));
-    for (String step : List.of("create stream", "rename temp_")) {
+    for (String step : List.of("sealed", "create stream", "sync directory", "rename temp_")) {
       LogFixture fixture = LogFixture.threeSegments(stream);
+      String last = fixture.lastSegment();
       expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
-      crashDuring(fixture, step);
+      if (step.equals("sealed")) {
+        sealWithoutSuccessor(fixture);
+      } else {
+        crashDuring(fixture, step);
+      }
       expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
-      String last = fixture.log.segments().getLast().name().fileName();
       byte[] torn = fixture.store.get(last);
       fixture.store.put(last, Arrays.copyOf(torn, torn.length - 1));
       expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());

@@ -101,7 +101,7 @@ class LogRollbackTest {
 
     // It goes on with other bytes, and a start finds both parts whole.
     TestStream masters = new TestStream(8);
-    LogWriter writer = fixture.log.openWriter();
+    DirectWriter writer = new DirectWriter(fixture.log);
     writer.write(ByteBuffer.wrap(masters.add(TestStream.select(0))));
     writer.write(ByteBuffer.wrap(masters.next()));
     writer.roll(0);

@@ -29,7 +29,7 @@ class MemoryFileStoreTest {
     SegmentedLog log =
         LogForReplicas.startInMemory(
             LogFixture.OPTIONS, new RespScanner(), () -> millis, 0, history);
-    LogWriter writer = log.openWriter();
+    DirectWriter writer = new DirectWriter(log);
     writer.write(ByteBuffer.wrap(stream.add(TestStream.select(0))));
     writer.roll(0);
     Pin reader = Check.present(log.pin(stream.end()), "held");

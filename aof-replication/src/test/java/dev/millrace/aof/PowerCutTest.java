@@ -41,16 +41,25 @@ class PowerCutTest {
   }
 
   private void cutPowerEverywhere(long seed) throws IOException {
-    List<State> states = statesOf(seed);
-    assertThat(states).hasSizeGreaterThan(500);
-    for (State state : states) {
-      check(state, seed);
+    for (Syncing syncing : Syncing.values()) {
+      List<State> states = statesOf(seed, syncing);
+      assertThat(states).hasSizeGreaterThan(500);
+      for (State state : states) {
+        check(state, seed);
+      }
     }
+  }
+
+  /** When the fsyncs and seals that the writer requests are done. */
+  private enum Syncing {
+    AT_ONCE,
+    /** As on a slow disk: the writer has gone on meanwhile, often by several segments. */
+    LATE
   }
 
   private TestStream stream = new TestStream(0);
 
-  private List<State> statesOf(long seed) throws IOException {
+  private List<State> statesOf(long seed, Syncing syncing) throws IOException {
     stream = new TestStream(seed);
     SplittableRandom random = new SplittableRandom(seed);
     List<State> states = new ArrayList<>();
@@ -72,6 +81,10 @@ class PowerCutTest {
     fixture.write(stream.add(TestStream.select(0)));
     for (int i = 0; i < 60; i++) {
       fixture.write(stream.next());
+      if (syncing == Syncing.LATE && random.nextInt(4) > 0) {
+        requestOnly(fixture, random.nextInt(5));
+        continue;
+      }
       int chance = random.nextInt(12);
       if (chance < 3) {
         fixture.writer.sync();
@@ -93,6 +106,19 @@ class PowerCutTest {
     }
     fixture.writer.finish(0);
     return states;
+  }
+
+  private void requestOnly(LogFixture fixture, int chance) throws IOException {
+    LogWriter writer = fixture.writer.deferred;
+    switch (chance) {
+      case 0 -> writer.syncer().fsync();
+      case 1 -> writer.checkpoint(0);
+      case 2 -> {
+        writer.roll(0);
+        fixture.write(stream.add(TestStream.select(0)));
+      }
+      default -> {}
+    }
   }
 
   private void adoptBase(LogFixture fixture, int bytes) throws IOException {

@@ -45,11 +45,11 @@ class RealDiskTest {
         new SplittableRandom(LogFixture.SEEDS.incrementAndGet()));
   }
 
-  private void write(LogWriter writer, byte[] bytes) throws IOException {
+  private void write(DirectWriter writer, byte[] bytes) throws IOException {
     writer.write(ByteBuffer.wrap(bytes));
   }
 
-  private void fill(SegmentedLog log, LogWriter writer, int segments) throws IOException {
+  private void fill(SegmentedLog log, DirectWriter writer, int segments) throws IOException {
     for (int segment = 0; segment < segments; segment++) {
       if (log.writtenOffset() > log.openSegmentStart()) {
         writer.roll(0);
@@ -62,7 +62,7 @@ class RealDiskTest {
     }
   }
 
-  private static void stop(SegmentedLog log, LogWriter writer) throws IOException {
+  private static void stop(SegmentedLog log, DirectWriter writer) throws IOException {
     writer.finish(0);
     log.writerClosed();
     log.close();
@@ -71,7 +71,7 @@ class RealDiskTest {
   @Test
   void shouldReadItsLedgerBackAfterACleanStop() throws IOException {
     SegmentedLog log = open();
-    LogWriter writer = log.openWriter();
+    DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
     log.notes()
         .record(
@@ -93,14 +93,14 @@ class RealDiskTest {
       List<LedgerRecord> records = LogInspector.ledgerOf(FileSegmentStore.existing(directory()));
       assertThat(records).hasAtLeastOneElementOfType(LedgerRecord.Resync.class);
       assertThat(records).filteredOn(r -> r instanceof LedgerRecord.Sealed).hasSizeGreaterThan(1);
-      stop(again, again.openWriter());
+      stop(again, new DirectWriter(again));
     }
   }
 
   @Test
   void shouldReadTheWholeLedgerWhileARestartPutsItsOldGenerationAway() throws Exception {
     SegmentedLog log = open();
-    LogWriter writer = log.openWriter();
+    DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
     stop(log, writer);
     AtomicBoolean restarting = new AtomicBoolean(true);
@@ -119,7 +119,7 @@ class RealDiskTest {
           });
       for (int restart = 0; restart < 10; restart++) {
         SegmentedLog again = open();
-        stop(again, again.openWriter());
+        stop(again, new DirectWriter(again));
       }
       restarting.set(false);
       assertThat(reads.get(20, TimeUnit.SECONDS)).isPositive();
@@ -129,7 +129,7 @@ class RealDiskTest {
   @Test
   void shouldBeginAnewWithALedgerThatIsGoneOrRuined() throws IOException {
     SegmentedLog log = open();
-    LogWriter writer = log.openWriter();
+    DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 2);
     stop(log, writer);
     try (Stream<Path> files = Files.walk(directory().resolve(LedgerFiles.DIRECTORY))) {
@@ -142,7 +142,7 @@ class RealDiskTest {
     SegmentedLog again = open();
     assertThat(again.recovery().report()).anyMatch(line -> line.contains("ledger"));
     assertThat(LogFixture.replayed(again, 0)).isEqualTo(stream.bytes());
-    stop(again, again.openWriter());
+    stop(again, new DirectWriter(again));
     assertThat(open(again)).isTrue();
   }
 
@@ -156,7 +156,7 @@ class RealDiskTest {
   @Test
   void shouldInspectBesideARunningServerAndFindTheFirstDamagedPlace() throws IOException {
     SegmentedLog log = open();
-    LogWriter writer = log.openWriter();
+    DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
     writer.sync();
     log.ledger().sync();
@@ -221,7 +221,7 @@ class RealDiskTest {
   @Test
   void shouldRefuseALogForReplicasInADirectoryThatARestartRecoversFrom() throws IOException {
     SegmentedLog log = open();
-    stop(log, log.openWriter());
+    stop(log, new DirectWriter(log));
     assertThatThrownBy(() ->
             LogForReplicas.startIn(
                 LogFixture.OPTIONS, directory(), new RespScanner(), () -> 0, 5, log.history()))
@@ -231,7 +231,7 @@ class RealDiskTest {
   @Test
   void aStockRedisOpensACopyOfTheDirectory() throws Exception {
     SegmentedLog log = open();
-    LogWriter writer = log.openWriter();
+    DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
     write(writer, stream.add(TestStream.select(0)));
     write(writer, stream.add(TestStream.command("SET", "the-last", "word")));

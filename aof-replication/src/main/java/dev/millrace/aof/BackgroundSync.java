@@ -1,0 +1,114 @@
+package dev.millrace.aof;
+
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the cycles of a {@link LogSyncer}, and the deletion of old segments, beside the journal
+ * thread.
+ *
+ * <p>Owned by: journal thread; the cycles run on the thread {@code journal-sync}, one at a time.
+ */
+final class BackgroundSync {
+  private static final long THREAD_IDLE_SECONDS = 5;
+
+  private final SegmentedLog log;
+  private final LogSyncer syncer;
+  private final JournalHealth health;
+  private final Executor thread;
+  private final Runnable task = this::runScheduled;
+  private final DiskStep cycle;
+  private final AtomicBoolean scheduled = new AtomicBoolean();
+  private final AtomicBoolean retirementWanted = new AtomicBoolean();
+  private final ReentrantLock working = new ReentrantLock();
+
+  // Guarded by working.
+  private boolean closed;
+
+  private volatile @Nullable Throwable failure;
+
+  BackgroundSync(SegmentedLog log, LogSyncer syncer, JournalHealth health, Executor thread) {
+    this.log = log;
+    this.syncer = syncer;
+    this.health = health;
+    this.thread = thread;
+    this.cycle = syncer::complete;
+  }
+
+  /** One thread, which ends by itself when its journal has no more work for it. */
+  static Executor newThread() {
+    return new ThreadPoolExecutor(
+        0,
+        1,
+        THREAD_IDLE_SECONDS,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(),
+        Thread.ofPlatform().daemon().name("journal-sync").factory());
+  }
+
+  /** The next cycle also deletes the segments that need not be kept. */
+  void wantRetirement() {
+    retirementWanted.set(true);
+  }
+
+  /** Makes sure that a cycle begins after this call, and returns at once. */
+  void start() {
+    if (scheduled.compareAndSet(false, true)) {
+      thread.execute(task);
+    }
+  }
+
+  private void runScheduled() {
+    // Before the cycle takes its requests, so that one that comes later schedules another.
+    scheduled.set(false);
+    runCycle();
+  }
+
+  private void runCycle() {
+    working.lock();
+    try {
+      if (!closed && failure == null) {
+        health.withRoom(cycle);
+        if (retirementWanted.getAndSet(false)) {
+          log.retire();
+        }
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      failure = e;
+    } finally {
+      working.unlock();
+    }
+  }
+
+  /** Returns when everything that was requested is done. */
+  void complete() throws IOException {
+    runCycle();
+    requireSound();
+  }
+
+  /** Throws what a cycle has failed with, if one has. */
+  void requireSound() throws IOException {
+    switch (failure) {
+      case null -> {}
+      case IOException failed -> throw failed;
+      default -> throw new IllegalStateException("the AOF could not be synced", failure);
+    }
+  }
+
+  /** Waits for the cycle under way, runs no other, and closes the files. */
+  void close() {
+    working.lock();
+    try {
+      closed = true;
+      syncer.close();
+    } finally {
+      working.unlock();
+    }
+  }
+}

@@ -1,0 +1,9 @@
+package dev.millrace.aof;
+
+import java.io.IOException;
+
+/** A change on disk that can be repeated after it has thrown {@link DiskFullException}. */
+@FunctionalInterface
+interface DiskStep {
+  void run() throws IOException;
+}

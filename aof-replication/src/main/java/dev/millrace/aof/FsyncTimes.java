@@ -1,0 +1,46 @@
+package dev.millrace.aof;
+
+import java.io.IOException;
+
+/**
+ * How long the fsyncs of an AOF's segments take.
+ *
+ * <p>Threads: written by the one that runs the fsyncs; read by any.
+ */
+public final class FsyncTimes {
+  private volatile boolean running;
+  private volatile long startedNanos;
+  private volatile long lastNanos;
+
+  FsyncTimes() {}
+
+  void time(DiskStep fsync) throws IOException {
+    startedNanos = System.nanoTime();
+    running = true;
+    try {
+      fsync.run();
+    } finally {
+      lastNanos = System.nanoTime() - startedNanos;
+      running = false;
+    }
+  }
+
+  /** Whether an fsync is in progress. */
+  public boolean isRunning() {
+    return running;
+  }
+
+  /** How long the fsync in progress has taken so far; 0 when there is none. */
+  public long currentNanos() {
+    if (!running) {
+      return 0;
+    }
+    long started = startedNanos;
+    return System.nanoTime() - started;
+  }
+
+  /** How long the last one took; 0 before the first. */
+  public long lastNanos() {
+    return lastNanos;
+  }
+}

@@ -1,0 +1,96 @@
+package dev.millrace.aof;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * The state of a journal, and its wait for space on a full disk. It is DISK_FULL for as long as
+ * either of its two threads waits.
+ *
+ * <p>Threads: any.
+ */
+final class JournalHealth {
+  private static final long FULL_RETRY_NANOS = 100_000_000L;
+
+  private final SegmentedLog log;
+  private final FailureListener listener;
+  private volatile JournalState state = JournalState.RUNNING;
+  private volatile boolean givenUp;
+
+  // Guarded by this.
+  private int threadsWithoutSpace;
+
+  JournalHealth(SegmentedLog log, FailureListener listener) {
+    this.log = log;
+    this.listener = listener;
+  }
+
+  JournalState state() {
+    return state;
+  }
+
+  boolean isOver() {
+    return state == JournalState.FAILED || state == JournalState.STOPPED;
+  }
+
+  /** Ends every wait for space, now and later. */
+  void giveUp() {
+    givenUp = true;
+  }
+
+  boolean isGivenUp() {
+    return givenUp;
+  }
+
+  /** Repeats a step until the disk has space for it. Meanwhile the server refuses writes. */
+  void withRoom(DiskStep step) throws IOException {
+    boolean waiting = false;
+    while (true) {
+      try {
+        step.run();
+        if (waiting) {
+          foundSpace();
+        }
+        return;
+      } catch (InterruptedIOException e) {
+        // An interrupt must not cost the AOF its journal: the same again.
+      } catch (DiskFullException e) {
+        if (givenUp) {
+          throw e;
+        }
+        if (!waiting) {
+          waiting = true;
+          lacksSpace(String.valueOf(e.getMessage()));
+        }
+        // Other programs' files or a changed setting may let more go than before.
+        log.retire();
+        LockSupport.parkNanos(this, FULL_RETRY_NANOS);
+      }
+    }
+  }
+
+  private synchronized void lacksSpace(String why) {
+    threadsWithoutSpace++;
+    if (state == JournalState.RUNNING) {
+      enter(JournalState.DISK_FULL, why);
+    }
+  }
+
+  private synchronized void foundSpace() {
+    threadsWithoutSpace--;
+    if (threadsWithoutSpace == 0 && state == JournalState.DISK_FULL) {
+      enter(JournalState.RUNNING, "");
+    }
+  }
+
+  synchronized void enter(JournalState next, String why) {
+    state = next;
+    if (next == JournalState.RUNNING || next == JournalState.STOPPED) {
+      SegmentedLog.LOGGER.info("AOF journal: {}", next);
+    } else {
+      SegmentedLog.LOGGER.error("AOF journal: {}: {}", next, why);
+    }
+    listener.journalIs(next, why);
+  }
+}

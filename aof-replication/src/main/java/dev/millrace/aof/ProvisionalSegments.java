@@ -1,0 +1,61 @@
+package dev.millrace.aof;
+
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The segments after the last one that the manifest lists. The journal writes to them before the
+ * segment in front of them is fsynced ({@link LogSyncer}). After a process crash they continue the
+ * AOF. After a power cut the one in front may be torn, and then they are part of the torn tail:
+ * nothing in them was durable.
+ *
+ * @param unsealed the last listed segment and all after it; empty when there is none after it
+ */
+record ProvisionalSegments(List<SegmentName> unsealed) {
+  static ProvisionalSegments of(LogFiles files, @Nullable Manifest listed) {
+    List<SegmentName> all = files.segments();
+    int last =
+        listed == null || listed.segments().isEmpty()
+            ? -1
+            : all.indexOf(listed.segments().getLast().segment());
+    return new ProvisionalSegments(
+        last < 0 || last == all.size() - 1 ? List.of() : all.subList(last, all.size()));
+  }
+
+  boolean isNone() {
+    return unsealed.isEmpty();
+  }
+
+  /**
+   * Those that follow a torn or missing segment, oldest first. None if the ledger says that the
+   * torn segment was fsynced, because then it is corrupt and not torn.
+   */
+  List<SegmentName> afterTorn(SegmentStore store, StreamScanner scanner, LedgerState state)
+      throws IOException {
+    for (int next = 1; next < unsealed.size(); next++) {
+      long end = unsealed.get(next).startOffset();
+      if (end > state.durable() && !isWhole(store, scanner, state, unsealed.get(next - 1), end)) {
+        return unsealed.subList(next, unsealed.size());
+      }
+    }
+    return List.of();
+  }
+
+  private static boolean isWhole(
+      SegmentStore store, StreamScanner scanner, LedgerState state, SegmentName name, long end)
+      throws IOException {
+    try (SegmentFile file = store.openToRead(name.fileName())) {
+      if (name.startOffset() + file.size() != end) {
+        return false;
+      }
+    }
+    try {
+      SegmentCheck.read(store, new SegmentChain.Link(name, end), scanner, false)
+          .requireWhole(state, scanner);
+      return true;
+    } catch (LogDamagedException torn) {
+      return false;
+    }
+  }
+}

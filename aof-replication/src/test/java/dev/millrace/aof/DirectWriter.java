@@ -1,0 +1,47 @@
+package dev.millrace.aof;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** A writer whose fsyncs, seals and ledger records are done when each call returns. */
+final class DirectWriter {
+  /** The writer itself, which leaves that work waiting until {@link #complete}. */
+  final LogWriter deferred;
+
+  DirectWriter(SegmentedLog log) throws IOException {
+    deferred = log.openWriter(offset -> null);
+  }
+
+  void write(ByteBuffer bytes) throws IOException {
+    deferred.write(bytes);
+  }
+
+  void sync() throws IOException {
+    deferred.syncer().fsync();
+    complete();
+  }
+
+  void checkpoint(int selectedDb) throws IOException {
+    deferred.checkpoint(selectedDb);
+    complete();
+  }
+
+  void roll(int selectedDb) throws IOException {
+    deferred.roll(selectedDb);
+    complete();
+  }
+
+  void finish(int selectedDb) throws IOException {
+    deferred.finish(selectedDb);
+    complete();
+    abandon();
+  }
+
+  void complete() throws IOException {
+    deferred.syncer().complete();
+  }
+
+  void abandon() {
+    deferred.syncer().close();
+  }
+}

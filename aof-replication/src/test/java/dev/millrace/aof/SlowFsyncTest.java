@@ -1,0 +1,224 @@
+package dev.millrace.aof;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.lmax.disruptor.BusySpinWaitStrategy;
+import com.lmax.disruptor.EventPoller;
+import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.StreamEvent;
+import dev.millrace.backlog.StreamRing;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** A journal whose second thread runs only when the test lets it, as if each fsync took forever. */
+class SlowFsyncTest {
+  private static final long SECOND_NANOS = 1_000_000_000L;
+
+  private final MemoryStore store = new MemoryStore();
+  private final MemoryLedger ledger = new MemoryLedger(List.of());
+  private final TestStream stream = new TestStream(7);
+  private final SegmentedLog log;
+  private final Backlog backlog = new Backlog(0, 0, 1 << 12, 1 << 20);
+  private final StreamRing ring =
+      new StreamRing(16, new BusySpinWaitStrategy(), (thread, event, failure) -> {});
+  private final EventPoller<StreamEvent> events = ring.addPoller();
+  private final ArrayDeque<Runnable> cycles = new ArrayDeque<>();
+  private final List<Long> durable = new ArrayList<>();
+  private final Journal journal;
+  private long nanos;
+
+  SlowFsyncTest() throws IOException {
+    log = LogFixture.open(store, ledger, LogFixture.OPTIONS);
+    journal = new Journal(log, backlog, durable::add, (state, why) -> {}, () -> nanos, cycles::add);
+  }
+
+  @AfterEach
+  void shouldHaveClosedEveryFile() {
+    journal.onShutdown();
+    backlog.close();
+    assertThat(store.openFiles()).isZero();
+  }
+
+  private void append(byte[] unit) throws Exception {
+    backlog.append(unit, 0, unit.length);
+    backlog.publish();
+    ring.tryPublishAppended(stream.end(), 0);
+    deliver();
+  }
+
+  private void control(StreamEvent.Kind kind, Object payload) throws Exception {
+    ring.tryPublishControl(kind, stream.end(), 0, payload);
+    deliver();
+  }
+
+  private void deliver() throws Exception {
+    events.poll((event, sequence, endOfBatch) -> {
+      journal.onEvent(event, sequence, endOfBatch);
+      return true;
+    });
+  }
+
+  /** Appends a second's worth of commands to each of several segments; the last stays open. */
+  private void fill(int segments) throws Exception {
+    for (int i = 0; i < segments; i++) {
+      control(StreamEvent.Kind.ROLL, "");
+      append(stream.add(TestStream.select(0)));
+      nanos += SECOND_NANOS;
+      append(stream.next());
+    }
+  }
+
+  private void letTheDiskCatchUp() {
+    while (!cycles.isEmpty()) {
+      cycles.remove().run();
+    }
+  }
+
+  private List<Manifest.Entry> listed(MemoryStore disk) throws IOException {
+    return Check.present(Manifest.read(disk, LogFixture.OPTIONS.name()), "a manifest").segments();
+  }
+
+  @Test
+  void shouldKeepAppendingAcrossSegmentsWithoutAnyFsync() throws Exception {
+    int before = store.syncs;
+
+    fill(5);
+
+    assertThat(store.syncs).isEqualTo(before);
+    assertThat(log.writtenOffset()).isEqualTo(stream.end());
+    assertThat(log.durableOffset()).isZero();
+    assertThat(LogFixture.replayed(log, 0)).isEqualTo(stream.bytes());
+  }
+
+  @Test
+  void shouldLoseNothingThatWasWrittenWhenTheProcessIsKilled() throws Exception {
+    fill(5);
+
+    MemoryStore left = store.copy();
+    SegmentedLog restarted = LogFixture.open(left, ledger.reopened(), LogFixture.OPTIONS);
+
+    assertThat(LogFixture.replayed(restarted, 0)).isEqualTo(stream.bytes());
+    assertThat(listed(left)).hasSize(5);
+  }
+
+  @Test
+  void shouldFsyncAtTheNextStartWhatAKilledProcessLeftInThePageCache() throws Exception {
+    fill(5);
+    journal.onShutdown();
+
+    MemoryLedger afterKill = ledger.reopened();
+    LogFixture.open(store, afterKill, LogFixture.OPTIONS);
+
+    for (int seed = 0; seed < 20; seed++) {
+      SplittableRandom random = new SplittableRandom(seed);
+      SegmentedLog log =
+          LogFixture.open(
+              store.afterPowerCut(random), afterKill.afterPowerCut(random), LogFixture.OPTIONS);
+      assertThat(LogFixture.replayed(log, 0)).isEqualTo(stream.bytes());
+    }
+  }
+
+  @Test
+  void shouldCatchUpOnAllWaitingSegmentsInOneCycle() throws Exception {
+    fill(5);
+    int before = store.syncs;
+
+    letTheDiskCatchUp();
+
+    assertThat(store.syncs - before).as("five segments and one manifest").isEqualTo(6);
+    assertThat(durable).isSorted().endsWith(stream.end());
+    assertThat(listed(store)).hasSize(5);
+  }
+
+  @Test
+  void l7_shouldWaitForTheDiskWhenTooManySegmentsAreNotDurable() throws Exception {
+    fill(Journal.UNSYNCED_SEGMENTS_MAX + 1);
+    assertThat(log.durableOffset()).isZero();
+
+    control(StreamEvent.Kind.ROLL, "");
+
+    assertThat(log.durableOffset()).isEqualTo(stream.end());
+  }
+
+  @Test
+  void shouldAnswerARequestForAnFsyncOnlyWhenItIsDone() throws Exception {
+    fill(2);
+    List<Long> answers = new ArrayList<>();
+    control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) answers::add);
+    assertThat(answers).isEmpty();
+
+    letTheDiskCatchUp();
+
+    assertThat(answers).containsExactly(stream.end());
+  }
+
+  @Test
+  void shouldCompleteEverythingThatWaitsBeforeItStops() throws Exception {
+    fill(3);
+
+    control(StreamEvent.Kind.STOP, journal);
+    letTheDiskCatchUp();
+
+    assertThat(journal.state()).isEqualTo(JournalState.STOPPED);
+    SplittableRandom random = new SplittableRandom(1);
+    SegmentedLog next =
+        LogFixture.open(
+            store.afterPowerCut(random), ledger.afterPowerCut(random), LogFixture.OPTIONS);
+    assertThat(next.recovery().end()).isEqualTo(stream.end());
+    assertThat(next.recovery().report()).isEmpty();
+  }
+
+  @Test
+  void shouldFailWhenAnFsyncOfTheOtherThreadHasFailed() throws Exception {
+    fill(2);
+    store.syncFails = name -> true;
+    letTheDiskCatchUp();
+
+    journal.onTimeout(0);
+
+    assertThat(journal.state()).isEqualTo(JournalState.FAILED);
+    assertThat(log.durableOffset()).isZero();
+  }
+
+  @Test
+  void shouldTreatSegmentsAfterATornOneAsPartOfTheTornTail() throws Exception {
+    fill(3);
+    MemoryStore left = store.copy();
+    String second = log.segments().get(1).name().fileName();
+    left.put(second, Arrays.copyOf(left.get(second), left.get(second).length - 1));
+
+    List<LogInspector.Finding> findings =
+        new LogInspector(left, LogFixture.OPTIONS, new RespScanner(), List.of()).verify();
+    SegmentedLog restarted = LogFixture.open(left, ledger.reopened(), LogFixture.OPTIONS);
+
+    assertThat(findings).hasSize(2).allMatch(LogInspector.Finding::torn);
+    assertThat(restarted.segments()).hasSize(2);
+    assertThat(restarted.recovery().report())
+        .anyMatch(line -> line.contains("follows a torn segment"));
+    assertThat(LogFixture.replayed(restarted, 0))
+        .isEqualTo(stream.bytes(0, restarted.recovery().end()));
+  }
+
+  @Test
+  void shouldRefuseAShortSegmentThatWasFsyncedEvenIfTheManifestIsOld() throws Exception {
+    String manifest = Manifest.fileName(LogFixture.OPTIONS.name());
+    byte[] old = store.get(manifest);
+    fill(3);
+    letTheDiskCatchUp();
+    MemoryStore left = store.copy();
+    left.put(manifest, old);
+    String second = log.segments().get(1).name().fileName();
+    left.put(second, Arrays.copyOf(left.get(second), left.get(second).length - 1));
+
+    assertThatThrownBy(() -> LogFixture.open(left, ledger.reopened(), LogFixture.OPTIONS))
+        .isInstanceOf(LogDamagedException.class);
+    assertThat(left.files()).contains(log.segments().getLast().name().fileName());
+  }
+}
