@@ -58,14 +58,22 @@ public record PersistenceInfo(
     out.field("aof_last_cow_size", 0);
     out.field("module_fork_in_progress", 0);
     out.field("module_fork_last_cow_size", 0);
+    DiskStatus disk = status.disk();
     if (status.isLogOn()) {
       out.field("aof_current_size", status.logBytes());
       out.field("aof_base_size", status.baseBytes());
       out.field("aof_pending_rewrite", 0);
-      out.field("aof_buffer_length", 0);
-      out.field("aof_pending_bio_fsync", 0);
-      out.field("aof_delayed_fsync", 0);
+      out.field("aof_buffer_length", disk.unwrittenBytes());
+      out.field("aof_pending_bio_fsync", disk.fsyncs().inProgress());
+      out.field("aof_delayed_fsync", disk.fsyncs().delayed());
+      out.field("aof_last_fsync_microseconds", disk.fsyncs().lastNanos() / 1000);
+      out.field("aof_current_fsync_microseconds", disk.fsyncs().currentNanos() / 1000);
+      out.field("aof_durable_lag_bytes", disk.unsyncedBytes());
+      out.field("aof_durable_lag_milliseconds", disk.durableLagMillis());
     }
+    out.field("write_stalls", disk.stalls().count());
+    out.field("write_stall_current_microseconds", disk.stalls().currentNanos() / 1000);
+    out.field("write_stall_total_microseconds", disk.stalls().totalNanos() / 1000);
     if (loading.blocking() || loading.async()) {
       loading(out, loading, nowMillis);
     }

@@ -63,4 +63,7 @@ public interface PersistenceStatus {
 
   /** Bytes of the newest base. */
   long baseBytes();
+
+  /** How well the disk keeps up. */
+  DiskStatus disk();
 }

@@ -35,6 +35,7 @@ final class IdleClients implements Periodic {
       if (connection != null
           && !client.isReplica()
           && !client.isBlocked()
+          && !client.isSuspended()
           && !client.isSubscriber()
           && !client.isMonitor()
           && nowMillis - client.lastInteractionMillis() > seconds * SECOND_MILLIS) {

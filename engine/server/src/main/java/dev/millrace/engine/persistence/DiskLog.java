@@ -28,11 +28,19 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   // Published by open(): the log before the journal, so that whoever sees the journal sees the log.
   private volatile @Nullable SegmentedLog log;
   private volatile @Nullable Journal journal;
+  private volatile boolean writesAwaited;
 
   /** No AOF yet; {@code durableListener} is notified after each fsync. */
   public DiskLog(Backlog backlog, DurableListener durableListener) {
     this.backlog = backlog;
     this.durableListener = durableListener;
+  }
+
+  /**
+   * Sets whether the listener is also notified after each write, because a client waits for that.
+   */
+  void notifyOfWrites(boolean wanted) {
+    writesAwaited = wanted;
   }
 
   /** Sets what is notified when the state of a journal changes. Before {@link #open}. */
@@ -136,6 +144,9 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     Journal writer = journal;
     if (writer != null) {
       writer.onEvent(event, sequence, endOfBatch);
+      if (endOfBatch && writesAwaited) {
+        durableListener.durable(durableOffset());
+      }
     }
   }
 

@@ -7,6 +7,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.NumberDirective;
 import dev.millrace.engine.config.PersistenceSettings;
+import dev.millrace.engine.pipeline.ReplyGate;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -30,6 +31,14 @@ public final class DiskLogSettings {
       case EVERYSEC -> FsyncPolicy.EVERYSEC;
       case NO -> FsyncPolicy.NO;
     };
+  }
+
+  /** What the reply to a write waits for. */
+  static ReplyGate.Until repliesWait(PersistenceSettings settings) {
+    if (fsync(settings) == FsyncPolicy.ALWAYS) {
+      return ReplyGate.Until.DURABLE;
+    }
+    return settings.aofWriteBeforeReply.value() ? ReplyGate.Until.WRITTEN : ReplyGate.Until.NOW;
   }
 
   /** How the log is written and what of it is kept, as it is set now. */

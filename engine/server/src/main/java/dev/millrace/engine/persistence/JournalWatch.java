@@ -1,9 +1,9 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.FailureListener;
-import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.JournalState;
 import dev.millrace.engine.config.PersistenceSettings;
+import dev.millrace.engine.pipeline.ReplyGate;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,12 +42,16 @@ final class JournalWatch implements FailureListener {
   @Override
   public void journalIs(JournalState state, String why) {
     wake.run();
-    boolean always = DiskLogSettings.fsync(settings) == FsyncPolicy.ALWAYS;
-    if (state == JournalState.FAILED && always && !isForReplicas.getAsBoolean()) {
+    ReplyGate.Until until = DiskLogSettings.repliesWait(settings);
+    if (state == JournalState.FAILED
+        && until != ReplyGate.Until.NOW
+        && !isForReplicas.getAsBoolean()) {
       // What was promised cannot be kept, and the held replies must never leave.
       LOG.error(
-          "Can't recover from AOF write error when the AOF fsync policy is 'always' ({})."
-              + " Exiting...",
+          "Can't recover from AOF write error when {} ({}). Exiting...",
+          until == ReplyGate.Until.DURABLE
+              ? "the AOF fsync policy is 'always'"
+              : "aof-write-before-reply is yes",
           why);
       onFatal.run();
     }

@@ -1,7 +1,6 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.DirectoryInUseException;
-import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.StreamEvent;
@@ -18,6 +17,7 @@ import dev.millrace.engine.pipeline.ReplyGate;
  */
 final class LogDirectives {
   private final PersistenceSettings settings;
+  private final StreamStore store;
   private final DiskLog log;
   private final LogKeeper keeper;
   private final ReplicationStream stream;
@@ -28,20 +28,19 @@ final class LogDirectives {
 
   LogDirectives(
       PersistenceSettings settings,
-      DiskLog log,
+      StreamStore store,
       LogKeeper keeper,
-      ReplicationStream stream,
       ReplyGate gate,
       AppendOnly appendOnly,
-      DatasetPosition position,
       Loading loading) {
     this.settings = settings;
-    this.log = log;
+    this.store = store;
+    this.log = store.log();
     this.keeper = keeper;
-    this.stream = stream;
+    this.stream = store.stream();
     this.gate = gate;
     this.appendOnly = appendOnly;
-    this.position = position;
+    this.position = store.position();
     this.loading = loading;
   }
 
@@ -52,11 +51,14 @@ final class LogDirectives {
     settings.aofRetentionSize.onChange(this::configure);
     settings.aofRetentionTime.onChange(this::configure);
     settings.aofSegmentSize.onChange(this::configure);
+    settings.aofWriteBeforeReply.onChange(this::holdReplies);
     holdReplies();
   }
 
   private void holdReplies() {
-    gate.holdUntilDurable(DiskLogSettings.fsync(settings) == FsyncPolicy.ALWAYS);
+    ReplyGate.Until until = DiskLogSettings.repliesWait(settings);
+    store.repliesWait(until);
+    gate.holdUntil(until);
   }
 
   private void configure() {

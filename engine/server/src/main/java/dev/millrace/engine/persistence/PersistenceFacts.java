@@ -1,9 +1,11 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.engine.admin.DiskStatus;
 import dev.millrace.engine.admin.PersistenceStatus;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.Dataset;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * What INFO tells of saves, bases and the log, in the terms of Redis's users.
@@ -20,6 +22,7 @@ final class PersistenceFacts implements PersistenceStatus {
   private final BaseRequests baseRequests;
   private final LogKeeper keeper;
   private final LogStarter logStarter;
+  private final Supplier<DiskStatus> disk;
   private final BooleanSupplier replicasAwaitBase;
 
   PersistenceFacts(
@@ -30,6 +33,7 @@ final class PersistenceFacts implements PersistenceStatus {
       BaseRequests baseRequests,
       LogKeeper keeper,
       LogStarter logStarter,
+      Supplier<DiskStatus> disk,
       BooleanSupplier replicasAwaitBase) {
     this.settings = settings;
     this.dataset = dataset;
@@ -40,6 +44,7 @@ final class PersistenceFacts implements PersistenceStatus {
     this.baseRequests = baseRequests;
     this.keeper = keeper;
     this.logStarter = logStarter;
+    this.disk = disk;
     this.replicasAwaitBase = replicasAwaitBase;
   }
 
@@ -144,5 +149,10 @@ final class PersistenceFacts implements PersistenceStatus {
   @Override
   public long baseBytes() {
     return keeper.baseBytes();
+  }
+
+  @Override
+  public DiskStatus disk() {
+    return disk.get();
   }
 }

@@ -1,6 +1,5 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.JournalState;
 import dev.millrace.engine.admin.InfoSection;
 import dev.millrace.engine.admin.Persistence;
@@ -9,6 +8,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.pipeline.BackPressure;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplyGate;
@@ -38,6 +38,9 @@ public final class Storage implements LogAtShutdown {
   private final BaseRequests baseRequests;
   private final ServerPersistence persistence;
   private final UnloggedKeys unlogged;
+  private final DiskPressure pressure;
+  private final DiskWatch diskWatch;
+  private final ReplyGate gate;
 
   /**
    * Touches no file and starts no thread.
@@ -113,6 +116,11 @@ public final class Storage implements LogAtShutdown {
         new ServerPersistence(
             dataset.call, dataset.clock, snapshots, saves, saveRequests, baseRequests, starter);
     unlogged = new UnloggedKeys(baseRequests);
+
+    JournalProgress progress = new JournalProgress(store, keptLog, keeper, snapshots);
+    pressure = new DiskPressure(progress, System::nanoTime);
+    diskWatch = new DiskWatch(store, pressure);
+    gate = new ReplyGate(progress::crashSafeOffset, keeper::durableOffset);
   }
 
   /** The replication stream, with its backlog and its AOF. */
@@ -210,10 +218,25 @@ public final class Storage implements LogAtShutdown {
     return persistence;
   }
 
-  /** The job that sets how promptly the journal writes. */
-  public Periodic journalPacing() {
-    PersistenceSettings settings = core.config().persistence;
-    return now -> store.paceJournal(DiskLogSettings.fsync(settings) == FsyncPolicy.ALWAYS);
+  /** Makes writers wait while the disk cannot keep up. */
+  public BackPressure backPressure() {
+    return pressure;
+  }
+
+  /** Holds replies until their writes are on disk, where that is configured. */
+  public ReplyGate replyGate() {
+    return gate;
+  }
+
+  /** The job that warns of a slow disk. */
+  public Periodic diskWatch() {
+    return diskWatch;
+  }
+
+  /** CONFIG RESETSTAT. */
+  public void resetStatistics() {
+    snapshots.resetStatistics();
+    diskWatch.resetStatistics();
   }
 
   /** The job that starts the snapshots that save points and the growth of the AOF call for. */
@@ -250,13 +273,14 @@ public final class Storage implements LogAtShutdown {
             baseRequests,
             keeper,
             starter,
+            diskWatch::status,
             replicasAwaitBase);
     return new PersistenceInfo(facts, core.loading()::status, core.dataset().keyspace, core.clock())
         .section();
   }
 
   /** Applies the directives of the AOF, now and whenever they change. */
-  public void watchDirectives(ReplyGate gate) {
+  public void watchDirectives() {
     PersistenceSettings settings = core.config().persistence;
     AppendOnly appendOnly =
         new AppendOnly(
@@ -268,16 +292,7 @@ public final class Storage implements LogAtShutdown {
             starter,
             persistence,
             baseRequests);
-    new LogDirectives(
-            settings,
-            store.log(),
-            keeper,
-            store.stream(),
-            gate,
-            appendOnly,
-            store.position(),
-            core.loading())
-        .watch();
+    new LogDirectives(settings, store, keeper, gate, appendOnly, core.loading()).watch();
   }
 
   /**

@@ -11,6 +11,7 @@ import dev.millrace.backlog.StreamEvent;
 import dev.millrace.backlog.StreamRing;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.pipeline.ReplyGate;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -40,6 +41,7 @@ public final class StreamStore {
   private final Pace journalPace;
   private final ReplicationStream stream;
   private final DatasetPosition position;
+  private ReplyGate.Until repliesWait = ReplyGate.Until.NOW;
 
   /** An empty stream at offset 0; no thread runs yet. */
   public StreamStore(Config config, DurableListener whenDurable) {
@@ -102,13 +104,19 @@ public final class StreamStore {
     backlog.handOver();
   }
 
-  /**
-   * Sets how promptly the journal takes what is published.
-   *
-   * @param awaited whether clients wait until their writes are durable
-   */
-  void paceJournal(boolean awaited) {
-    journalPace.napNanos(awaited ? 0 : JOURNAL_NAP_NANOS);
+  /** Sets what every reply waits for, and so how promptly the journal takes what is published. */
+  void repliesWait(ReplyGate.Until until) {
+    repliesWait = until;
+    journalPace.napNanos(until == ReplyGate.Until.NOW ? JOURNAL_NAP_NANOS : 0);
+    awaitWrites(false);
+  }
+
+  /** Sets whether writers wait for the journal to catch up. */
+  void awaitWrites(boolean awaited) {
+    log.notifyOfWrites(awaited || repliesWait == ReplyGate.Until.WRITTEN);
+    if (awaited) {
+      journalPace.hurry();
+    }
   }
 
   /**

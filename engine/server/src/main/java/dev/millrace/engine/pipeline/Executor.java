@@ -13,12 +13,12 @@ import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.RequestBatch;
+import dev.millrace.engine.pipeline.BackPressure.Held;
 import dev.millrace.engine.protocol.ProtocolError;
 import dev.millrace.engine.protocol.Request;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * it, let waiting clients go on, do a slice of the long works, then show the stream's new bytes and
  * send the replies, once per connection.
  *
- * <p>L6: nothing here waits for a file, a socket or a lock. When the journal is too far behind (L7)
- * the round takes no requests; the ring fills, and the I/O threads stop reading.
+ * <p>L6: nothing here waits for a file, a socket or a lock. When the disk is too far behind (L7),
+ * clients that write wait at their next write ({@link BackPressure}), and all others go on.
  *
  * <p>Owned by: executor thread.
  */
@@ -60,7 +60,7 @@ public final class Executor implements Runnable {
   private final ReplyGate gate;
   private final Clock clock;
   private final OutputBound output;
-  private final BooleanSupplier mayTakeRequests;
+  private final BackPressure backPressure;
   private final Runnable network;
   private final LookAhead lookAhead;
   private final Request request = new Request();
@@ -75,6 +75,7 @@ public final class Executor implements Runnable {
   private int takenNext;
   private @Nullable String busy;
   private boolean betweenKeys;
+  private Held held = Held.NOTHING;
   private List<Periodic> periodics = List.of();
   private List<Slice> slices = List.of();
   private Runnable roundEnd = () -> {};
@@ -85,7 +86,6 @@ public final class Executor implements Runnable {
    * The executor.
    *
    * @param keyspace what the commands read, for the look-ahead
-   * @param mayTakeRequests false while something behind the executor is too far behind (L7)
    */
   public Executor(
       RequestRing ring,
@@ -95,7 +95,7 @@ public final class Executor implements Runnable {
       ReplyPath replies,
       Clock clock,
       Keyspace keyspace,
-      BooleanSupplier mayTakeRequests) {
+      BackPressure backPressure) {
     this.ring = ring;
     this.dispatcher = dispatcher;
     this.clients = clients;
@@ -104,7 +104,7 @@ public final class Executor implements Runnable {
     this.clock = clock;
     this.lookAhead = new LookAhead(keyspace);
     this.output = replies.bound();
-    this.mayTakeRequests = mayTakeRequests;
+    this.backPressure = backPressure;
     this.network = replies.wakeLoops();
   }
 
@@ -132,13 +132,15 @@ public final class Executor implements Runnable {
     long nextTick = System.nanoTime() + TICK_NANOS;
     boolean moreWork = false;
     while (!stopped) {
-      boolean room = stream.hasRoom() && mayTakeRequests.getAsBoolean();
+      // Any command may send the journal a control event, such as the note of a resync.
+      boolean room = stream.takesControl();
       ring.await(moreWork ? System.nanoTime() : nextWake(nextTick, room), room);
       long now = System.nanoTime();
       clock.refresh();
       ring.runControl();
       gate.release();
       if (room) {
+        followBackPressure(now);
         takeBatches(now);
       }
       clients.expireBlocked(clock.getAsLong());
@@ -169,7 +171,7 @@ public final class Executor implements Runnable {
     if (restBeforeSlices >= 0) {
       return now + restBeforeSlices;
     }
-    if (!room) {
+    if (!room || held != Held.NOTHING) {
       return Math.min(nextTick, now + FINE_TICK_NANOS);
     }
     long deadline = clients.firstDeadlineMillis();
@@ -178,6 +180,22 @@ public final class Executor implements Runnable {
     }
     long left = Math.clamp(deadline - clock.getAsLong(), 1, TICK_NANOS / FINE_TICK_NANOS);
     return Math.min(nextTick, now + left * FINE_TICK_NANOS);
+  }
+
+  /** The writers that have waited go on before those that have just arrived. */
+  private void followBackPressure(long nowNanos) {
+    Held before = held;
+    held = backPressure.held(nowNanos);
+    if (held.compareTo(before) >= 0) {
+      return;
+    }
+    clients.resumePaused();
+    for (Client client = clients.pollRunnable(); client != null; client = clients.pollRunnable()) {
+      resume(client);
+      // Thousands may have waited, and together they must not overshoot the bound.
+      Held next = backPressure.held(System.nanoTime());
+      held = next.compareTo(held) > 0 ? next : held;
+    }
   }
 
   private void takeBatches(long startNanos) {
@@ -306,9 +324,13 @@ public final class Executor implements Runnable {
 
   private void resumeClients() {
     for (Client client = clients.pollRunnable(); client != null; client = clients.pollRunnable()) {
-      if (client.batch() != null && !client.isBlocked() && !client.isSuspended()) {
-        runBatch(client, System.nanoTime());
-      }
+      resume(client);
+    }
+  }
+
+  private void resume(Client client) {
+    if (client.batch() != null && !client.isBlocked() && !client.isSuspended()) {
+      runBatch(client, System.nanoTime());
     }
   }
 
@@ -440,7 +462,9 @@ public final class Executor implements Runnable {
   private boolean mustPause(
       Client client, Request request, @Nullable Command command, long nowMillis) {
     boolean forAll = clients.isPaused(nowMillis);
-    if (!(forAll || clients.heldWrites().any()) || command == null || client.isReplica()) {
+    if (!(forAll || held != Held.NOTHING || clients.heldWrites().any())
+        || command == null
+        || client.isReplica()) {
       return false;
     }
     if (forAll && !clients.isPauseForWritesOnly(nowMillis)) {
@@ -452,7 +476,8 @@ public final class Executor implements Runnable {
         judged.isWrite()
             || judged.has(CommandFlag.MAY_REPLICATE)
             || (command.has(Trait.RUNS_QUEUE) && client.transaction().queuesWrite());
-    return mayWrite && (forAll || clients.heldWrites().has(client, request, called));
+    return mayWrite
+        && (forAll || held.includes(judged) || clients.heldWrites().has(client, request, called));
   }
 
   /** While a dataset is loaded nobody is held: there is no round in which to go on. */
@@ -491,6 +516,7 @@ public final class Executor implements Runnable {
       withOutput.clear();
     }
     stream.publish();
+    backPressure.published();
     network.run();
   }
 

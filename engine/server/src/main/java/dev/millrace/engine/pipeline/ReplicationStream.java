@@ -80,7 +80,12 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
 
   /** False when the journal is so far behind that no more may be appended for now. */
   public boolean hasRoom() {
-    return backlog.hasRoom(1) && ring.hasRoom();
+    return backlog.hasRoom(1) && takesControl();
+  }
+
+  /** False when not even {@link #control} may be called for now. */
+  public boolean takesControl() {
+    return ring.hasRoom();
   }
 
   /**

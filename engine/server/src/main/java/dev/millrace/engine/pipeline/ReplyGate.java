@@ -9,9 +9,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends replies, and holds each back until the stream that stood before it is safe: durable, with
- * {@code appendfsync always}, or agreed on by several nodes. Reads are held too: they may have seen
- * a write that is not safe.
+ * Sends replies, and holds each back until the stream that stood before it is safe: written to the
+ * AOF with {@code aof-write-before-reply}, fsynced with {@code appendfsync always}, or committed by
+ * several nodes. In the last two cases reads are held too, because they may have seen a write that
+ * is not safe. Commands that see no data, such as PING and INFO, never wait for the disk.
  *
  * <p>One fsync covers whatever was appended while the one before was under way (group commit); the
  * journal wakes the executor after each, and the executor lets go of what it covers.
@@ -22,6 +23,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class ReplyGate {
+  /** What a reply waits for on this server's disk. */
+  public enum Until {
+    NOW,
+    WRITTEN,
+    DURABLE
+  }
+
   private static final class Held {
     long offset;
     long bytes;
@@ -31,24 +39,27 @@ public final class ReplyGate {
     boolean closeAfter;
   }
 
+  private final LongSupplier writtenOffset;
   private final LongSupplier durableOffset;
   private final ArrayDeque<Held> held = new ArrayDeque<>();
   private final ArrayDeque<Held> spare = new ArrayDeque<>();
-  private boolean untilDurable;
+  private Until until = Until.NOW;
   private @Nullable LongSupplier agreedOffset;
 
   /**
    * A gate that is open.
    *
+   * @param writtenOffset replication offset up to which the stream survives a crash of the process
    * @param durableOffset replication offset up to which the log is durable
    */
-  public ReplyGate(LongSupplier durableOffset) {
+  public ReplyGate(LongSupplier writtenOffset, LongSupplier durableOffset) {
+    this.writtenOffset = writtenOffset;
     this.durableOffset = durableOffset;
   }
 
-  /** Holds replies back until they are durable, or no longer. */
-  public void holdUntilDurable(boolean value) {
-    untilDurable = value;
+  /** Sets what replies wait for, those that are held already included. */
+  public void holdUntil(Until value) {
+    until = value;
     release();
   }
 
@@ -70,7 +81,8 @@ public final class ReplyGate {
    */
   void send(Client client, @Nullable RequestBatch completes, long offset) {
     boolean sawData = client.sawData();
-    client.sawData(false);
+    // A command that is still waiting may reply in a later round with what it has seen.
+    client.sawData(sawData && completes == null);
     Connection connection = client.connection();
     if (connection == null) {
       return;
@@ -92,11 +104,20 @@ public final class ReplyGate {
   }
 
   private boolean mayLeave(Client client, boolean sawData, long offset) {
+    if (client.repliesHeld() > 0) {
+      return false;
+    }
     LongSupplier agreed = agreedOffset;
     if (agreed != null) {
-      return client.repliesHeld() == 0 && (!sawData || offset <= agreed.getAsLong());
+      return !sawData || offset <= agreed.getAsLong();
     }
-    return !untilDurable || (held.isEmpty() && offset <= durableOffset.getAsLong());
+    return switch (until) {
+      case NOW -> true;
+      case WRITTEN -> !sawData || client.writtenOffset() <= writtenOffset.getAsLong();
+      case DURABLE ->
+          !(sawData || client.isSubscriber() || client.isMonitor())
+              || offset <= durableOffset.getAsLong();
+    };
   }
 
   /** Sends what is safe by now. */
@@ -119,7 +140,11 @@ public final class ReplyGate {
     if (agreed != null) {
       return agreed.getAsLong();
     }
-    return untilDurable ? durableOffset.getAsLong() : Long.MAX_VALUE;
+    return switch (until) {
+      case NOW -> Long.MAX_VALUE;
+      case WRITTEN -> writtenOffset.getAsLong();
+      case DURABLE -> durableOffset.getAsLong();
+    };
   }
 
   /**

@@ -63,7 +63,7 @@ final class Rounds {
                 .plugins()
                 .jobs(
                     List.of(
-                        storage.journalPacing(),
+                        storage.diskWatch(),
                         server.master().feederPacing(),
                         server.master().absenceWatch(following.role()),
                         expiry,

@@ -7,10 +7,8 @@ import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.CurrentLink;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.part.SharedParts;
-import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Executor;
-import dev.millrace.engine.pipeline.ReplyGate;
 import dev.millrace.engine.pipeline.ReplyPath;
 import dev.millrace.engine.process.OomScore;
 import dev.millrace.engine.process.StopSignals;
@@ -84,9 +82,9 @@ public final class Server {
             core.commands().typed(),
             new ClientIntake(
                 core, subsystems.clients(), subsystems.limits()::clientsMax, subsystems::forget));
-    ReplyGate gate = new ReplyGate(storage.keeper()::durableOffset);
-    plugins.settle(subsystems.contextForPlugins(gate));
-    executor = newExecutor(subsystems, gate);
+
+    plugins.settle(subsystems.contextForPlugins());
+    executor = newExecutor(subsystems);
     rounds.attachTo(executor, statistics);
     core.scripts().engine().others(executor::serveOthers);
     dataset.dispatching.serving().checkAccess(subsystems.clients().access());
@@ -97,7 +95,7 @@ public final class Server {
     loading =
         startup.resume(
             core, storage, subsystems.following(), pausedExpiry, executor::serveBetweenKeys);
-    subsystems.watchDirectives(gate);
+    subsystems.watchDirectives();
     oomScore.watch();
   }
 
@@ -120,21 +118,21 @@ public final class Server {
         });
   }
 
-  private static Executor newExecutor(Subsystems subsystems, ReplyGate gate) {
+  private static Executor newExecutor(Subsystems subsystems) {
     Core core = subsystems.core();
-    Snapshots snapshots = subsystems.storage().snapshots();
+    Storage storage = subsystems.storage();
     return new Executor(
         core.requests(),
         core.dataset().dispatching.serving(),
         core.clients(),
-        subsystems.storage().store().stream(),
+        storage.store().stream(),
         new ReplyPath(
             subsystems.clients().messaging().outbox(),
-            gate,
+            storage.replyGate(),
             subsystems.entrances().network()::wakeLoops),
         core.clock(),
         core.dataset().keyspace,
-        () -> !snapshots.isCongested());
+        storage.backPressure());
   }
 
   /** The link to the master, if one is followed. */

@@ -78,6 +78,6 @@ final class ServerStatistics {
     server.limits().memoryPeak().reset();
     server.entrances().network().resetStatistics();
     server.master().replication().resetStatistics();
-    server.storage().snapshots().resetStatistics();
+    server.storage().resetStatistics();
   }
 }

@@ -12,7 +12,6 @@ import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Dispatcher;
-import dev.millrace.engine.pipeline.ReplyGate;
 import dev.millrace.engine.replication.MasterSide;
 import java.io.IOException;
 import java.util.List;
@@ -73,7 +72,7 @@ record Subsystems(
   }
 
   /** What the plugins may use of them. */
-  PartContext contextForPlugins(ReplyGate gate) {
+  PartContext contextForPlugins() {
     Config config = core.config();
     TlsDirectives tls = entrances.tls();
     return new PartContext(
@@ -88,7 +87,7 @@ record Subsystems(
         new OwnClient(core.dataset(), core.commands()),
         following.role(),
         master.replication(),
-        gate,
+        storage.replyGate(),
         () -> new DatasetOfPart(config));
   }
 
@@ -100,8 +99,8 @@ record Subsystems(
   }
 
   /** Applies what CONFIG SET can change, now and whenever it changes. */
-  void watchDirectives(ReplyGate gate) {
-    storage.watchDirectives(gate);
+  void watchDirectives() {
+    storage.watchDirectives();
     following.watchDirectives();
     limits.watchDirectives();
     entrances.watch(clients.messaging().outbox());

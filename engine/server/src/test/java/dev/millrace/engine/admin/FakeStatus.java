@@ -286,4 +286,9 @@ final class FakeStatus implements ServerStatus, MemoryStatus, PersistenceStatus,
 
   @Override
   public void writeLog(InfoWriter out) {}
+
+  @Override
+  public DiskStatus disk() {
+    return new DiskStatus(0, 0, 0, DiskStatus.Fsyncs.NONE, new DiskStatus.Stalls(0, 0, 0));
+  }
 }

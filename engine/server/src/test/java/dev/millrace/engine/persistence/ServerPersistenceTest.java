@@ -92,6 +92,9 @@ class ServerPersistenceTest {
             baseRequests,
             on.keeper,
             starter,
+            () -> {
+              throw new AssertionError("the disk is not asked");
+            },
             () -> false);
   }
 

@@ -1,0 +1,124 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.FsyncTimes;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.admin.DiskStatus;
+import dev.millrace.engine.pipeline.Periodic;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports a slow disk in INFO and in the server log: how long fsyncs take, how far the durable
+ * offset lags, and how long writers wait.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class DiskWatch implements Periodic {
+  private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
+
+  /** Redis calls an fsync delayed after the same time. */
+  private static final long SLOW_FSYNC_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  private static final long LONG_STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long WARN_AGAIN_MILLIS = 30_000;
+  private static final long GRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int MARKS = 2048;
+
+  private final StreamStore store;
+  private final DiskPressure pressure;
+  private final StreamAge unsynced = new StreamAge(GRAIN_NANOS, MARKS);
+  private final Alarm slowFsync = new Alarm();
+  private final Alarm stall = new Alarm();
+
+  /** A condition that is logged when it begins, at most once in {@value #WARN_AGAIN_MILLIS} ms. */
+  private static final class Alarm {
+    boolean on;
+    long count;
+    long nextWarningMillis;
+
+    /** Returns whether to warn now. */
+    boolean check(boolean condition, long nowMillis) {
+      count += condition && !on ? 1 : 0;
+      on = condition;
+      if (!condition || nowMillis < nextWarningMillis) {
+        return false;
+      }
+      nextWarningMillis = nowMillis + WARN_AGAIN_MILLIS;
+      return true;
+    }
+  }
+
+  DiskWatch(StreamStore store, DiskPressure pressure) {
+    this.store = store;
+    this.pressure = pressure;
+  }
+
+  @Override
+  public void tick(long nowMillis) {
+    SegmentedLog log = store.log().log();
+    if (log == null) {
+      return;
+    }
+    long lagMillis = durableLagMillis(log);
+    long fsyncNanos = log.fsyncs().currentNanos();
+    if (slowFsync.check(fsyncNanos >= SLOW_FSYNC_NANOS, nowMillis)) {
+      LOG.warn(
+          "Asynchronous AOF fsync is taking too long (disk is busy?): {} ms so far, the previous one took {} ms."
+              + " The durable offset lags by {} bytes and {} ms, which a power failure would lose.",
+          millis(fsyncNanos),
+          millis(log.fsyncs().lastNanos()),
+          behind(log.durableOffset()),
+          lagMillis);
+    }
+    long stallNanos = pressure.currentStallNanos();
+    if (stall.check(stallNanos >= LONG_STALL_NANOS, nowMillis)) {
+      LOG.warn(
+          "The disk is not keeping up: writers have been waiting for {} ms, while other commands are served."
+              + " The last fsync took {} ms, and the durable offset lags by {} bytes and {} ms.",
+          millis(stallNanos),
+          millis(log.fsyncs().lastNanos()),
+          behind(log.durableOffset()),
+          lagMillis);
+    }
+  }
+
+  private long durableLagMillis(SegmentedLog log) {
+    long now = System.nanoTime();
+    unsynced.appended(store.stream().offset(), now);
+    return millis(unsynced.nanosAt(log.durableOffset(), now));
+  }
+
+  private long behind(long offset) {
+    return Math.max(0, store.stream().offset() - offset);
+  }
+
+  private static long millis(long nanos) {
+    return TimeUnit.NANOSECONDS.toMillis(nanos);
+  }
+
+  /** The figures now. */
+  DiskStatus status() {
+    SegmentedLog log = store.log().log();
+    DiskStatus.Stalls stalls =
+        new DiskStatus.Stalls(
+            pressure.stalls(), pressure.currentStallNanos(), pressure.totalStallNanos());
+    if (log == null) {
+      return new DiskStatus(0, 0, 0, DiskStatus.Fsyncs.NONE, stalls);
+    }
+    FsyncTimes fsyncs = log.fsyncs();
+    return new DiskStatus(
+        behind(log.writtenOffset()),
+        behind(log.durableOffset()),
+        durableLagMillis(log),
+        new DiskStatus.Fsyncs(
+            fsyncs.isRunning(), fsyncs.currentNanos(), fsyncs.lastNanos(), slowFsync.count),
+        stalls);
+  }
+
+  /** CONFIG RESETSTAT. */
+  void resetStatistics() {
+    slowFsync.count = 0;
+    pressure.resetStatistics();
+  }
+}
