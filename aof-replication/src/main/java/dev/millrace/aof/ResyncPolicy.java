@@ -37,20 +37,24 @@ public final class ResyncPolicy {
     ReplicationId id = asked.askedId();
     long start = asked.askedStart();
     if (id == null) {
-      return full(asked, Rule.FIRST_SYNC, "it has no history yet", "");
+      return full(asked, Rule.FIRST_SYNC, "it has no replication ID yet", "");
     }
     long validUpTo = asked.sources().history().validUpTo(id);
     if (validUpTo < 0) {
-      return full(asked, Rule.UNKNOWN_HISTORY, "that history is not known here", "");
+      return full(asked, Rule.UNKNOWN_HISTORY, "its replication ID is unknown", "");
     }
     if (start > validUpTo) {
-      return full(asked, Rule.DIVERGED, "the histories parted at " + validUpTo, "");
+      return full(asked, Rule.DIVERGED, "the histories diverged at offset " + validUpTo, "");
     }
     if (start < 0 || start > asked.sources().end()) {
-      return full(asked, Rule.AHEAD, "the stream ends at " + asked.sources().end(), "");
+      return full(
+          asked,
+          Rule.AHEAD,
+          "it is ahead of the stream, which ends at " + asked.sources().end(),
+          "");
     }
     if (!asked.betweenCommands()) {
-      return full(asked, Rule.WITHIN_COMMAND, "no command begins there: its stream is another", "");
+      return full(asked, Rule.WITHIN_COMMAND, "no command begins at its offset", "");
     }
     return decideByOffset(asked, start);
   }
@@ -60,11 +64,13 @@ public final class ResyncPolicy {
     OffsetRange log = asked.sources().log();
     long gapBytes = asked.sources().end() - start;
     if (backlog != null && backlog.serves(start)) {
-      return new Answer(asked).as(Outcome.FROM_BACKLOG, Rule.IN_BACKLOG, "it is in memory", "");
+      return new Answer(asked)
+          .as(Outcome.FROM_BACKLOG, Rule.IN_BACKLOG, "its offset is in the backlog", "");
     }
     if (log == null) {
       // A larger backlog would have done as well, but only a log lasts.
-      return full(asked, Rule.BEFORE_BACKLOG, "it is gone from memory", LOG_SETTING);
+      return full(
+          asked, Rule.BEFORE_BACKLOG, "its offset is no longer in the backlog", LOG_SETTING);
     }
     if (!log.serves(start)) {
       RetentionLimit limit = asked.sources().logLimit();
@@ -72,10 +78,11 @@ public final class ResyncPolicy {
     }
     long allowedBytes = allowedGap(asked.sources());
     if (gapBytes > allowedBytes) {
-      String cost = gapBytes + " bytes of log cost more than the allowed " + allowedBytes;
+      String cost = gapBytes + " missed bytes exceed the allowed " + allowedBytes;
       return full(asked, Rule.GAP_TOO_COSTLY, cost, GAP_SETTING);
     }
-    return new Answer(asked).as(Outcome.FROM_LOG, Rule.IN_LOG, "it is in the log", BACKLOG_SETTING);
+    return new Answer(asked)
+        .as(Outcome.FROM_LOG, Rule.IN_LOG, "its offset is in the AOF", BACKLOG_SETTING);
   }
 
   /** How many bytes a replica may have missed to be served from the AOF. */
@@ -104,15 +111,15 @@ public final class ResyncPolicy {
       long start = id == null ? -1 : asked.askedStart();
       StringBuilder line = new StringBuilder(200);
       line.append(asked.replica()).append(" asked for ").append(askedId).append(" at ");
-      line.append(start).append("; held: memory ").append(describe(asked.sources().backlog()));
-      line.append(", log ").append(describe(asked.sources().log())).append("; ");
+      line.append(start).append("; held: backlog ").append(describe(asked.sources().backlog()));
+      line.append(", AOF ").append(describe(asked.sources().log())).append("; ");
       line.append(
           switch (outcome) {
-            case FROM_BACKLOG -> "continued from memory";
-            case FROM_LOG -> "continued from the log";
+            case FROM_BACKLOG -> "partial resync from the backlog";
+            case FROM_LOG -> "partial resync from the AOF";
             case FULL -> "full sync";
           });
-      line.append(", for ").append(because).append(" (").append(rule).append(')');
+      line.append(", because ").append(because).append(" (").append(rule).append(')');
       if (!setting.isEmpty()) {
         line.append("; ").append(setting).append(" would change that");
       }

@@ -3,16 +3,18 @@ package dev.millrace.aof;
 /** A limit that deletes segments which no restart needs. */
 public enum RetentionLimit {
   /** The AOF is larger than the retention size. */
-  SIZE(ResyncPolicy.RETENTION_SETTING, "it is gone from the log"),
+  SIZE(ResyncPolicy.RETENTION_SETTING, "its offset is no longer in the AOF"),
 
   /** A segment is older than the retention time. */
-  TIME(ResyncPolicy.RETENTION_TIME_SETTING, "it is gone from the log by its age"),
+  TIME(ResyncPolicy.RETENTION_TIME_SETTING, "its segment has expired"),
 
   /** The AOF would take more than half of the free space, which no setting allows. */
-  VOLUME("", "it is gone from the log for lack of free space on the volume"),
+  VOLUME("", "its segment was deleted for lack of free space on the volume"),
 
   /** The AOF is in memory, where it keeps only what is being sent. */
-  MEMORY(ResyncPolicy.BACKLOG_SETTING, "it is gone from memory and no AOF can be written to dir");
+  MEMORY(
+      ResyncPolicy.BACKLOG_SETTING,
+      "its offset is no longer in memory and no AOF can be written to dir");
 
   private final String setting;
   private final String explanation;

@@ -50,7 +50,7 @@ class DemoCommandTest {
     assertThat(number(run, "partial resyncs")).isEqualTo(1);
     assertThat(run.out())
         .containsPattern("DEBUG DIGEST, master    ([0-9a-f]{40})\n.*replica   \\1   equal")
-        .contains("continued from the log")
+        .contains("partial resync from the AOF")
         .contains("PASSED:")
         .doesNotContain("\r");
     assertThat(parent).isEmptyDirectory();

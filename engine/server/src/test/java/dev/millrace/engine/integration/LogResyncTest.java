@@ -60,7 +60,7 @@ class LogResyncTest {
       Followers.awaitEqual(master, replica);
       Map<String, String> sent = master.info("replication");
       assertThat(Long.parseLong(sent.get("repl_bytes_from_log"))).isGreaterThan(MISSED_BYTES);
-      assertThat(sent.get("last_resync")).contains("continued from the log");
+      assertThat(sent.get("last_resync")).contains("partial resync from the AOF");
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
     }
   }

@@ -170,6 +170,7 @@ class WaitingForEntriesBesideRedisTest {
   }
 
   @Test
+  @Tag("long")
   void shouldEndWaitsByTimeOrByAnotherClient() {
     talk.play(
         """
