@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Timeout;
 /** Voters among each other. */
 @Timeout(300)
 @Tag("server")
+@Tag("long")
 class VotersTest {
   private static final String NO_MAJORITY =
       "TRYAGAIN the voters could not reach a decision: no quorum";
@@ -68,7 +69,6 @@ class VotersTest {
   }
 
   @Test
-  @Tag("long")
   void shouldAgreeWithoutOneOfThemAndTakeAnotherInItsPlace() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,11 +32,18 @@ class ListTypeTest {
   private static final int STEPS = 4_000;
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @ValueSource(longs = {1, 2})
   void shouldAgreeWithAListUnderRandomChanges(long seed) throws IOException {
     try (Run run = new Run(seed)) {
       run.play();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {3, 4, 5, 6})
+  @Tag("long")
+  void shouldAgreeWithAListUnderRandomChangesWithTheRemainingSeeds(long seed) throws IOException {
+    shouldAgreeWithAListUnderRandomChanges(seed);
   }
 
   /** Several lists, what they should hold, and now and then a snapshot under way. */

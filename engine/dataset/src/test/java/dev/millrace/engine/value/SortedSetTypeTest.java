@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,11 +29,18 @@ class SortedSetTypeTest {
       Comparator.comparingDouble(Scored::score).thenComparing(Scored::member);
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @ValueSource(longs = {1, 2})
   void shouldAgreeWithAMapUnderRandomChanges(long seed) throws IOException {
     try (Run run = new Run(seed)) {
       run.play();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {3, 4, 5, 6})
+  @Tag("long")
+  void shouldAgreeWithAMapUnderRandomChangesWithTheRemainingSeeds(long seed) throws IOException {
+    shouldAgreeWithAMapUnderRandomChanges(seed);
   }
 
   /** Several sorted sets, what they should hold, and a snapshot that is under way now and then. */

@@ -9,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Intsets against a sorted set. */
 class IntsetTest {
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4})
+  @ValueSource(longs = 1)
   void shouldAgreeWithASortedSetUnderRandomChanges(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     TreeSet<Long> model = new TreeSet<>();
@@ -49,6 +50,13 @@ class IntsetTest {
       }
       assertThat(width).isEqualTo(8);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3, 4})
+  @Tag("long")
+  void shouldAgreeWithASortedSetUnderRandomChangesWithTheRemainingSeeds(long seed) {
+    shouldAgreeWithASortedSetUnderRandomChanges(seed);
   }
 
   @Test

@@ -99,7 +99,7 @@ class ListpackTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4})
+  @ValueSource(longs = 1)
   void shouldAgreeWithAListUnderRandomChanges(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<String> model = new ArrayList<>();
@@ -148,6 +148,13 @@ class ListpackTest {
         pack.expect(model, where);
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3, 4})
+  @Tag("long")
+  void shouldAgreeWithAListUnderRandomChangesWithTheRemainingSeeds(long seed) {
+    shouldAgreeWithAListUnderRandomChanges(seed);
   }
 
   @Test

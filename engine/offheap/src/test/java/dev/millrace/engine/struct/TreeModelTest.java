@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,11 +24,18 @@ class TreeModelTest {
       Comparator.comparingLong(Slot::prefix).thenComparingLong(Slot::id);
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @ValueSource(longs = {1, 2})
   void shouldAgreeWithATreeSetUnderRandomChanges(long seed) {
     try (TreeFixture fixture = new TreeFixture()) {
       new Run(seed, fixture).play();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {3, 4, 5, 6})
+  @Tag("long")
+  void shouldAgreeWithATreeSetUnderRandomChangesWithTheRemainingSeeds(long seed) {
+    shouldAgreeWithATreeSetUnderRandomChanges(seed);
   }
 
   private static final class Run {

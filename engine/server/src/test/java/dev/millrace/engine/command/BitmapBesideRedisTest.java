@@ -17,7 +17,7 @@ class BitmapBesideRedisTest {
   private static final int CLIENTS = 2;
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @ValueSource(longs = 1)
   void shouldReplyAndPropagateAsRedisDoes(long seed) throws IOException {
     RealRedis redis = RealRedis.start("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0");
     try (SideBySide both = new SideBySide(redis, "seed " + seed, seed, CLIENTS)) {
@@ -33,5 +33,12 @@ class BitmapBesideRedisTest {
       }
       assertThat(ours).as("seed " + seed).hasSameSizeAs(theirs);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3})
+  @Tag("long")
+  void shouldReplyAndPropagateAsRedisDoesWithTheRemainingSeeds(long seed) throws IOException {
+    shouldReplyAndPropagateAsRedisDoes(seed);
   }
 }

@@ -18,7 +18,7 @@ class CollectionsBesideRedisTest {
   private static final int CLIENTS = 2;
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4})
+  @ValueSource(longs = 1)
   void shouldAnswerAndPropagateForHashesAsRedisDoes(long seed) throws IOException {
     RealRedis redis = RealRedis.start("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0");
     try (SideBySide both = new SideBySide(redis, "seed " + seed, seed, CLIENTS)) {
@@ -27,6 +27,14 @@ class CollectionsBesideRedisTest {
       mix.compareDatasets();
       compareStreams(seed, both, redis);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3, 4})
+  @Tag("long")
+  void shouldAnswerAndPropagateForHashesAsRedisDoesWithTheRemainingSeeds(long seed)
+      throws IOException {
+    shouldAnswerAndPropagateForHashesAsRedisDoes(seed);
   }
 
   @ParameterizedTest

@@ -19,7 +19,7 @@ class ListsBesideRedisTest {
   private static final int CLIENTS = 2;
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4})
+  @ValueSource(longs = 1)
   void shouldReplyAsRedisDoes(long seed) {
     try (SideBySide both = new SideBySide("seed " + seed, seed, CLIENTS)) {
       new ListMix(both, new SplittableRandom(seed), CLIENTS).run(COMMANDS);
@@ -29,6 +29,13 @@ class ListsBesideRedisTest {
         both.same(0, "LRANGE", key, "0", "-1");
       }
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3, 4})
+  @Tag("long")
+  void shouldReplyAsRedisDoesWithTheRemainingSeeds(long seed) {
+    shouldReplyAsRedisDoes(seed);
   }
 
   @ParameterizedTest

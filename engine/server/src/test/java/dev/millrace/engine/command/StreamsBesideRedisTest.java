@@ -20,7 +20,7 @@ class StreamsBesideRedisTest {
   private static final String WRAPPED = "entries-read\r\n:-";
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4})
+  @ValueSource(longs = 1)
   void shouldReplyAsRedisDoes(long seed) throws IOException {
     int entries = 2 + (int) (seed % 7);
     int bytes = seed % 3 == 0 ? 300 : 4096;
@@ -44,6 +44,13 @@ class StreamsBesideRedisTest {
       compareEffects(seed, claimsAlone(effects), redis);
       compareReplica(seed, both.runner(), effects);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3, 4})
+  @Tag("long")
+  void shouldReplyAsRedisDoesWithTheRemainingSeeds(long seed) throws IOException {
+    shouldReplyAsRedisDoes(seed);
   }
 
   /**

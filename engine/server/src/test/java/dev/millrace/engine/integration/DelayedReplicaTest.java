@@ -124,6 +124,7 @@ class DelayedReplicaTest {
   }
 
   @Test
+  @Tag("long")
   void shouldNeverApplyHalfATransactionWhereverItIsToldToEnd() {
     long seed = 20261124;
     SplittableRandom random = new SplittableRandom(seed);

@@ -106,6 +106,7 @@ class FullCopyTest {
     "cut short, disabled, yes",
     "bytes after its end, swapdb, yes"
   })
+  @Tag("long")
   void aDamagedDatasetShouldBeDroppedAndAskedForAgain(
       String fault, String mode, String appendonly) {
     try (ScriptedMaster master =
@@ -333,6 +334,7 @@ class FullCopyTest {
   }
 
   @Test
+  @Tag("long")
   void l5_aRestartAfterAHalfLoadedDatasetShouldFindWhatTheLogHeld() {
     try (ScriptedMaster master =
             ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, damaged("cut short")));

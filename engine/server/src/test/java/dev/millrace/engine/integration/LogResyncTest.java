@@ -127,6 +127,7 @@ class LogResyncTest {
   }
 
   @Test
+  @Tag("long")
   void l5_aReplicaAheadOfWhatTheMasterRecoveredShouldBeCopiedWhole() throws Exception {
     // Without fsync the ledger promises nothing about the tail, as after a power cut.
     try (LiveServer master = LiveServer.start("--appendfsync", "no");

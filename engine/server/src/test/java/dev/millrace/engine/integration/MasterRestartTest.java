@@ -40,6 +40,7 @@ class MasterRestartTest {
   }
 
   @Test
+  @Tag("long")
   void l5_whoWasLevelShouldContinueWhateverNumberOfOrderlyStartsItMissed() throws IOException {
     try (RealRedis stock = stock()) {
       try (InProcessServer master = master();

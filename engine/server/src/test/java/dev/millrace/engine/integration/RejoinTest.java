@@ -207,6 +207,7 @@ class RejoinTest {
   /** A base taken after the fork leaves the one before, unless the retention size forbids it. */
   @ParameterizedTest
   @CsvSource({"1gb,0,", "0,1,no base from before the divergence point is retained"})
+  @Tag("long")
   void aYoungBaseShouldNotKeepAServerFromGoingBack(String retention, long copies, String reason) {
     try (LiveServer old =
             LiveServer.start("--appendonly", "yes", "--aof-retention-size", retention);

@@ -173,6 +173,7 @@ class ReplicaTest {
   /** A later master may know commands that we do not, and what they wrote would be missing. */
   @ParameterizedTest
   @ValueSource(strings = {"0", "60"})
+  @Tag("long")
   void shouldFollowNoFurtherThanToACommandItDoesNotKnow(String delay, @TempDir Path directory) {
     String passedOver =
         "*6\r\n$7\r\nCLUSTER\r\n$7\r\nSETSLOT\r\n$1\r\n1\r\n$4\r\nNODE\r\n$1\r\nx\r\n$1\r\ny\r\n";

@@ -70,6 +70,7 @@ class SlowSubscriberTest {
   }
 
   @Test
+  @Tag("long")
   void l7_aClientThatDoesNotReadHowItIsRefusedForWantOfAPasswordIsClosed() {
     byte[] requests = "SET x 5\r\n".repeat(1000).getBytes(StandardCharsets.US_ASCII);
     try (InProcessServer server =

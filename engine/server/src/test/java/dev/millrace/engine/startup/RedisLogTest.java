@@ -123,6 +123,7 @@ class RedisLogTest {
   }
 
   @Test
+  @Tag("long")
   void shouldLoseNothingWhereverACrashInterruptsTheImport() throws Exception {
     useOriginal();
     Path crashed = Files.createDirectory(directory.resolve("crashed"));

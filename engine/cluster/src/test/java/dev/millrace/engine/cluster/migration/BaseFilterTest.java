@@ -13,6 +13,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,7 +31,7 @@ class BaseFilterTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3})
+  @ValueSource(longs = 1)
   void shouldMakeTheKeysOfTheWantedSlotsAndNoOthers(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < 120; i++) {
@@ -46,6 +47,14 @@ class BaseFilterTest {
     assertThat(target.content(wanted)).isEqualTo(source.content(wanted)).hasSize((int) taken);
     wanted.flip(0, SlotHashing.SLOTS);
     assertThat(target.content(wanted)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {2, 3})
+  @Tag("long")
+  void shouldMakeTheKeysOfTheWantedSlotsAndNoOthersWithTheRemainingSeeds(long seed)
+      throws IOException {
+    shouldMakeTheKeysOfTheWantedSlotsAndNoOthers(seed);
   }
 
   @Test

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,7 +45,7 @@ class StreamFilterTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {11, 12, 13})
+  @ValueSource(longs = 11)
   void shouldDoEverythingOnceHoweverOftenTheStreamBreaksOff(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     for (int slot = 0; slot < SlotHashing.SLOTS; slot++) {
@@ -78,6 +79,14 @@ class StreamFilterTest {
     assertThat(target.content(wanted)).isNotEmpty().isEqualTo(source.content(wanted));
     wanted.flip(0, SlotHashing.SLOTS);
     assertThat(target.content(wanted)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {12, 13})
+  @Tag("long")
+  void shouldDoEverythingOnceHoweverOftenTheStreamBreaksOffWithTheRemainingSeeds(long seed)
+      throws IOException {
+    shouldDoEverythingOnceHoweverOftenTheStreamBreaksOff(seed);
   }
 
   private void transaction(SplittableRandom random) {

@@ -256,6 +256,7 @@ class ScriptServerTest {
    * The heap of a server is small, and when it is full the process ends. So this one has its own.
    */
   @Test
+  @Tag("long")
   void l7_aScriptFillsNoHeapWithItsStrings() {
     int heapMegabytes = 256;
     long tooLong = ((long) heapMegabytes << 20) / 16 + 1;
