@@ -27,10 +27,6 @@ class StreamOwnershipTest {
           parts.clients,
           parts.storage.renewal());
 
-  private ReplicationHistory history() {
-    return parts.replication.history();
-  }
-
   @BeforeEach
   void follow() throws IOException {
     parts.replication.history(ReplicationHistory.startingWith(OURS));
