@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Random;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
@@ -32,7 +32,7 @@ class BlockMoverTest {
     for (int i = 0; i < of; i++) {
       blocks.add(memory.allocate(BYTES));
     }
-    Collections.shuffle(blocks, new Random(7));
+    Collections.shuffle(blocks, new SplittableRandom(7));
     while (blocks.size() > kept) {
       memory.free(blocks.removeLast());
     }
