@@ -6,7 +6,6 @@ import dev.millrace.engine.config.ReplicaOf;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,7 +71,14 @@ public final class Replicas {
 
   /** Where the attached replicas stand that could resume. */
   List<AbsentReplica> positions() {
-    return attached.stream().map(Replica::position).filter(Objects::nonNull).toList();
+    List<AbsentReplica> positions = new ArrayList<>();
+    for (Replica replica : attached) {
+      AbsentReplica position = replica.position();
+      if (position != null) {
+        positions.add(position);
+      }
+    }
+    return positions;
   }
 
   /** Whether there has been one since the start. */

@@ -88,7 +88,10 @@ final class ReplicasOnDisk {
       List<AbsentReplica> absentNow,
       List<AbsentReplica> connectedNow,
       boolean withProgress) {
-    List<AbsentReplica> timeless = connectedNow.stream().map(each -> each.afterCrash(0)).toList();
+    List<AbsentReplica> timeless = new ArrayList<>();
+    for (AbsentReplica each : connectedNow) {
+      timeless.add(each.afterCrash(0));
+    }
     boolean isChanged =
         !absentNow.equals(absent)
             || timeless.size() != connected.size()

@@ -63,7 +63,8 @@ class SilentLinkTest {
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
-      assertThat(descriptors(master)).isLessThanOrEqualTo(descriptors);
+      // One more is open for a moment whenever the replica's position is saved.
+      await().until(() -> descriptors(master) <= descriptors);
     }
   }
 
