@@ -219,7 +219,7 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   private void compactBucket(DictTable table, long index, BlockMover mover, Relocation entries) {
-    if (index < table.mask && entries != Relocation.NONE) {
+    if (index < table.mask && entries.movesEntries()) {
       touched = Bucket.touchEntries(table.bucketAt(index + 1));
     }
     if (index <= table.mask) {

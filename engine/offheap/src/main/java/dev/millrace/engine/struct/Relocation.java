@@ -18,4 +18,10 @@ public interface Relocation {
    * @return the entry's address, old or new
    */
   long relocate(long entry, BlockMover mover);
+
+  /** Whether this is not {@link #NONE}, so that entries have to be visited. */
+  @SuppressWarnings("ReferenceEquality") // that very constant
+  default boolean movesEntries() {
+    return this != NONE;
+  }
 }

@@ -289,7 +289,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
       leaf = compactPath(leaf, mover);
     }
     int end = TreeNode.count(leaf);
-    if (items != Relocation.NONE) {
+    if (items.movesEntries()) {
       end = Math.min(end, first + COMPACTED_PER_STEP);
       for (int i = first; i < end; i++) {
         long slot = TreeNode.leafSlot(leaf, i);
