@@ -20,7 +20,7 @@ public final class Compaction {
   private final EntryKeys keys;
   private final BlockMover mover;
   private final KeyspaceStatistics statistics;
-  private final Relocation relocation = (old, unused) -> relocate(old);
+  private final Relocation relocation = (old, _) -> relocate(old);
   private final CompactionCursor inTables = new CompactionCursor();
   private final CompactionCursor inValue = new CompactionCursor();
 
