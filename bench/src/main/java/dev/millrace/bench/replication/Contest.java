@@ -80,6 +80,10 @@ final class Contest {
     return connections;
   }
 
+  boolean millraceOnly() {
+    return millraceOnly;
+  }
+
   Contender millrace() {
     return millrace.with(millrace.title(), directives(millraceDirectives));
   }
@@ -104,9 +108,30 @@ final class Contest {
   MeasuredServer start(Contender contender) throws IOException, InterruptedException {
     List<String> told = new ArrayList<>(Durability.EVERYSEC.directives());
     told.addAll(List.of("--shutdown-timeout", "0"));
-    told.addAll(directives(allDirectives));
+    return startWithDefaults(contender, List.of(), told);
+  }
+
+  /**
+   * Starts a master with its default settings, apart from these directives and the user's.
+   *
+   * @param prefix what comes before its command line
+   */
+  MeasuredServer startWithDefaults(Contender contender, List<String> prefix, List<String> changed)
+      throws IOException, InterruptedException {
+    List<String> all = new ArrayList<>(changed);
+    all.addAll(directives(allDirectives));
     say("%s: starting", contender.title());
-    return new MeasuredServer(contender, List.of(), told);
+    return new MeasuredServer(contender, prefix, all);
+  }
+
+  /** A sentence that names the run's non-default settings, which are these, and the user's. */
+  String describeSettings(List<String> changed) {
+    List<String> all = new ArrayList<>(changed);
+    all.addAll(allDirectives);
+    millraceDirectives.forEach(each -> all.add(each + " (Millrace only)"));
+    return "Settings: each server's defaults, apart from what its column names"
+        + (all.isEmpty() ? "" : " and " + String.join(", ", all))
+        + ".";
   }
 
   /** Sets so many keys. */

@@ -1,5 +1,7 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.load.ClosedLoop;
+import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.SteadyLoad;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
@@ -13,6 +15,8 @@ import picocli.CommandLine.Option;
  * <p>Owned by: the thread of the run.
  */
 final class LoadedDataset {
+  private static final int FULL_SPEED_PIPELINE = 16;
+
   @Option(names = "--gigabytes", description = "Size of the dataset.", defaultValue = "4")
   private double gigabytes;
 
@@ -54,6 +58,18 @@ final class LoadedDataset {
   /** Sets every key once. */
   void fill(Contest contest, MeasuredServer server, PlainClient client) throws IOException {
     contest.fill(server, client, keys(), valueBytes);
+  }
+
+  /** Sends so many of the same writes as fast as the server accepts them. */
+  void writeAtFullSpeed(Contest contest, MeasuredServer server, long writes) throws IOException {
+    new ClosedLoop(
+            server.port(),
+            contest.connections(),
+            FULL_SPEED_PIPELINE,
+            Form.SET,
+            Contest.value(valueBytes),
+            Contest.randomKeys(keys()))
+        .run(writes);
   }
 
   /** Begins to write; the load ends by itself after so long. */

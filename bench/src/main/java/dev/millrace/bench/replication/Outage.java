@@ -10,12 +10,16 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /**
  * A replica that was level goes away while its master is written to, and comes back: how long until
@@ -29,11 +33,24 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = "Disconnect a replica while its master takes writes, then reconnect it.")
+@SuppressWarnings("NullAway.Init") // picocli sets the command
 final class Outage implements Callable<Integer> {
-  private static final String LARGE_BACKLOG = "1gb";
+  /** What a SET takes in the replication stream besides its value, rounded up. */
+  private static final int SET_OVERHEAD_BYTES = 50;
+
+  private static final int RECONNECT_SECONDS = 5;
+  private static final double BACKLOG_HEADROOM = 1.1;
+  private static final List<String> SCALE_OPTIONS =
+      List.of("--gigabytes", "--value-bytes", "--seconds", "--rate", "--undisturbed-seconds");
 
   @Option(names = "--seconds", description = "Duration of the outage.", defaultValue = "600")
   private double seconds;
+
+  @Option(
+      names = "--fast-forward",
+      description =
+          "Send the writes of the outage at full speed, except those of --undisturbed-seconds.")
+  private boolean fastForward;
 
   @Option(
       names = "--level-seconds",
@@ -56,11 +73,21 @@ final class Outage implements Callable<Integer> {
   private String replicaCpus = "";
 
   @Mixin private final LoadedDataset dataset = new LoadedDataset();
+  @Mixin private final Peers peers = new Peers();
   @Mixin private final Contest contest;
+  @Spec private CommandSpec spec;
 
   Outage(Contender millrace, PrintStream out) {
     contest = new Contest(millrace, out);
   }
+
+  /** What the replica has missed at the end of the outage, and what the master holds then. */
+  private record Held(
+      long missedBytes,
+      long backlogLimitBytes,
+      long backlogBytes,
+      long diskBytes,
+      MemoryWatch.Figures memory) {}
 
   /** What the run gave for one contender. */
   private record Outcome(
@@ -70,7 +97,7 @@ final class Outage implements Callable<Integer> {
       long transferredBytes,
       Histogram undisturbed,
       Histogram returning,
-      MemoryWatch.Figures before,
+      Held before,
       MemoryWatch.Figures highest) {}
 
   @Override
@@ -79,45 +106,93 @@ final class Outage implements Callable<Integer> {
     if (dataset.undisturbedSeconds() > seconds) {
       throw contest.refused("--undisturbed-seconds must not exceed --seconds");
     }
-    Contender redis = contest.redis();
+    List<Contender> others = peers.all(contest);
+    long backlogMegabytes = sufficientBacklogMegabytes();
     Table table = new Table();
-    for (Contender contender :
-        contest.contenders(
-            redis.with("Redis, default backlog", List.of()),
-            redis.with(
-                "Redis, " + LARGE_BACKLOG + " backlog",
-                Contest.directive("repl-backlog-size", LARGE_BACKLOG)))) {
-      report(contender.title(), measure(contender), table);
+    measure(contest.millrace(), contest.redisServer(), table);
+    for (Contender peer : others) {
+      // A peer is its own replica, because an older server cannot load a newer one's RDB.
+      String replica = peer.program().getFirst();
+      measure(peer.with(peer.title() + ", default backlog", List.of()), replica, table);
+      measure(
+          peer.with(
+              peer.title() + ", large backlog",
+              Contest.directive("repl-backlog-size", backlogMegabytes + "m")),
+          replica,
+          table);
     }
-    contest.print(
-        table.markdown(
-            String.format(
-                Locale.ROOT,
-                "%,d keys of %d bytes; the replica is disconnected for %,.0f s of %,.0f"
-                    + " writes/s, the last %.0f s of them undisturbed; then it reconnects%s while"
-                    + " the writes continue. Latency is measured from each write's scheduled time.",
-                dataset.keys(),
-                dataset.valueBytes(),
-                seconds,
-                dataset.rate(),
-                dataset.undisturbedSeconds(),
-                (replicaIdle ? ", under SCHED_IDLE" : "")
-                    + (replicaCpus.isEmpty() ? "" : ", on cores " + replicaCpus))));
+    contest.print(table.markdown(heading() + scaling()));
     return 0;
   }
 
-  private Outcome measure(Contender contender) throws IOException, InterruptedException {
-    try (MeasuredServer master = contest.start(contender);
+  /** Holds what the replica misses and little more, so that its memory is not overstated. */
+  private long sufficientBacklogMegabytes() {
+    double writes = dataset.rate() * (seconds + RECONNECT_SECONDS);
+    double bytes = writes * (dataset.valueBytes() + SET_OVERHEAD_BYTES) * BACKLOG_HEADROOM;
+    return (long) Math.ceil(bytes / Contest.MEGABYTE);
+  }
+
+  private String heading() {
+    return String.format(
+        Locale.ROOT,
+        "%,d keys of %d bytes; the replica is disconnected for %,.0f s of %,.0f"
+            + " writes/s, the last %.0f s of them undisturbed; then it reconnects%s while"
+            + " the writes continue. Latency is measured from each write's scheduled time. %s"
+            + " The replica has persistence disabled.",
+        dataset.keys(),
+        dataset.valueBytes(),
+        seconds,
+        dataset.rate(),
+        dataset.undisturbedSeconds(),
+        (replicaIdle ? ", under SCHED_IDLE" : "")
+            + (replicaCpus.isEmpty() ? "" : ", on cores " + replicaCpus),
+        contest.describeSettings(List.of()));
+  }
+
+  /** How this run differs from the full one, so that its figures are not taken for that one's. */
+  private String scaling() {
+    List<String> changes = new ArrayList<>();
+    for (String name : SCALE_OPTIONS) {
+      OptionSpec option = spec.findOption(name);
+      Number value = option.getValue();
+      if (value.doubleValue() != Double.parseDouble(option.defaultValue())) {
+        String given = option.stringValues().getLast();
+        changes.add(name + " " + given + " instead of " + option.defaultValue());
+      }
+    }
+    if (fastForward) {
+      changes.add(
+          String.format(
+              Locale.ROOT,
+              "the %,d writes of the outage's first %,.0f s were sent at full speed",
+              skippedWrites(),
+              secondsBeforeBaseline()));
+    }
+    return changes.isEmpty() ? "" : "\n\nScaled: " + String.join("; ", changes) + ".";
+  }
+
+  private double secondsBeforeBaseline() {
+    return seconds - dataset.undisturbedSeconds();
+  }
+
+  private long skippedWrites() {
+    return Math.round(secondsBeforeBaseline() * dataset.rate());
+  }
+
+  private void measure(Contender contender, String replicaProgram, Table table)
+      throws IOException, InterruptedException {
+    try (MeasuredServer master = contest.startWithDefaults(contender, List.of(), List.of());
         PlainClient client = new PlainClient(master.port());
         MemoryWatch memory = new MemoryWatch(master, false)) {
       dataset.fill(contest, master, client);
       contest.say("%s: initial full sync of the replica", contender.title());
-      try (Replica replica = Replica.stock(contest.redisServer(), prefix(), master.port())) {
+      try (Replica replica = Replica.stock(replicaProgram, prefix(), master.port())) {
         if (replica.awaitLevel(client, Contest.nanos(levelSeconds)).isEmpty()) {
           throw new IOException("the replica did not finish its initial sync");
         }
-        return takeAway(master, client, memory, replica);
+        report(contender.title(), takeAway(master, client, memory, replica), table);
       }
+      master.kill();
     }
   }
 
@@ -140,14 +215,25 @@ final class Outage implements Callable<Integer> {
     long fullBefore = client.info("stats", "sync_full");
     long partialBefore = client.info("stats", "sync_partial_ok");
     replica.takeAway(client);
-    contest.say("%s: the replica is disconnected for %.0f s", title, seconds);
+    long offsetBefore = client.info("replication", "master_repl_offset");
+    contest.say("%s: the replica is disconnected for %.0f s of writes", title, seconds);
+    if (fastForward) {
+      dataset.writeAtFullSpeed(contest, master, skippedWrites());
+      awaitSnapshots(client);
+    }
     double secondsMax = seconds + levelSeconds + 60;
     try (SteadyLoad load = dataset.write(contest, master, secondsMax)) {
-      Thread.sleep((long) ((seconds - dataset.undisturbedSeconds()) * 1000));
+      Thread.sleep(fastForward ? Contest.SETTLE_MILLIS : (long) (secondsBeforeBaseline() * 1000));
       load.latencies();
       Thread.sleep((long) (dataset.undisturbedSeconds() * 1000));
       Histogram undisturbed = load.latencies();
-      MemoryWatch.Figures before = memory.restart();
+      Held before =
+          new Held(
+              client.info("replication", "master_repl_offset") - offsetBefore,
+              client.info("replication", "repl_backlog_size"),
+              client.info("memory", "mem_replication_backlog"),
+              master.diskBytes(),
+              memory.restart());
       contest.say("%s: the replica reconnects", title);
       Thread.sleep(Contest.SETTLE_MILLIS);
       load.latencies(); // what the look at memory may have held up belongs to neither part
@@ -166,8 +252,30 @@ final class Outage implements Callable<Integer> {
     }
   }
 
+  /** A snapshot or rewrite that the burst has started would otherwise disturb the baseline. */
+  @SuppressWarnings("BusyWait") // INFO can only be polled
+  private void awaitSnapshots(PlainClient master) throws IOException, InterruptedException {
+    long start = System.nanoTime();
+    while (System.nanoTime() - start < Contest.nanos(levelSeconds)) {
+      Thread.sleep(Contest.SETTLE_MILLIS);
+      Map<String, String> persistence = master.info("persistence");
+      if (PlainClient.number(persistence, "rdb_bgsave_in_progress") == 0
+          && PlainClient.number(persistence, "aof_rewrite_in_progress") == 0) {
+        return;
+      }
+    }
+    throw new IOException("the master did not finish its snapshot within --level-seconds");
+  }
+
   private static void report(String title, Outcome outcome, Table table) {
     table.contender(title);
+    Held held = outcome.before();
+    table.megabytes("missed by the replica, MB", held.missedBytes());
+    table.megabytes("repl-backlog-size, MB", held.backlogLimitBytes());
+    table.megabytes("memory of the backlog before the resync, MB", held.backlogBytes());
+    table.megabytes(
+        "master's resident memory before the resync, MB", held.memory().residentBytes());
+    table.megabytes("master's files before the resync, MB", held.diskBytes());
     table.seconds("from reconnect until caught up, s", outcome.levelNanos());
     table.count("full syncs", outcome.fullSyncs());
     table.count("partial resyncs", outcome.partialSyncs());
@@ -184,9 +292,9 @@ final class Outage implements Callable<Integer> {
         "master's max latency during the resync, ms", outcome.returning().getMaxValue() / 1000.0);
     table.megabytes(
         "growth of the master's used_memory during the resync, MB",
-        outcome.highest().usedBytes() - outcome.before().usedBytes());
+        outcome.highest().usedBytes() - held.memory().usedBytes());
     table.megabytes(
         "growth of its resident memory during the resync, MB",
-        outcome.highest().residentBytes() - outcome.before().residentBytes());
+        outcome.highest().residentBytes() - held.memory().residentBytes());
   }
 }

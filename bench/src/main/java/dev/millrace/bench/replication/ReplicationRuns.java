@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ParseResult;
 
 /**
  * The command line of {@code bench/replication}: runs of a master and a stock replica, Millrace and
@@ -31,8 +32,23 @@ public final class ReplicationRuns {
         .addSubcommand(new Complaint(millrace, out))
         .addSubcommand(new Outage(millrace, out))
         .addSubcommand(new SlotMove(millrace, out))
+        .addSubcommand(new SlowVolume(millrace, out))
         .addSubcommand(new Snapshot(millrace, out))
         .addSubcommand(new StreamTransfer(millrace, out))
-        .addSubcommand(new Agreement(millrace, out));
+        .addSubcommand(new Agreement(millrace, out))
+        .setExecutionExceptionHandler(ReplicationRuns::explain);
+  }
+
+  /** A run that cannot be done says why; only a programming error gets a stack trace. */
+  private static int explain(Exception failure, CommandLine run, ParseResult parsed)
+      throws Exception {
+    if (!(failure instanceof IOException)) {
+      throw failure;
+    }
+    run.getErr().println(run.getCommandSpec().qualifiedName() + ": " + failure.getMessage());
+    for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
+      run.getErr().println("  caused by " + cause);
+    }
+    return CommandLine.ExitCode.SOFTWARE;
   }
 }

@@ -1,8 +1,11 @@
 package dev.millrace.bench.servers;
 
 import dev.millrace.process.ServerProcess;
+import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -75,8 +78,26 @@ public final class MeasuredServer extends ServerProcess {
    * this one has only that from now on.
    */
   public MeasuredServer killAndStart() throws IOException, InterruptedException {
-    super.close();
+    kill();
     return new MeasuredServer(contender, List.of(), directives, port(), directory);
+  }
+
+  /** Kills it with SIGKILL, which also avoids the snapshot that a shutdown may write. */
+  public void kill() {
+    super.close();
+  }
+
+  /** The total size of the files in its directory. */
+  public long diskBytes() {
+    return bytesOf(directory.toFile());
+  }
+
+  /** {@link File} reports a file that the server has just deleted as empty, and does not throw. */
+  private static long bytesOf(File file) {
+    File[] children = file.listFiles();
+    return children == null
+        ? file.length()
+        : Arrays.stream(children).mapToLong(MeasuredServer::bytesOf).sum();
   }
 
   /** Stops the server and deletes its directory. */
@@ -84,6 +105,9 @@ public final class MeasuredServer extends ServerProcess {
   public void close() {
     process().destroy();
     awaitEnd();
-    delete(directory);
+    // After killAndStart, the restarted server may have been closed first.
+    if (Files.exists(directory)) {
+      delete(directory);
+    }
   }
 }

@@ -30,6 +30,9 @@ class ReplicationRunsTest {
   private static final String MILLRACE = "Millrace";
   private static final String REDIS = "Redis";
   private static final String NO_DELAY = "repl-diskless-sync-delay=0";
+  private static final String SHORT_PEAK =
+      "slow-volume --seconds 2.5 --kills 1 --warm-seconds 0.5 --rate 2000 --keys 500"
+          + " --connections 4";
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
@@ -65,10 +68,8 @@ class ReplicationRunsTest {
             "outage --gigabytes 0.005 --seconds 1.5 --undisturbed-seconds 0.5 --rate 2000"
                 + " --level-seconds 60 --connections 5",
             "--all",
-            NO_DELAY,
-            "--millrace",
-            "aof-retention-size=64mb");
-    for (String each : List.of(MILLRACE, "Redis, 1gb backlog")) {
+            NO_DELAY);
+    for (String each : List.of(MILLRACE, "Redis, large backlog")) {
       assertThat(column(table, each))
           .containsEntry("full syncs", "0")
           .containsEntry("partial resyncs", "1");
@@ -81,6 +82,69 @@ class ReplicationRunsTest {
       assertThat(number(each, "master's p99 undisturbed, ms")).isPositive();
       assertThat(number(each, "master's p99.9 during the resync, ms")).isPositive();
     }
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldFastForwardAnOutageAndShowWhatALargeBacklogCosts() {
+    String report =
+        report(
+            "outage --fast-forward --gigabytes 0.005 --undisturbed-seconds 0.5 --rate 20"
+                + " --level-seconds 60 --connections 5 --also Peer=redis-server",
+            "--all",
+            NO_DELAY);
+    assertThat(report)
+        .contains("--gigabytes 0.005 instead of 4", "11,990 writes", "at full speed", NO_DELAY)
+        .doesNotContain("--value-bytes");
+    Map<String, Map<String, String>> table = columns(report);
+    String backlog = "memory of the backlog before the resync, MB";
+    for (String peer : List.of(REDIS, "Peer")) {
+      Map<String, String> small = column(table, peer + ", default backlog");
+      Map<String, String> large = column(table, peer + ", large backlog");
+      assertThat(small).containsEntry("full syncs", "1");
+      assertThat(large).containsEntry("full syncs", "0");
+      assertThat(number(small, backlog)).isLessThan(2);
+      assertThat(number(large, backlog)).isBetween(12.0, 15.0);
+    }
+    Map<String, String> millrace = column(table, MILLRACE);
+    assertThat(millrace).containsEntry("full syncs", "0");
+    assertThat(number(millrace, "missed by the replica, MB")).isBetween(12.0, 14.0);
+    assertThat(number(millrace, "master's files before the resync, MB")).isGreaterThan(12);
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldCountTheWritesThatAKillLosesOnASlowVolume() {
+    // Redis postpones its AOF write while an fsync is running, but still acknowledges.
+    Map<String, Map<String, String>> table = run(SHORT_PEAK + " --volume-megabytes 1");
+    String lost = "acknowledged writes lost by each kill -9";
+    Map<String, String> strict = column(table, "Millrace, aof-write-before-reply yes");
+    assertThat(strict).containsEntry(lost, "0");
+    assertThat(number(strict, "acknowledged values, MB/s")).isLessThan(1.3);
+    assertThat(number(column(table, REDIS), lost)).isPositive();
+    assertThat(table).hasSize(3);
+    for (Map<String, String> each : table.values()) {
+      assertThat(number(each, "delayed fsyncs")).isPositive();
+      assertThat(number(each, "written to the volume, MB/s")).isLessThanOrEqualTo(1.1);
+      assertThat(number(each, "acknowledged writes per second")).isPositive();
+      assertThat(number(each, "readers' p99, ms"))
+          .isPositive()
+          .isLessThanOrEqualTo(number(each, "readers' max latency, ms"));
+    }
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldFailIfAServerIsNotSlowed() {
+    List<String> unaffected = List.of("env", "-u", "LD_PRELOAD", "redis-server");
+    assertThat(failure(new Contender("Unaffected", unaffected, List.of()), SHORT_PEAK))
+        .contains("Unaffected: no fsync was delayed");
+  }
+
+  @Test
+  void shouldSayThatASlowVolumeNeedsACompiler() {
+    assertThat(failure(millrace(), "slow-volume --cc /no/such/cc"))
+        .contains("a C compiler is required", "/no/such/cc");
   }
 
   @Test
@@ -157,6 +221,10 @@ class ReplicationRunsTest {
         List.of(
             "outage --seconds 1 --undisturbed-seconds 2",
             "outage --rate 0",
+            "outage --also Valkey",
+            "slow-volume --fsync-seconds 0",
+            "slow-volume --volume-megabytes -1",
+            "slow-volume --value-bytes 5",
             "complaint --all appendonly",
             "move --value-bytes 0",
             "snapshot --gigabytes -1")) {
@@ -170,6 +238,19 @@ class ReplicationRunsTest {
 
   /** Does a run; returns its table by contender and figure. */
   private static Map<String, Map<String, String>> run(String words, String... more) {
+    return columns(report(words, more));
+  }
+
+  /** Does a run that must fail; returns its error message. */
+  private static String failure(Contender first, String words) {
+    CommandLine line = ReplicationRuns.commandLine(first, System.out);
+    StringWriter errors = new StringWriter();
+    line.setErr(new PrintWriter(errors, true));
+    assertThat(line.execute(words.split(" ", -1))).isEqualTo(CommandLine.ExitCode.SOFTWARE);
+    return errors.toString();
+  }
+
+  private static String report(String words, String... more) {
     List<String> arguments = new ArrayList<>(List.of(words.split(" ", -1)));
     arguments.addAll(Arrays.asList(more));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -178,10 +259,11 @@ class ReplicationRunsTest {
             .execute(arguments.toArray(String[]::new));
     String said = out.toString(StandardCharsets.UTF_8);
     assertThat(status).as(said).isZero();
-    return columns(said.lines().filter(line -> line.startsWith("|")).toList());
+    return said;
   }
 
-  private static Map<String, Map<String, String>> columns(List<String> lines) {
+  private static Map<String, Map<String, String>> columns(String report) {
+    List<String> lines = report.lines().filter(line -> line.startsWith("|")).toList();
     List<String> titles = cells(lines.getFirst());
     Map<String, Map<String, String>> columns = new LinkedHashMap<>();
     for (int i = 1; i < titles.size(); i++) {

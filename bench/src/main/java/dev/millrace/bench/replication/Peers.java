@@ -1,0 +1,32 @@
+package dev.millrace.bench.replication;
+
+import dev.millrace.bench.servers.Contender;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/**
+ * The servers that a run compares Millrace with.
+ *
+ * <p>Owned by: the thread of the run.
+ */
+final class Peers {
+  @Option(
+      names = "--also",
+      paramLabel = "TITLE=PATH",
+      description = "An additional server that accepts redis-server's directives. Repeatable.")
+  private List<String> also = List.of();
+
+  /** Redis and the additional servers; none if only Millrace is measured. */
+  List<Contender> all(Contest contest) {
+    List<Contender> all = new ArrayList<>(List.of(contest.redis()));
+    for (String each : also) {
+      try {
+        all.add(Contender.given(each));
+      } catch (IllegalArgumentException e) {
+        throw contest.refused("--also " + e.getMessage());
+      }
+    }
+    return contest.millraceOnly() ? List.of() : all;
+  }
+}

@@ -1,0 +1,242 @@
+package dev.millrace.bench.replication;
+
+import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.MeasuredServer;
+import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.ThrottledVolume;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.HdrHistogram.Histogram;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * A write peak on a slow volume that ends with {@code kill -9}: the write throughput, the latency
+ * of reads meanwhile, and the acknowledged writes that are missing after a restart.
+ *
+ * <p>Owned by: the main thread.
+ */
+@Command(
+    name = "slow-volume",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    showDefaultValues = true,
+    description = "Write to a server whose volume is slow, kill it, and count the lost writes.")
+final class SlowVolume implements Callable<Integer> {
+  private static final List<String> APPEND_ONLY = Contest.directive("appendonly", "yes");
+
+  @Option(names = "--fsync-seconds", description = "Delay of every fsync.", defaultValue = "5")
+  private double fsyncSeconds;
+
+  @Option(
+      names = "--volume-megabytes",
+      description = "Limit of writes to the data files, in MB/s; 0 means no limit.",
+      defaultValue = "0")
+  private double volumeMegabytes;
+
+  @Option(names = "--seconds", description = "Duration of the shortest peak.", defaultValue = "15")
+  private double seconds;
+
+  @Option(
+      names = "--kills",
+      description =
+          "Number of peaks for each server. Their ends are spread over one fsync delay, because"
+              + " the loss depends on the moment of the kill.",
+      defaultValue = "2")
+  private int kills;
+
+  @Option(
+      names = "--warm-seconds",
+      description = "Unmeasured load before the volume becomes slow.",
+      defaultValue = "1")
+  private double warmSeconds;
+
+  @Option(names = "--rate", description = "Writes per second offered.", defaultValue = "40000")
+  private double rate;
+
+  @Option(names = "--value-bytes", description = "Value size in bytes.", defaultValue = "1000")
+  private int valueBytes;
+
+  @Option(names = "--keys", description = "Number of distinct keys.", defaultValue = "100000")
+  private int keys;
+
+  @Option(names = "--cc", description = "The C compiler.", defaultValue = "cc")
+  private String compiler = "cc";
+
+  @Mixin private final Peers peers = new Peers();
+  @Mixin private final Contest contest;
+
+  SlowVolume(Contender millrace, PrintStream out) {
+    contest = new Contest(millrace, out);
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    check();
+    Contender millrace = contest.millrace();
+    List<Contender> contenders = new ArrayList<>(List.of(millrace));
+    contenders.add(
+        millrace.with(
+            millrace.title() + ", aof-write-before-reply yes",
+            Contest.directive("aof-write-before-reply", "yes")));
+    contenders.addAll(peers.all(contest));
+    Table table = new Table();
+    try (ThrottledVolume volume = new ThrottledVolume(compiler)) {
+      for (Contender contender : contenders) {
+        measure(contender, volume, table);
+      }
+    }
+    contest.print(table.markdown(heading()));
+    return 0;
+  }
+
+  private void check() {
+    contest.requirePositive("--fsync-seconds", fsyncSeconds);
+    contest.requirePositive("--seconds", seconds);
+    contest.requirePositive("--kills", kills);
+    contest.requirePositive("--warm-seconds", warmSeconds);
+    contest.requirePositive("--rate", rate);
+    contest.requirePositive("--keys", keys);
+    contest.requirePositive("--connections", contest.connections());
+    if (!(volumeMegabytes >= 0)) {
+      throw contest.refused("--volume-megabytes must not be negative");
+    }
+    if (valueBytes < NumberedWrites.DIGITS) {
+      throw contest.refused("--value-bytes must be at least " + NumberedWrites.DIGITS);
+    }
+  }
+
+  private void measure(Contender contender, ThrottledVolume volume, Table table)
+      throws IOException, InterruptedException {
+    List<WritePeak.Outcome> peaks = new ArrayList<>();
+    long delayedFsyncs = 0;
+    long limitedBytes = 0;
+    for (int i = 0; i < kills; i++) {
+      WritePeak.Outcome peak = peak(contender, volume, peakSeconds(i));
+      requireSlowed(contender, volume, peak);
+      peaks.add(peak);
+      delayedFsyncs += volume.delayedFsyncs();
+      limitedBytes += volume.limitedBytes();
+    }
+    table.contender(contender.title());
+    double measuredSeconds = peaks.stream().mapToLong(WritePeak.Outcome::nanos).sum() / 1e9;
+    reportClients(peaks, measuredSeconds, table);
+    reportLosses(peaks, table);
+    table.count("delayed fsyncs", delayedFsyncs);
+    if (volumeMegabytes > 0) {
+      table.megabytes("written to the volume, MB/s", (long) (limitedBytes / measuredSeconds));
+    }
+  }
+
+  private double peakSeconds(int index) {
+    return seconds + fsyncSeconds * index / kills;
+  }
+
+  private WritePeak.Outcome peak(Contender contender, ThrottledVolume volume, double peakSeconds)
+      throws IOException, InterruptedException {
+    WritePeak.Load load = new WritePeak.Load(contest.connections(), rate, keys, valueBytes);
+    try (MeasuredServer server =
+            contest.startWithDefaults(contender, volume.prepare(), APPEND_ONLY);
+        WritePeak peak = new WritePeak(server.port(), load)) {
+      Thread.sleep(Duration.ofNanos(Contest.nanos(warmSeconds)));
+      contest.say("%s: writing to the slow volume for %.1f s", contender.title(), peakSeconds);
+      volume.throttle(
+          Contest.nanos(fsyncSeconds), (long) Math.ceil(volumeMegabytes * Contest.MEGABYTE));
+      peak.beginMeasuring();
+      Thread.sleep(Duration.ofNanos(Contest.nanos(peakSeconds)));
+      if (!server.process().isAlive()) {
+        throw new IOException(
+            contender.title() + " exited during the peak:\n" + server.lastLines());
+      }
+      peak.expectKill();
+      try (MeasuredServer restarted = server.killAndStart();
+          PlainClient client = new PlainClient(restarted.port())) {
+        WritePeak.Outcome outcome = peak.outcome(client);
+        restarted.kill();
+        return outcome;
+      }
+    }
+  }
+
+  /** A server that bypasses the library would have the figures of a fast volume. */
+  private void requireSlowed(Contender contender, ThrottledVolume volume, WritePeak.Outcome peak)
+      throws IOException {
+    if (volume.delayedFsyncs() == 0) {
+      throw new IOException(
+          contender.title()
+              + ": no fsync was delayed. The server ignores LD_PRELOAD, or it did not fsync"
+              + " during the peak.");
+    }
+    // A pipeline of each writer may have been written before the limit, and acknowledged after it.
+    long inFlight = (long) contest.connections() * NumberedWrites.PIPELINE;
+    long recoveredBytes = (peak.acknowledged() - peak.lost() - inFlight) * valueBytes;
+    if (volumeMegabytes > 0 && volume.limitedBytes() < recoveredBytes / 2) {
+      throw new IOException(
+          String.format(
+              Locale.ROOT,
+              "%s: the write limit did not take effect. %,d bytes of the peak were recovered,"
+                  + " but only %,d were written under the limit.",
+              contender.title(),
+              recoveredBytes,
+              volume.limitedBytes()));
+    }
+  }
+
+  private void reportClients(List<WritePeak.Outcome> peaks, double measuredSeconds, Table table) {
+    Histogram reads = peaks.getFirst().readMicros().copy();
+    peaks.stream().skip(1).forEach(peak -> reads.add(peak.readMicros()));
+    double writes = peaks.stream().mapToLong(WritePeak.Outcome::acknowledged).sum();
+    table.count("acknowledged writes per second", Math.round(writes / measuredSeconds));
+    table.megabytes("acknowledged values, MB/s", (long) (writes * valueBytes / measuredSeconds));
+    table.decimal(
+        "writers' max latency, ms",
+        peaks.stream().mapToLong(WritePeak.Outcome::writeMicrosMax).max().orElseThrow() / 1000.0);
+    table.decimal("readers' p50, ms", reads.getValueAtPercentile(50) / 1000.0);
+    table.decimal("readers' p99, ms", reads.getValueAtPercentile(99) / 1000.0);
+    table.decimal("readers' max latency, ms", reads.getMaxValue() / 1000.0);
+  }
+
+  private static void reportLosses(List<WritePeak.Outcome> peaks, Table table) {
+    table.put(
+        "acknowledged writes lost by each kill -9",
+        peaks.stream()
+            .map(peak -> String.format(Locale.ROOT, "%,d", peak.lost()))
+            .collect(Collectors.joining("; ")));
+    table.put(
+        "from the first to the last lost write, ms",
+        peaks.stream()
+            .map(peak -> String.format(Locale.ROOT, "%,.1f", peak.lostNanos() / 1e6))
+            .collect(Collectors.joining("; ")));
+  }
+
+  private String heading() {
+    return String.format(
+        Locale.ROOT,
+        "Every fsync takes %.1f s longer%s. %d writers offer %,.0f SETs/s of %,d bytes to %,d keys"
+            + " in pipelines of %d, and one reader sends %d GETs/s. Each server is killed after"
+            + " %s s. Latency is measured from each request's"
+            + " scheduled time. %s",
+        fsyncSeconds,
+        volumeMegabytes > 0
+            ? String.format(Locale.ROOT, ", and files are written at %,.1f MB/s", volumeMegabytes)
+            : "",
+        contest.connections(),
+        rate,
+        valueBytes,
+        keys,
+        NumberedWrites.PIPELINE,
+        WritePeak.READS_PER_SECOND,
+        IntStream.range(0, kills)
+            .mapToObj(i -> String.format(Locale.ROOT, "%.1f", peakSeconds(i)))
+            .collect(Collectors.joining(" s and, in a new peak, after ")),
+        contest.describeSettings(List.of("appendonly=yes")));
+  }
+}

@@ -1,0 +1,166 @@
+package dev.millrace.bench.replication;
+
+import dev.millrace.bench.servers.PlainClient;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.HdrHistogram.ConcurrentHistogram;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Writers and one reader that send on a schedule until their server is killed. Latency counts from
+ * the time a request was due. A request that is due but has no reply at the kill counts with its
+ * wait until then; otherwise a server that stalls to the end would look fast.
+ *
+ * <p>Owned by: the thread of the run. Each client has its own thread.
+ */
+final class WritePeak implements AutoCloseable {
+  static final int READS_PER_SECOND = 500;
+
+  private static final int HISTOGRAM_DIGITS = 3;
+
+  /** Bounds the work after the kill if the offered rate is far beyond any server's. */
+  private static final long UNANSWERED_INTERVAL_NANOS_MIN = 1_000_000;
+
+  private static final long NOT_YET = Long.MAX_VALUE;
+
+  /**
+   * The load.
+   *
+   * @param rate writes per second of all writers together
+   * @param keys of all writers together
+   */
+  record Load(int writers, double rate, int keys, int valueBytes) {}
+
+  /**
+   * What the clients saw from {@link #beginMeasuring} until the kill.
+   *
+   * @param lostNanos from the acknowledgement of the first lost write to that of the last
+   */
+  record Outcome(
+      long nanos,
+      long acknowledged,
+      long lost,
+      long lostNanos,
+      Histogram readMicros,
+      long writeMicrosMax) {}
+
+  private interface Request {
+    void send(PlainClient client) throws IOException;
+  }
+
+  private final int port;
+  private final long origin = System.nanoTime();
+  private final List<NumberedWrites> writers = new ArrayList<>();
+  private final List<Future<?>> clients = new ArrayList<>();
+  private final Histogram readMicros = new ConcurrentHistogram(HISTOGRAM_DIGITS);
+  private final Histogram writeMicros = new ConcurrentHistogram(HISTOGRAM_DIGITS);
+  private final ExecutorService threads =
+      Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
+
+  // Nanoseconds since the origin; written by the thread of the run, read by the clients.
+  private volatile long measuredFrom = NOT_YET;
+  private volatile long killedAt = NOT_YET;
+
+  /** Starts the clients. */
+  WritePeak(int port, Load load) throws IOException {
+    this.port = port;
+    try (PlainClient client = new PlainClient(port)) {
+      client.call("SET read " + Contest.value(NumberedWrites.DIGITS));
+    }
+    double interval = 1e9 * load.writers() * NumberedWrites.PIPELINE / load.rate();
+    for (int i = 0; i < load.writers(); i++) {
+      NumberedWrites writes =
+          new NumberedWrites(i, Math.ceilDiv(load.keys(), load.writers()), load.valueBytes());
+      writers.add(writes);
+      start(writes::send, interval * i / load.writers(), interval, writeMicros);
+    }
+    start(client -> client.call("GET read"), 0, 1e9 / READS_PER_SECOND, readMicros);
+  }
+
+  private void start(Request request, double offset, double interval, Histogram micros) {
+    clients.add(
+        threads.submit(() -> {
+          sendUntilKilled(request, offset, interval, micros);
+          return null;
+        }));
+  }
+
+  private void sendUntilKilled(Request request, double offset, double interval, Histogram micros)
+      throws IOException {
+    double due = elapsed() + offset;
+    try (PlainClient client = new PlainClient(port)) {
+      for (; !threads.isShutdown(); due += interval) {
+        while (elapsed() < due && !threads.isShutdown()) {
+          LockSupport.parkNanos((long) due - elapsed());
+        }
+        request.send(client);
+        record(micros, due, elapsed());
+      }
+    } catch (IOException e) {
+      if (killedAt == NOT_YET) {
+        throw e;
+      }
+      for (; due < killedAt; due += Math.max(interval, UNANSWERED_INTERVAL_NANOS_MIN)) {
+        record(micros, due, killedAt);
+      }
+    }
+  }
+
+  private void record(Histogram micros, double due, long replied) {
+    if (replied >= measuredFrom) {
+      long waited = replied - Math.max((long) due, measuredFrom);
+      micros.recordValue(TimeUnit.NANOSECONDS.toMicros(Math.max(0, waited)));
+    }
+  }
+
+  private long elapsed() {
+    return System.nanoTime() - origin;
+  }
+
+  /** Ends the warm-up. */
+  void beginMeasuring() {
+    measuredFrom = elapsed();
+  }
+
+  /** Called just before the kill: from now on a broken connection is not a failure. */
+  void expectKill() {
+    killedAt = elapsed();
+  }
+
+  /** Compares what was acknowledged with what the restarted server has. */
+  Outcome outcome(PlainClient restarted) throws IOException, InterruptedException {
+    for (Future<?> client : clients) {
+      try {
+        client.get();
+      } catch (ExecutionException e) {
+        throw new IOException("a client failed before the kill", e.getCause());
+      }
+    }
+    long acknowledged = 0;
+    LongSummaryStatistics lost = new LongSummaryStatistics();
+    for (NumberedWrites writes : writers) {
+      acknowledged += writes.acknowledgedSince(origin + measuredFrom);
+      lost.combine(writes.lost(writes.stored(restarted)));
+    }
+    return new Outcome(
+        killedAt - measuredFrom,
+        acknowledged,
+        lost.getCount(),
+        lost.getCount() == 0 ? 0 : lost.getMax() - lost.getMin(),
+        readMicros,
+        writeMicros.getMaxValue());
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+  }
+}

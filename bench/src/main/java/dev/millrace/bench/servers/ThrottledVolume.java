@@ -1,0 +1,103 @@
+package dev.millrace.bench.servers;
+
+import dev.millrace.process.ServerProcess;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Makes the volume of one server at a time slow, through a preloaded library ({@code throttle.c}).
+ * The limits and the library's counters are in a file that the server maps: {@code struct volume}.
+ *
+ * <p>Owned by: the thread of the run.
+ */
+public final class ThrottledVolume implements AutoCloseable {
+  private static final String SOURCE = "throttle.c";
+  private static final int LIMITS_BYTES = 2 * Long.BYTES;
+  private static final int DELAYED_FSYNCS_POSITION = 2 * Long.BYTES;
+  private static final int LIMITED_BYTES_POSITION = 3 * Long.BYTES;
+  private static final int STATE_BYTES = 5 * Long.BYTES;
+
+  private final Path directory = ServerProcess.newDirectory("millrace-bench-volume-");
+  private final Path library = directory.resolve("throttle.so");
+  private final Path state = directory.resolve("state");
+
+  /** Builds the library with this C compiler. */
+  public ThrottledVolume(String compiler) throws IOException, InterruptedException {
+    try {
+      compile(compiler);
+    } catch (IOException | InterruptedException e) {
+      close();
+      throw e;
+    }
+  }
+
+  private void compile(String compiler) throws IOException, InterruptedException {
+    Path source = directory.resolve(SOURCE);
+    try (InputStream text = ThrottledVolume.class.getResourceAsStream(SOURCE)) {
+      Files.copy(Objects.requireNonNull(text, SOURCE), source);
+    }
+    List<String> command =
+        List.of(compiler, "-O2", "-shared", "-fPIC", "-o", library.toString(), source.toString());
+    String advice = " (Debian: apt-get install gcc libc6-dev)";
+    Process process;
+    try {
+      process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    } catch (IOException e) {
+      throw new IOException(
+          "a C compiler is required to slow the volume, and '"
+              + compiler
+              + "' cannot be run"
+              + advice,
+          e);
+    }
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    if (process.waitFor() != 0) {
+      throw new IOException(
+          "'" + compiler + "' cannot compile " + SOURCE + advice + ":\n" + output);
+    }
+  }
+
+  /** Clears the limits and the counters, and returns the prefix of the next server's command. */
+  public List<String> prepare() throws IOException {
+    // A new file, because truncating the old one would crash a process that still maps it.
+    Files.deleteIfExists(state);
+    Files.write(state, new byte[STATE_BYTES]);
+    return List.of("env", "LD_PRELOAD=" + library, "SLOW_VOLUME=" + state);
+  }
+
+  /** Slows the running server's volume from now on; 0 disables a limit. */
+  public void throttle(long fsyncNanos, long bytesPerSecond) throws IOException {
+    ByteBuffer limits = ByteBuffer.allocate(LIMITS_BYTES).order(ByteOrder.nativeOrder());
+    limits.putLong(fsyncNanos).putLong(bytesPerSecond);
+    Files.write(state, limits.array(), StandardOpenOption.WRITE);
+  }
+
+  /** How many fsyncs of the server have been delayed, including those that still wait. */
+  public long delayedFsyncs() throws IOException {
+    return counter(DELAYED_FSYNCS_POSITION);
+  }
+
+  /** How many bytes the server has written under the limit. */
+  public long limitedBytes() throws IOException {
+    return counter(LIMITED_BYTES_POSITION);
+  }
+
+  private long counter(int position) throws IOException {
+    return ByteBuffer.wrap(Files.readAllBytes(state))
+        .order(ByteOrder.nativeOrder())
+        .getLong(position);
+  }
+
+  @Override
+  public void close() {
+    ServerProcess.delete(directory);
+  }
+}
