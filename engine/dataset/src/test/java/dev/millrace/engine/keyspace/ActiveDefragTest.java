@@ -109,7 +109,7 @@ class ActiveDefragTest {
     long reserved = fixture.memory.reservedBytes();
     List<String> emitted = new ArrayList<>();
     SnapshotWalk walk =
-        fixture.keyspace.startWalk((db, entry) -> emitted.add(fixture.string(entry)));
+        fixture.keyspace.startWalk((db, entry) -> emitted.add(KeyspaceFixture.string(entry)));
     start(ON);
     runToEnd();
     fixture.memory.trim();
