@@ -24,6 +24,8 @@ import org.HdrHistogram.Histogram;
 final class WritePeak implements AutoCloseable {
   static final int READS_PER_SECOND = 500;
 
+  private static final String READ = PlainClient.command("GET", "read");
+  private static final int READ_PIPELINE_MAX = 256;
   private static final int HISTOGRAM_DIGITS = 3;
 
   /** Bounds the work after the kill if the offered rate is far beyond any server's. */
@@ -53,7 +55,8 @@ final class WritePeak implements AutoCloseable {
       long writeMicrosMax) {}
 
   private interface Request {
-    void send(PlainClient client) throws IOException;
+    /** Sends at least one of the requests that are due; returns how many got their reply. */
+    long send(PlainClient client, long due) throws IOException;
   }
 
   private final int port;
@@ -80,9 +83,24 @@ final class WritePeak implements AutoCloseable {
       NumberedWrites writes =
           new NumberedWrites(i, Math.ceilDiv(load.keys(), load.writers()), load.valueBytes());
       writers.add(writes);
-      start(writes::send, interval * i / load.writers(), interval, writeMicros);
+      Request onePipeline =
+          (client, _) -> {
+            writes.send(client);
+            return 1;
+          };
+      start(onePipeline, interval * i / load.writers(), interval, writeMicros);
     }
-    start(client -> client.call("GET read"), 0, 1e9 / READS_PER_SECOND, readMicros);
+    start(WritePeak::read, 0, 1e9 / READS_PER_SECOND, readMicros);
+  }
+
+  /**
+   * Pipelines the reads that are due. One at a time, the reader would fall ever further behind once
+   * a round trip took longer than its interval, and report its own queue as a stall of the server.
+   */
+  private static long read(PlainClient client, long due) throws IOException {
+    long reads = Math.min(due, READ_PIPELINE_MAX);
+    client.fill(reads, _ -> READ);
+    return reads;
   }
 
   private void start(Request request, double offset, double interval, Histogram micros) {
@@ -97,12 +115,16 @@ final class WritePeak implements AutoCloseable {
       throws IOException {
     double due = elapsed() + offset;
     try (PlainClient client = new PlainClient(port)) {
-      for (; !threads.isShutdown(); due += interval) {
+      while (!threads.isShutdown()) {
         while (elapsed() < due && !threads.isShutdown()) {
           LockSupport.parkNanos((long) due - elapsed());
         }
-        request.send(client);
-        record(micros, due, elapsed());
+        long answered = request.send(client, 1 + (long) ((elapsed() - due) / interval));
+        long replied = elapsed();
+        for (long i = 0; i < answered; i++) {
+          record(micros, due, replied);
+          due += interval;
+        }
       }
     } catch (IOException e) {
       if (killedAt == NOT_YET) {
