@@ -42,7 +42,7 @@ final class SlowVolume implements Callable<Integer> {
       defaultValue = "0")
   private double volumeMegabytes;
 
-  @Option(names = "--seconds", description = "Duration of the shortest peak.", defaultValue = "15")
+  @Option(names = "--seconds", description = "Duration of the shortest peak.", defaultValue = "12")
   private double seconds;
 
   @Option(
@@ -56,7 +56,7 @@ final class SlowVolume implements Callable<Integer> {
   @Option(
       names = "--warm-seconds",
       description = "Unmeasured load before the volume becomes slow.",
-      defaultValue = "1")
+      defaultValue = "5")
   private double warmSeconds;
 
   @Option(names = "--rate", description = "Writes per second offered.", defaultValue = "40000")
