@@ -2,6 +2,7 @@ package dev.millrace.engine.bloom;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.integration.LaterWrites;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
 import java.nio.file.Path;
@@ -17,6 +18,11 @@ class BloomRestartTest {
   private static final int ITEMS = 3_000;
 
   @TempDir Path directory;
+
+  @Test
+  void l5_masterReplicasAndRestartShouldAgreeAfterRandomCommands() throws InterruptedException {
+    new LaterWrites(20_261_225).run(2, false);
+  }
 
   @Test
   void shouldCountInTheDigestOfTheDataset() {

@@ -68,6 +68,11 @@ final class FieldExpiry {
     return at != FieldItem.NO_EXPIRY && keyspace.isPastMoment(at);
   }
 
+  /** Whether what has expired is deleted when it is met, as on a master. */
+  boolean deletes() {
+    return keyspace.expiryMode() == ExpiryMode.DELETE;
+  }
+
   /** Whether a hash may have fields past their expiry. */
   boolean isDue(long entry) {
     return Entry.hasExpiringFields(entry) && keyspace.isPastMoment(next(entry));
@@ -131,7 +136,7 @@ final class FieldExpiry {
    * @return whether it was deleted
    */
   boolean deleteMet(Database database, long entry, long item) {
-    if (keyspace.expiryMode() != ExpiryMode.DELETE) {
+    if (!deletes()) {
       return false;
     }
     report(database, entry, item);

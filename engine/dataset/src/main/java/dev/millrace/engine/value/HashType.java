@@ -381,6 +381,26 @@ public final class HashType extends PackedOrTable {
     return packed.shrink(database, entry, hash, Listpack.bytes(lp));
   }
 
+  /**
+   * Deletes a field if it has expired and keys would be deleted so, and the key with its last
+   * field. A write calls this first for each field that it depends on: replicas and the AOF then
+   * get the deletion before the write, and apply the write to the same hash.
+   *
+   * @return the entry, or 0 when the key is gone
+   */
+  public long deleteIfPast(
+      Database database, long entry, long hash, long fieldAddress, int fieldLength) {
+    if (!expiry.isDue(entry) || !expiry.deletes() || contains(entry, fieldAddress, fieldLength)) {
+      return entry;
+    }
+    long current = large.remove(database, entry, hash, fieldAddress, fieldLength);
+    if (length(current) > 0) {
+      return current;
+    }
+    database.delete(current, hash);
+    return 0;
+  }
+
   /** What the last {@link #set} or {@link #remove} did: whether the number of fields changed. */
   public boolean changed() {
     return changed;

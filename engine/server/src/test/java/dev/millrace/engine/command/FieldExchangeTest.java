@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** HGETDEL, HGETEX and HSETEX: what they answer, and what goes to the stream. */
 class FieldExchangeTest {
@@ -24,6 +26,53 @@ class FieldExchangeTest {
       assertThat(wire(runner, "HGETDEL h FIELDS 2 b b")).isEqualTo("*2\r\n$1\r\n2\r\n$1\r\n2\r\n");
       assertThat(wire(runner, "EXISTS h")).isEqualTo(":0\r\n");
       assertThat(runner.takeStream()).containsExactly("0> HDEL h a", "0> HDEL h b");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "HSET h a 2",
+        "HSETNX h a 2",
+        "HINCRBY h a 2",
+        "HINCRBYFLOAT h a 2",
+        "HSETEX h FIELDS 1 a 2",
+        "HPERSIST h FIELDS 1 a",
+        "SORT names ALPHA GET *->a STORE out"
+      })
+  void aWriteShouldDeleteAnExpiredLastFieldAndItsKeyFirstAsAReplicaDoes(String write) {
+    try (CommandRunner runner = new CommandRunner(1)) {
+      wire(runner, "RPUSH names h");
+      wire(runner, "HSETEX h PX 9 FIELDS 1 a 1");
+      wire(runner, "EXPIRE h 100");
+      runner.advanceMillis(10);
+      runner.takeStream();
+
+      wire(runner, write);
+
+      assertThat(runner.takeStream().stream().filter(each -> !each.endsWith("MULTI")))
+          .first()
+          .isEqualTo("0> HDEL h a");
+      assertThat(wire(runner, "TTL h")).isIn(":-1\r\n", ":-2\r\n");
+    }
+  }
+
+  @Test
+  void hincrbyfloatShouldPropagateAnExpiryOnlyIfTheFieldHasOne() {
+    try (CommandRunner runner = new CommandRunner(1)) {
+      wire(runner, "HSETEX h PX 9 FIELDS 1 a 1");
+      runner.takeStream();
+
+      wire(runner, "HINCRBYFLOAT h b 1.5");
+      assertThat(runner.takeStream()).containsExactly("0> HSET h b 1.5");
+
+      wire(runner, "HINCRBYFLOAT h a 1.5");
+      assertThat(runner.takeStream())
+          .containsExactly(
+              "0> MULTI",
+              "0> HSET h a 2.5",
+              "0> HPEXPIREAT h " + (START + 9) + " FIELDS 1 a",
+              "0> EXEC");
     }
   }
 

@@ -97,7 +97,12 @@ final class CommandGrammar {
    * @param has whether a command of that name is there to be tried
    */
   CommandGrammar(Predicate<String> has) {
-    for (String line : lines()) {
+    this(lines(), has);
+  }
+
+  /** The forms of these lines, in the notation of that file. */
+  CommandGrammar(List<String> lines, Predicate<String> has) {
+    for (String line : lines) {
       if (!line.isBlank() && !line.startsWith("#")
           || line.length() > 1 && Character.isDigit(line.charAt(1))) {
         read(line, has);
@@ -158,7 +163,7 @@ final class CommandGrammar {
     }
   }
 
-  private static List<String> lines() {
+  static List<String> lines() {
     try (InputStream file =
         CommandGrammar.class.getResourceAsStream("/differential/commands.txt")) {
       return new String(Objects.requireNonNull(file).readAllBytes(), StandardCharsets.US_ASCII)

@@ -16,6 +16,9 @@ final class RandomArguments {
   /** How many databases are used. */
   static final int DATABASES = 3;
 
+  /** The longest time to live of the kind {@code soon}, which the differential run does not use. */
+  static final int SOON_MILLIS = 10;
+
   private static final int KEYS_PER_KIND = 5;
   private static final int WRONG_KIND = 50;
   private static final String[] KINDS = {
@@ -107,6 +110,15 @@ final class RandomArguments {
       for (int i = 0; i < lastKeys; i++) {
         to.add(key(kind.substring(5)));
       }
+    } else if (kind.equals("fields") || kind.equals("pairs")) {
+      int fields = 1 + random.nextInt(3);
+      to.addAll(List.of("FIELDS", Integer.toString(fields)));
+      for (int i = 0; i < fields; i++) {
+        to.add(one("few"));
+        if (kind.equals("pairs")) {
+          to.add(one("int"));
+        }
+      }
     } else if (kind.equals("weights")) {
       for (int i = 0; i < lastKeys; i++) {
         to.add(score());
@@ -135,6 +147,8 @@ final class RandomArguments {
       case "m" -> member();
       case "int" -> Integer.toString(random.nextInt(-20, 60));
       case "f" -> chance(3) ? "f" + random.nextInt(8) : member();
+      case "few" -> "f" + random.nextInt(8);
+      case "soon" -> Integer.toString(1 + random.nextInt(SOON_MILLIS));
       case "i" -> Integer.toString(random.nextInt(-12, 13));
       case "c" -> Integer.toString(random.nextInt(12));
       case "n" -> chance(3) ? edge() : Long.toString(random.nextLong() >> random.nextInt(1, 64));

@@ -151,7 +151,7 @@ final class FieldCommands implements CommandGroup {
   }
 
   private long findOrCreate(Call call, long hash) {
-    long entry = HashCommands.findForWrite(call);
+    long entry = HashCommands.findForWrite(call, hashes, 2, 2);
     return entry != 0
         ? entry
         : hashes.create(call.database(), call.address(1), call.length(1), hash);
@@ -170,7 +170,7 @@ final class FieldCommands implements CommandGroup {
 
   private void setIfAbsent(Call call) {
     long hash = call.keyHash(1);
-    long entry = HashCommands.findForWrite(call);
+    long entry = HashCommands.findForWrite(call, hashes, 2, 2);
     if (entry != 0 && hashes.contains(entry, call.address(2), call.length(2))) {
       call.reply().integer(0);
       return;

@@ -149,8 +149,8 @@ final class FieldExchangeCommands implements CommandGroup {
 
   private void set(Call call) {
     writing.parse(call);
-    long entry = HashCommands.findForWrite(call);
     int first = writing.first;
+    long entry = HashCommands.findForWrite(call, hashes, first, 2);
     if (!isMet(call, entry, first)) {
       call.reply().integer(0);
       return;

@@ -6,6 +6,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.value.HashType;
 
@@ -61,6 +62,26 @@ public final class HashCommands implements CommandGroup {
    */
   static long findForWrite(Call call) {
     return require(call.database().findForWrite(call.address(1), call.length(1), call.keyHash(1)));
+  }
+
+  /**
+   * The same after {@link HashType#deleteIfPast} for the fields that the command names.
+   *
+   * @param step the distance between two fields among the arguments, from {@code first} on
+   */
+  static long findForWrite(Call call, HashType hashes, int first, int step) {
+    long entry = findForWrite(call);
+    if (entry == 0 || !Entry.hasExpiringFields(entry)) {
+      return entry;
+    }
+    long hash = call.keyHash(1);
+    for (int i = first; entry != 0 && i < call.argc(); i += step) {
+      entry = hashes.deleteIfPast(call.database(), entry, hash, call.address(i), call.length(i));
+    }
+    if (entry == 0) {
+      call.notify(KeyspaceEvents.GENERIC, "del", 1);
+    }
+    return entry;
   }
 
   private static long require(long entry) {

@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HashCounterCommands implements CommandGroup {
   private static final byte[] HSET = "HSET".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] HPEXPIREAT = "HPEXPIREAT".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] FIELDS = "FIELDS".getBytes(StandardCharsets.US_ASCII);
 
   private static final CommandError NOT_AN_INTEGER =
       new CommandError("ERR hash value is not an integer");
@@ -79,7 +81,7 @@ final class HashCounterCommands implements CommandGroup {
     long increment = call.longArgument(3);
     Database database = call.database();
     long hash = call.keyHash(1);
-    long entry = HashCommands.findForWrite(call);
+    long entry = HashCommands.findForWrite(call, hashes, 2, 2);
     long before = isThere(call, entry) ? number() : 0;
     long after = before + increment;
     if (((before ^ after) & (increment ^ after)) < 0) {
@@ -118,11 +120,13 @@ final class HashCounterCommands implements CommandGroup {
     }
     Database database = call.database();
     long hash = call.keyHash(1);
-    long entry = HashCommands.findForWrite(call);
+    long entry = HashCommands.findForWrite(call, hashes, 2, 2);
     LongDouble sum = (isThere(call, entry) ? real() : LongDouble.of(0)).plus(increment);
     if (sum == null || sum.isInfinite()) {
       throw NOT_FINITE;
     }
+    long expireAt =
+        entry == 0 ? HashType.NO_FIELD : hashes.expireAt(entry, call.address(2), call.length(2));
     byte[] text = sum.toString().getBytes(StandardCharsets.US_ASCII);
     entry = entry != 0 ? entry : hashes.create(database, call.address(1), call.length(1), hash);
     hashes.set(database, entry, hash, call.address(2), call.length(2), text);
@@ -135,6 +139,16 @@ final class HashCounterCommands implements CommandGroup {
         .argument(call.address(1), call.length(1))
         .argument(call.address(2), call.length(2))
         .argument(text);
+    if (expireAt >= 0) {
+      // HSET removes the expiry. HSETEX KEEPTTL would not, but Redis 7.4 lacks it.
+      call.effect(6)
+          .argument(HPEXPIREAT)
+          .argument(call.address(1), call.length(1))
+          .argument(expireAt)
+          .argument(FIELDS)
+          .argument(1)
+          .argument(call.address(2), call.length(2));
+    }
   }
 
   private LongDouble real() {

@@ -84,7 +84,7 @@ final class SortPattern {
     }
     if (field >= 0) {
       return Entry.type(entry) == Entry.HASH
-          && hashes.get(entry, pattern + field, patternLength - field, value);
+          && findField(call, entry, pattern + field, patternLength - field, value);
     }
     if (Entry.type(entry) != Entry.STRING) {
       return false;
@@ -95,6 +95,16 @@ final class SortPattern {
       value.string(Entry.valueAddress(entry), Math.toIntExact(Entry.valueLength(entry)));
     }
     return true;
+  }
+
+  /** SORT STORE is propagated as it is, so a replica must not find a field that has expired. */
+  private boolean findField(Call call, long entry, long field, int length, Element value) {
+    long left = entry;
+    if (Entry.hasExpiringFields(entry)) {
+      long hash = call.keyspace().hashOf(entry);
+      left = hashes.deleteIfPast(call.database(), entry, hash, field, length);
+    }
+    return left != 0 && hashes.get(left, field, length, value);
   }
 
   private long entry(Call call, long pattern, int asterisk, int end, long position, int length) {

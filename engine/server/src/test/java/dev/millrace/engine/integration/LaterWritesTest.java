@@ -1,0 +1,21 @@
+package dev.millrace.engine.integration;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** See {@link LaterWrites}; other commands by {@code -Dmillrace.differential.seed=N}. */
+@Timeout(300)
+@Tag("server")
+class LaterWritesTest {
+  @Test
+  void l5_masterReplicasAndRestartShouldAgreeAfterCommandsThatRedis7Lacks() throws Exception {
+    new LaterWrites(DifferentialTest.SEED).run(4, true);
+  }
+
+  @Test
+  @Tag("long")
+  void l5_theyShouldAgreeInALongRun() throws Exception {
+    new LaterWrites(DifferentialTest.SEED + 1).run(100, true);
+  }
+}
