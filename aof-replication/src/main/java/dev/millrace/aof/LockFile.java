@@ -12,7 +12,7 @@ import java.nio.file.Path;
  * A file that is there to be locked, by flock(2). Java's own locks are those of fcntl(2), which a
  * process loses when anything in it closes that file, as whoever only reads it does.
  *
- * <p>Owned by: its {@link DirectoryLock}.
+ * <p>Owned by: its {@link DirectoryLock} or {@link TemporaryFile}.
  */
 final class LockFile implements AutoCloseable {
   private static final int O_RDWR = 2;
@@ -34,10 +34,19 @@ final class LockFile implements AutoCloseable {
 
   /** Opens it, creating it when it is missing; child processes do not inherit it. */
   static LockFile open(Path path) throws IOException {
+    return open(path, O_CREAT);
+  }
+
+  /** The same for a file that must exist. */
+  static LockFile openExisting(Path path) throws IOException {
+    return open(path, 0);
+  }
+
+  private static LockFile open(Path path, int flags) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       long name = arena.allocateFrom(path.toString()).address();
       return new LockFile(
-          (int) done("open", OPEN, name, O_RDWR | O_CREAT | O_CLOEXEC, OWNER_WRITES_ALL_READ, 0));
+          (int) done("open", OPEN, name, O_RDWR | flags | O_CLOEXEC, OWNER_WRITES_ALL_READ, 0));
     }
   }
 

@@ -2,6 +2,7 @@ package dev.millrace.engine.snapshot;
 
 import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.RateLimit;
+import dev.millrace.aof.TemporaryFile;
 import dev.millrace.aof.ThreadPriority;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -87,6 +89,9 @@ public final class SnapshotFile {
   private final SnapshotChannel channel;
   private List<byte[]> libraries = List.of();
 
+  /** From the file's creation until its outcome is reported, by when it is renamed or deleted. */
+  private @Nullable TemporaryFile held;
+
   /**
    * @param path where the file is made: a temporary name, renamed by whom the outcome is reported
    *     to
@@ -151,12 +156,16 @@ public final class SnapshotFile {
     } catch (RuntimeException e) {
       LOG.error("Cannot report the result of snapshot {}", path, e);
     } finally {
+      if (held != null) {
+        held.close();
+      }
       channel.drain();
     }
   }
 
   private void write(Progress progress) throws IOException, InterruptedException {
     try (SnapshotStore.Target target = store.create(path)) {
+      held = TemporaryFile.hold(path);
       WritableByteChannel out = new Limited(new ForcedSteps(target));
       try (RdbWriter writer = new RdbWriter(out, options.compress(), options.checksum())) {
         writer.header(header);

@@ -1,6 +1,7 @@
 package dev.millrace.engine.acl;
 
 import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.TemporaryFile;
 import dev.millrace.aof.WholeFile;
 import dev.millrace.engine.config.WrittenText;
 import java.io.IOException;
@@ -33,7 +34,7 @@ public final class AclFile {
   public static void write(Path file, String content) throws IOException {
     Path fresh =
         Files.createTempFile(WholeFile.directoryOf(file), file.getFileName() + ".", ".tmp");
-    try {
+    try (TemporaryFile _ = TemporaryFile.hold(fresh)) {
       WholeFile.write(file, fresh, content.getBytes(StandardCharsets.ISO_8859_1));
     } finally {
       Files.deleteIfExists(fresh);

@@ -1,5 +1,6 @@
 package dev.millrace.engine.config;
 
+import dev.millrace.aof.TemporaryFile;
 import dev.millrace.aof.WholeFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -82,7 +83,7 @@ public final class ConfigRewriter {
     byte[] content = rewritten(old).getBytes(StandardCharsets.ISO_8859_1);
     Path fresh =
         Files.createTempFile(WholeFile.directoryOf(file), file.getFileName() + ".", ".tmp");
-    try {
+    try (TemporaryFile _ = TemporaryFile.hold(fresh)) {
       if (Files.exists(file)) {
         Files.setPosixFilePermissions(fresh, Files.getPosixFilePermissions(file));
       }

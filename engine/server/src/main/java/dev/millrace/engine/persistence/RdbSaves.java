@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * points, and the stop of a server without a log.
  *
  * <pre>
- * 1. write temp-<pid>-<name>, forced   crash: a leftover that nothing reads
+ * 1. write temp-<pid>-<name>, forced   crash: a leftover that the next start deletes
  * 2. rename it over the RDB file       crash: the old file or the new one, each whole
  * 3. force the directory
  * </pre>

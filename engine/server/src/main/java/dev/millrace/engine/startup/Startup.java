@@ -101,6 +101,7 @@ public record Startup(
   }
 
   private static Startup look(Config config, LogDirectories directories) throws IOException {
+    LeftoverFiles.delete(config);
     if (!config.mode().keepsData()) {
       return ofNothing();
     }

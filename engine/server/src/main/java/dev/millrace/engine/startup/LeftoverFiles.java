@@ -1,0 +1,105 @@
+package dev.millrace.engine.startup;
+
+import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.TemporaryFile;
+import dev.millrace.aof.WholeFile;
+import dev.millrace.engine.config.Config;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the temporary files that a killed server left outside its AOF directory.
+ *
+ * <p>Other servers may share the directory. So only names that Millrace gives are considered, which
+ * a redis-server's {@code temp-<pid>.rdb} is not, and only files that no process holds (see {@link
+ * TemporaryFile}). Temporary files with a fixed name are not here: their next use replaces them.
+ *
+ * <p>Runs on: the thread that starts the server.
+ */
+final class LeftoverFiles {
+  private static final Logger LOG = LoggerFactory.getLogger(LeftoverFiles.class);
+
+  private static final Pattern DIGEST = Pattern.compile("temp-digest--?\\d+\\.rdb");
+
+  /** A scratch file loses its name before its first byte is written. */
+  private static final Pattern SCRATCH = Pattern.compile("temp-\\d{12,20}");
+
+  @FunctionalInterface
+  private interface Kind {
+    boolean includes(String name, Path file) throws IOException;
+  }
+
+  private LeftoverFiles() {}
+
+  /** A file that cannot be deleted is logged, and does not prevent the start. */
+  static void delete(Config config) {
+    Path rdb = config.persistence.rdbFile();
+    Pattern save = Pattern.compile("temp-(\\d{1,9})-" + Pattern.quote(nameOf(rdb)));
+    delete(
+        config.persistence.directory(),
+        (name, file) -> {
+          Matcher saved = save.matcher(name);
+          if (saved.matches()) {
+            return !mayBeWriting(Long.parseLong(saved.group(1)), file);
+          }
+          return DIGEST.matcher(name).matches()
+              || (SCRATCH.matcher(name).matches() && Files.size(file) == 0);
+        });
+    deleteRewritesOf(config.file());
+    deleteRewritesOf(config.server.aclfile.value());
+  }
+
+  /** Earlier releases do not hold their files, so the process ID in the name counts as well. */
+  private static boolean mayBeWriting(long pid, Path file) throws IOException {
+    Instant written = Files.getLastModifiedTime(file).toInstant();
+    return pid != ProcessHandle.current().pid()
+        && ProcessHandle.of(pid)
+            .flatMap(process -> process.info().startInstant())
+            .filter(started -> started.isBefore(written))
+            .isPresent();
+  }
+
+  private static void deleteRewritesOf(@Nullable String path) {
+    if (path != null && !path.isEmpty()) {
+      Path target = Path.of(path);
+      Pattern rewrite = Pattern.compile(Pattern.quote(nameOf(target)) + "\\.\\d{12,20}\\.tmp");
+      delete(WholeFile.directoryOf(target), (name, _) -> rewrite.matcher(name).matches());
+    }
+  }
+
+  private static void delete(Path directory, Kind kind) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      for (Path file : files) {
+        deleteIfLeftOver(file, kind);
+      }
+    } catch (IOException | DirectoryIteratorException e) {
+      LOG.debug("Cannot look for temporary files in {}: {}", directory, e.toString());
+    }
+  }
+
+  private static void deleteIfLeftOver(Path file, Kind kind) {
+    try {
+      if (kind.includes(nameOf(file), file)
+          && Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)
+          && TemporaryFile.deleteIfAbandoned(file)) {
+        LOG.info("Removed the temporary file {}, which a killed server left behind", file);
+      }
+    } catch (IOException e) {
+      LOG.warn("Cannot remove the temporary file {}: {}", file, FileTrouble.of(e));
+    }
+  }
+
+  private static String nameOf(Path file) {
+    return String.valueOf(file.getFileName());
+  }
+}

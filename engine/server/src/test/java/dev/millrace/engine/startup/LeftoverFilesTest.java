@@ -1,0 +1,79 @@
+package dev.millrace.engine.startup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.InProcessServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a start does with the temporary files that it finds. */
+@Timeout(60)
+@Tag("server")
+class LeftoverFilesTest {
+  /** Above the kernel's limit for process IDs. */
+  private static final long DEAD = 99_999_999;
+
+  @TempDir Path directory;
+
+  private List<String> temporary() throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .map(file -> String.valueOf(file.getFileName()))
+          .filter(name -> name.startsWith("temp-") || name.endsWith(".tmp"))
+          .toList();
+    }
+  }
+
+  @Test
+  void shouldDeleteOurOwnLeftoversAndNoOtherFiles() throws IOException {
+    List<String> ours =
+        List.of(
+            "temp-" + DEAD + "-dump.rdb",
+            "temp-" + ProcessHandle.current().pid() + "-dump.rdb",
+            "temp-digest-123.rdb",
+            "temp-1234567890123456789",
+            "users.acl.1234567890123456789.tmp");
+    List<String> others =
+        List.of(
+            "temp-" + DEAD + ".rdb",
+            "temp-1700000000." + DEAD + ".rdb",
+            "temp-" + DEAD + "-other.rdb",
+            "temp-" + ProcessHandle.current().parent().orElseThrow().pid() + "-dump.rdb",
+            "temp-2024",
+            "notes.1234567890123456789.tmp");
+    for (String name : Stream.concat(ours.stream(), others.stream()).toList()) {
+      Files.createFile(directory.resolve(name));
+    }
+    Path users = Files.createFile(directory.resolve("users.acl"));
+
+    InProcessServer.start(directory, "--appendonly", "no", "--aclfile", users.toString()).close();
+
+    assertThat(temporary()).containsExactlyInAnyOrderElementsOf(others);
+  }
+
+  @Test
+  void shouldKeepTheFileOfAServerThatIsSaving() throws IOException {
+    try (InProcessServer saving =
+        InProcessServer.start(directory, "--appendonly", "no", "--rdb-key-save-delay", "1000000")) {
+      for (int i = 0; i < 100; i++) {
+        saving.client().call("SET", "key" + i, "value");
+      }
+      saving.client().call("BGSAVE");
+      List<String> written = await().until(this::temporary, names -> !names.isEmpty());
+
+      InProcessServer.start(directory, "--appendonly", "no", "--save", "").close();
+
+      assertThat(temporary()).isEqualTo(written);
+      saving.client().call("CONFIG", "SET", "rdb-key-save-delay", "0");
+      saving.client().call("FLUSHALL");
+    }
+  }
+}
