@@ -41,6 +41,7 @@ public final class DumpPayload implements AutoCloseable {
   private final PayloadSink sink = new PayloadSink(out, strings);
 
   private int type;
+  private boolean ofLaterVersion;
   private boolean isInteger;
   private boolean ignoresChecksum;
 
@@ -121,6 +122,7 @@ public final class DumpPayload implements AutoCloseable {
   public Verdict decode(long address, long bytes) {
     value.clear();
     type = -1;
+    ofLaterVersion = false;
     isInteger = false;
     if (bytes < FOOTER_BYTES || !footerHolds(address, bytes)) {
       return Verdict.WRONG_VERSION_OR_CHECKSUM;
@@ -134,6 +136,7 @@ public final class DumpPayload implements AutoCloseable {
         octet = in.readByte("a value type");
       }
       type = RdbFormat.type(octet, version);
+      ofLaterVersion = version > RdbFormat.VERSION_WRITTEN;
       if (type != RdbFormat.TYPE_STRING) {
         return RdbFormat.typeName(type).equals("unknown") ? Verdict.BAD_FORMAT : Verdict.SOUND;
       }
@@ -147,6 +150,11 @@ public final class DumpPayload implements AutoCloseable {
   /** The type byte of the decoded payload, -1 when it has none. */
   public int type() {
     return type;
+  }
+
+  /** Whether the decoded payload is of an RDB version that Redis 7.0 does not read. */
+  public boolean isOfLaterVersion() {
+    return ofLaterVersion;
   }
 
   /** Whether the decoded value is a string; any other is still to be taken from {@link #source}. */

@@ -135,7 +135,7 @@ public final class KeyspaceLoader implements RdbVisitor {
   public void value(RdbEntry entry, int rdbType, ValueSource from) throws IOException {
     StoredType type = types.reading(rdbType);
     if (type == null) {
-      throw new ValueFormatException("unsupported value type");
+      throw ValueFormatException.unsupportedType("unsupported value type");
     }
     int length = entry.keyLength();
     long hash = keyspace.hash(entry.keyAddress(), length);

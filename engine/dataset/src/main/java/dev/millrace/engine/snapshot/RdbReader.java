@@ -227,7 +227,9 @@ public final class RdbReader implements AutoCloseable {
   private void readKey(int type, int octet, long at, RdbVisitor visitor) throws IOException {
     if (RdbFormat.typeName(type).equals("unknown")) {
       throw new RdbFormatException(
-          "unknown value type or opcode %d in RDB version %d".formatted(octet, version), at);
+          "unknown value type or opcode %d in RDB version %d%s"
+              .formatted(octet, version, keyOfUnknownType()),
+          at);
     }
     in.readText(key, "a key");
     entry.key(in.stringAddress(), (int) in.stringLength());
@@ -244,6 +246,17 @@ public final class RdbReader implements AutoCloseable {
       value.clear();
     }
     entry.clearAttributes();
+  }
+
+  /** Every value type is followed by its key; an opcode or a corrupt byte need not be. */
+  private String keyOfUnknownType() throws IOException {
+    try {
+      in.readText(key, "a key");
+    } catch (RdbFormatException noKey) {
+      return "";
+    }
+    entry.key(in.stringAddress(), (int) in.stringLength());
+    return ", in key \"" + shownKey() + "\"";
   }
 
   private void readValue(int type, int octet, long at, RdbVisitor visitor) throws IOException {

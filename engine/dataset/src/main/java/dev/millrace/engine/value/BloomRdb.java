@@ -43,6 +43,16 @@ final class BloomRdb {
     return id << VERSION_BITS | VERSION;
   }
 
+  /** The type's name, as TYPE gives it on the server that has the module, and its version. */
+  private static String describe(long id) {
+    StringBuilder name = new StringBuilder();
+    for (int shift = Long.SIZE - 6; shift >= VERSION_BITS; shift -= 6) {
+      name.append(NAME_LETTERS.charAt((int) (id >>> shift & 0x3f)));
+    }
+    String plain = "vectorset".contentEquals(name) ? "a vector set, " : "";
+    return "%s (%sencoding version %d)".formatted(name, plain, id & ((1 << VERSION_BITS) - 1));
+  }
+
   void save(long chain, ValueSink to) {
     to.type(TYPE_MODULE);
     to.length(moduleId());
@@ -77,8 +87,9 @@ final class BloomRdb {
 
   /** A new chain. */
   long load(ValueSource from) throws IOException {
-    if (from.number() != moduleId()) {
-      throw new ValueFormatException("unsupported module value: not a version 4 Bloom filter");
+    long id = from.number();
+    if (id != moduleId()) {
+      throw ValueFormatException.unsupportedType("unsupported module type " + describe(id));
     }
     long items = unsigned(from);
     long filters = unsigned(from);

@@ -6,8 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.millrace.engine.command.CommandRunner;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.channels.Channels;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -113,13 +117,51 @@ class OtherVersionsTest {
     assertThat(ask("GET k")).isEqualTo("on its way");
   }
 
+  /** A module's value as far as its ID: nine letters of six bits, and a version of ten. */
+  private static int[] moduleValue(String name) {
+    String letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    long id = name.chars().mapToLong(letters::indexOf).reduce(0, (all, one) -> all << 6 | one);
+    long withVersion = id << 10 | 3;
+    return IntStream.rangeClosed(0, 8)
+        .map(i -> i == 0 ? 0x81 : (int) (withVersion >>> (64 - 8 * i)) & 0xff)
+        .toArray();
+  }
+
+  @Test
+  void shouldNameAModuleTypeAndItsKey() {
+    assertThatThrownBy(
+            () -> load(new Rdb(12).octets(7).string("doc").octets(moduleValue("ReJSON-RL"))))
+        .hasMessageStartingWith(
+            "unsupported module type ReJSON-RL (encoding version 3), in key \"doc\"");
+    assertThatThrownBy(
+            () -> load(new Rdb(12).octets(7).string("v").octets(moduleValue("vectorset"))))
+        .hasMessageContaining("a vector set");
+  }
+
+  @Test
+  void restoreShouldNameTheTypeUnlessRedis7WouldReadThePayload() {
+    assertThat(restoreJson(12))
+        .isEqualTo(
+            "-ERR Bad data format: unsupported module type ReJSON-RL (encoding version 3), in key"
+                + " \"doc\"\r\n");
+    assertThat(restoreJson(10)).isEqualTo("-ERR Bad data format\r\n");
+  }
+
+  private String restoreJson(int version) {
+    ByteBuffer payload = ByteBuffer.allocate(20).order(ByteOrder.LITTLE_ENDIAN).put((byte) 7);
+    IntStream.of(moduleValue("ReJSON-RL")).forEach(octet -> payload.put((byte) octet));
+    payload.putShort((short) version);
+    payload.putLong(Crc64.update(Crc64.EMPTY, MemorySegment.ofArray(payload.array()), 0, 12));
+    return runner.wire("RESTORE", "doc", "0", payload.array());
+  }
+
   @Test
   void shouldNameVersionAndTypeOfWhatItDoesNotKnow() {
     assertThatThrownBy(() -> load(new Rdb(14).octets(28).string("k").octets(0, 0)))
         .hasMessageContaining("unsupported value type")
         .hasMessageContaining("(sparse array, type 28) of RDB version 14");
     assertThatThrownBy(() -> load(new Rdb(17).octets(34).string("k")))
-        .hasMessageContaining("unknown value type or opcode 34 in RDB version 17");
+        .hasMessageContaining("unknown value type or opcode 34 in RDB version 17, in key \"k\"");
     assertThatThrownBy(() -> load(new Rdb(81).octets(23).string("k")))
         .hasMessageContaining("unknown value type or opcode 23 in RDB version 81");
   }

@@ -16,12 +16,16 @@ import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.snapshot.DumpPayload;
+import dev.millrace.engine.snapshot.RdbFormat;
 import dev.millrace.engine.snapshot.StoredTypes;
 import dev.millrace.engine.value.StoredType;
+import dev.millrace.engine.value.ValueFormatException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * DUMP and RESTORE: a value as a string that another server can take. RESTORE with a time to live
@@ -30,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class DumpCommands implements CommandGroup {
+  private static final Logger LOG = LoggerFactory.getLogger(DumpCommands.class);
+
   private static final byte[] REPLACE = "replace".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] ABSTTL = "absttl".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] IDLETIME = "idletime".getBytes(StandardCharsets.US_ASCII);
@@ -53,6 +59,7 @@ final class DumpCommands implements CommandGroup {
       new CommandError("ERR The value is too large for DUMP");
 
   private static final int FREQ_MAX = 255;
+  private static final int KEY_SHOWN_BYTES = 64;
   private static final long NOT_GIVEN = -1;
 
   private final DumpPayload payload;
@@ -216,7 +223,7 @@ final class DumpCommands implements CommandGroup {
     }
     StoredType type = types(call).reading(payload.type());
     if (type == null) {
-      throw BAD_FORMAT;
+      throw unsupported(call, unsupportedType(), false);
     }
     Database aside = call.keyspace().aside();
     if (old != 0) {
@@ -234,7 +241,9 @@ final class DumpCommands implements CommandGroup {
               hash,
               expireAt);
     } catch (IOException e) {
-      throw BAD_FORMAT;
+      throw ValueFormatException.isUnsupportedType(e)
+          ? unsupported(call, String.valueOf(e.getMessage()), payload.isOfLaterVersion())
+          : BAD_FORMAT;
     } finally {
       if (old != 0 && entry == 0) {
         aside.moves().move(old, hash, database);
@@ -247,6 +256,22 @@ final class DumpCommands implements CommandGroup {
       aside.delete(old, hash);
     }
     return entry;
+  }
+
+  private String unsupportedType() {
+    return "unsupported value type %d (%s)"
+        .formatted(payload.type() & 0xff, RdbFormat.typeName(payload.type()));
+  }
+
+  /** Names the type and the key in the reply, or else keeps Redis's reply and logs them. */
+  private CommandError unsupported(Call call, String type, boolean inReply) {
+    String key = call.request().text(1, KEY_SHOWN_BYTES).replaceAll("\\p{Cntrl}", ".");
+    String named = type + ", in key \"" + key + "\"";
+    if (inReply) {
+      return new CommandError(BAD_FORMAT.reply() + ": " + named);
+    }
+    LOG.warn("RESTORE failed: {}", named);
+    return BAD_FORMAT;
   }
 
   private StoredTypes types(Call call) {
