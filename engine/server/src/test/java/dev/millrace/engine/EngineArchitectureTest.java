@@ -166,7 +166,7 @@ class EngineArchitectureTest {
             "process",
                 List.of(
                     "OwnProcess", "Supervision", "StopSignals", "OomScore", "StandardOutputLog"),
-            "offline", List.of("StreamBackup", "PastKeys", "StreamKeys"),
+            "offline", List.of("StreamBackup", "PastKeys", "StreamCheck", "StreamKeys"),
             "server", List.of("Server", "MillraceServer", "OrderlyEnd"));
     shown.forEach((name, expected) ->
         assertThat(

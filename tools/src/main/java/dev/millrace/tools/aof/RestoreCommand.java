@@ -4,6 +4,7 @@ import dev.millrace.aof.FileSegmentStore;
 import dev.millrace.aof.LogCopy;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.PastKeys.PastKey;
+import dev.millrace.engine.offline.StreamCheck;
 import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.process.ServerProcess;
 import dev.millrace.tools.resp.Login;
@@ -152,6 +153,7 @@ public final class RestoreCommand implements Callable<Integer> {
     long end;
     try {
       end = copy(log, offset, unfinished);
+      requireSupported(LogDirectory.find(unfinished));
       Files.move(unfinished, data.resolve(name), StandardCopyOption.ATOMIC_MOVE);
       FileSegmentStore.syncDirectory(data);
     } finally {
@@ -161,6 +163,13 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     out.println(data + " has the dataset as of replication offset " + end + ". To serve it, run:");
     out.println("  ./millrace server --dir " + data + " --appendonly yes" + names(log, name));
+  }
+
+  /** A server would skip an unsupported command with a warning, and serve another dataset. */
+  private static void requireSupported(LogDirectory copy) throws IOException {
+    try (StreamCheck check = new StreamCheck()) {
+      copy.inspector(copy.notes()).dump(check);
+    }
   }
 
   private long copy(LogDirectory log, long offset, Path to) throws IOException {

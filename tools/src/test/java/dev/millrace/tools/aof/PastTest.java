@@ -2,11 +2,13 @@ package dev.millrace.tools.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.SegmentName;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.LiveServer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -143,6 +145,23 @@ class PastTest {
     Files.delete(full);
     assertComplaint("the AOF ends at", "restore", data, other, "--to", "999999");
     assertThat(other.toFile().list()).doesNotContain("appendonlydir");
+  }
+
+  @Test
+  void shouldNotRestorePastACommandThatAServerWouldSkip() throws Exception {
+    client.set("k", "old");
+    client.waitAOF(1, 0, 5000);
+    Path old = other.resolve("old");
+    run("restore", data, old);
+    Files.writeString(
+        old.resolve("appendonlydir").resolve(new SegmentName(0).fileName()),
+        "*5\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\nnew\r\n$4\r\nIFEQ\r\n$3\r\nold\r\n",
+        StandardOpenOption.APPEND);
+
+    String named = "the command 'SET' with arguments";
+    assertComplaint(named, "restore", old, other.resolve("new"));
+    assertComplaint(named, "restore", old, "--into", "127.0.0.1:" + server.port());
+    assertThat(other.resolve("new")).isEmptyDirectory();
   }
 
   private static void assertComplaint(String wanted, Object... arguments) {

@@ -154,7 +154,8 @@ final class Reader implements AutoCloseable {
           writersFirst.pauseNanos(readNanos, now, written, behind, keptBytes), () -> closed);
       readNanos = 0;
     }
-    if (asked.isEmpty()) {
+    // The sleep above may have used up the permit of a question, or of close().
+    if (asked.isEmpty() && !closed) {
       LockSupport.parkNanos(this, waiting.isEmpty() ? IDLE_NANOS : LOOK_NANOS);
     }
   }

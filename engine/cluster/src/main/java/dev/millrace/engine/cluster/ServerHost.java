@@ -76,6 +76,11 @@ final class ServerHost implements Host {
   }
 
   @Override
+  public boolean isStuck() {
+    return server().role().isStuck();
+  }
+
+  @Override
   public boolean isFollowing() {
     return isLedByVoters() || server().role().link() != null;
   }

@@ -92,7 +92,7 @@ final class ServerHost implements Host {
 
   @Override
   public boolean isWhole() {
-    return server.role().isWhole();
+    return server.role().isWhole() && !server.role().isStuck();
   }
 
   @Override

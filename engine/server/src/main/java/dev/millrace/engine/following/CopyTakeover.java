@@ -186,6 +186,7 @@ final class CopyTakeover {
     }
     datasets.exchange(next.content(), next.libraries());
     position.begun(next.incomplete());
+    link.unstuck();
     change.restartStream(next.offset(), next.database());
     replication.history(next.history());
     position.adaptDelay();

@@ -1,7 +1,10 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.engine.persistence.KeptLog;
+import dev.millrace.engine.recovery.UnsupportedCommandException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The link to the master that is followed now. What another one brings yet is of no use.
@@ -10,7 +13,12 @@ import org.jspecify.annotations.Nullable;
  * change a little later.
  */
 public final class CurrentLink {
+  private static final Logger LOG = LoggerFactory.getLogger(CurrentLink.class);
+
   private @Nullable MasterLink link;
+
+  // Outlives the link: reconnecting, or following another master, does not bring the write here.
+  private @Nullable UnsupportedCommandException stuckAt;
 
   /** The link; null while no master is followed. */
   @Nullable MasterLink get() {
@@ -22,10 +30,32 @@ public final class CurrentLink {
     return link != null;
   }
 
-  /** Whether one is followed that is connected. */
+  /** Whether one is followed that is connected, and whose stream can be applied. */
   public boolean isConnected() {
     MasterLink open = link;
-    return open != null && open.isConnected();
+    return open != null && open.isConnected() && stuckAt == null;
+  }
+
+  /** What keeps this replica from applying its master's stream; null while nothing does. */
+  @Nullable UnsupportedCommandException stuckAt() {
+    return stuckAt;
+  }
+
+  /** The stream cannot be applied beyond {@code offset}. */
+  void stuckAt(UnsupportedCommandException command, long offset) {
+    if (stuckAt == null) {
+      LOG.error(
+          "Replication is stuck at offset {}: {}. This replica is not ready and will not be"
+              + " promoted automatically until a full sync takes it past that command",
+          offset,
+          command.getMessage());
+    }
+    stuckAt = command;
+  }
+
+  /** The dataset has moved on, was replaced, or is a master's now. */
+  void unstuck() {
+    stuckAt = null;
   }
 
   /** Another one takes its place, or none. */

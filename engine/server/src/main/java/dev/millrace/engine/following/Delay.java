@@ -6,6 +6,7 @@ import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -85,6 +86,11 @@ final class Delay implements AutoCloseable {
     if (applying != null) {
       applying.requireEndReached();
     }
+  }
+
+  /** The command that was due and could not be applied, if there is one. */
+  @Nullable UnsupportedCommandException unsupported() {
+    return applying == null ? null : applying.unsupported();
   }
 
   /** Whether the log is held for a delay that has ended. */

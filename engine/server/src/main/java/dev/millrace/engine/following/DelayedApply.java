@@ -4,6 +4,7 @@ import dev.millrace.aof.FileTrouble;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.recovery.UnsupportedCommandException;
 import dev.millrace.engine.replication.ApplyControl;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,7 +37,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
 
   // What the applier was given, a half unit perhaps after what it has applied.
   private long given;
-  private @Nullable String failure;
+  private @Nullable IOException failure;
 
   /**
    * Goes on from where the applier stands, the end of a unit.
@@ -91,8 +92,9 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     try {
       applier.apply(chunk.array(), chunk.arrayOffset() + chunk.position(), length);
     } catch (IOException e) {
-      failure = FileTrouble.of(e);
-      LOG.error("cannot apply the AOF after offset {}: {}", applier.appliedOffset(), failure);
+      failure = e;
+      LOG.error(
+          "cannot apply the AOF after offset {}: {}", applier.appliedOffset(), FileTrouble.of(e));
       return;
     }
     given += length;
@@ -102,6 +104,11 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   @Override
   public long appliedOffset() {
     return applier.appliedOffset();
+  }
+
+  /** The command at which applying has stopped, if that is why it has. */
+  @Nullable UnsupportedCommandException unsupported() {
+    return failure instanceof UnsupportedCommandException command ? command : null;
   }
 
   /** Whether everything journaled is applied. */
@@ -130,7 +137,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
    * @throws CommandError when it is not
    */
   void requireEndReached() {
-    if (!isLevel() && !isHeld()) {
+    if (!isLevel() && !isHeld() && failure == null) {
       throw new CommandError(
           "ERR the dataset is at offset "
               + appliedOffset()

@@ -15,6 +15,7 @@ import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Slice;
+import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PluginCommands;
 import dev.millrace.engine.replication.Failover;
 import dev.millrace.engine.replication.MasterSide;
@@ -44,6 +45,7 @@ public final class Following implements AutoCloseable {
   private final MasterSide masterSide;
   private final CurrentLink link;
   private final ExecutorCalls executor;
+  private final CommandTrial trial;
   private final MasterStream applier;
   private final Delay delay;
   private final ReplicaPosition position;
@@ -78,6 +80,7 @@ public final class Following implements AutoCloseable {
 
     Client master = dataset.newObeyedClient(clients.nextId());
     clients.master(() -> LinkPeer.of(master, link.get()));
+    trial = new CommandTrial(config, plugins);
     applier =
         new MasterStream(
             dataset.dispatching.serving(),
@@ -85,6 +88,7 @@ public final class Following implements AutoCloseable {
             dataset.keyspace,
             master,
             core.commands(),
+            trial,
             dataset.clock,
             storage.digests()::look,
             new FailedPropagation(config.replication, listeners.fatal()));
@@ -93,7 +97,7 @@ public final class Following implements AutoCloseable {
             config,
             store,
             applier,
-            new StreamIntake(store.stream(), core.commands(), link::acknowledge),
+            new StreamIntake(store.stream(), core.commands(), trial, link::acknowledge),
             offset -> new LogReread(store.log(), core.requests()).start(offset),
             dataset.clock,
             storage::isBaseReadyToStart);
@@ -247,5 +251,6 @@ public final class Following implements AutoCloseable {
   public void close() {
     applier.close();
     delay.close();
+    trial.close();
   }
 }

@@ -4,6 +4,7 @@ import dev.millrace.engine.admin.InfoWriter;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.util.function.LongSupplier;
 
 /**
@@ -48,7 +49,13 @@ final class MasterFacts {
     }
     writeLink(out, settings.replicaof.value(), link);
     rollback.write(out);
-    out.field("slave_priority", settings.replicaPriority.value());
+    UnsupportedCommandException stuckAt = current.stuckAt();
+    if (stuckAt != null) {
+      out.field("repl_stuck", 1);
+      out.field("repl_stuck_reason", String.valueOf(stuckAt.getMessage()));
+    }
+    // Every Sentinel, ours or a stock one, reads priority 0 as "never promote".
+    out.field("slave_priority", stuckAt == null ? settings.replicaPriority.value() : 0);
     out.field("slave_read_only", settings.replicaReadOnly.value() ? 1 : 0);
     out.field("replica_announced", settings.replicaAnnounced.value() ? 1 : 0);
     DelayedApply delayed = delay.applying();
@@ -69,7 +76,7 @@ final class MasterFacts {
     boolean syncing = link.state() == MasterLink.State.SYNC;
     out.field("master_host", master.host());
     out.field("master_port", master.port());
-    out.field("master_link_status", link.isConnected() ? "up" : "down");
+    out.field("master_link_status", current.isConnected() ? "up" : "down");
     out.field("master_last_io_seconds_ago", link.silentSeconds());
     out.field("master_sync_in_progress", syncing ? 1 : 0);
     out.field("slave_read_repl_offset", stream.offset() + queue.waitingBytes());
@@ -81,7 +88,7 @@ final class MasterFacts {
       out.field("master_sync_stream_ahead_bytes", link.streamAheadBytes());
       out.field("master_sync_last_io_seconds_ago", link.silentSeconds());
     }
-    if (!link.isConnected()) {
+    if (!current.isConnected()) {
       long since = link.downSinceMillis();
       long seconds = since == 0 ? -1 : (clockMillis.getAsLong() - since) / 1000;
       out.field("master_link_down_since_seconds", seconds);

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.SplittableRandom;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,6 +107,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final ReplicationCounters counters;
   private final Semaphore chunks = new Semaphore(CHUNKS_MAX);
   private final Thread thread;
+  private final Wakeup ackWanted = new Wakeup();
+  private final Wakeup closing = new Wakeup();
 
   // Until the replica that is to be the master has answered.
   private volatile boolean failover;
@@ -213,7 +214,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   /** Notes how far the stream has been applied, for acknowledgements. Executor thread. */
   public void applied(long offset) {
-    progress.applied(offset);
+    if (progress.applied(offset)) {
+      acknowledge();
+    }
   }
 
   /** The same of our disk; -1 without a log that a start reads. Executor thread. */
@@ -224,16 +227,16 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /**
-   * The master wants to know; it is told again when what is applied is on disk. Executor thread.
+   * The master wants an ACK. It is sent by the next {@link #applied}, because an earlier one would
+   * lack the writes that came with the request; and again when those are on disk. Executor thread.
    */
   public void asked() {
     progress.asked();
-    acknowledge();
   }
 
   /** Acknowledges soon, not only at the next second. */
-  public synchronized void acknowledge() {
-    notifyAll();
+  private void acknowledge() {
+    ackWanted.signal();
   }
 
   /** Ends the link for good; what it has handed over and was not applied is dropped. */
@@ -241,6 +244,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   public void close() {
     closed = true;
     breakOff();
+    closing.signal();
     acknowledge();
   }
 
@@ -313,7 +317,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         connection = null;
         forgetStreamAhead();
       }
-      if (!pauseFully(settings.retryMillis() << Math.clamp(damagedCopies - 1, 0, DOUBLINGS_MAX))) {
+      long retryMillis = settings.retryMillis() << Math.clamp(damagedCopies - 1, 0, DOUBLINGS_MAX);
+      if (!pause(closing, retryMillis)) {
         break;
       }
     }
@@ -328,26 +333,10 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     }
   }
 
-  /** Waits so long, or until {@link #close}; false when interrupted. */
-  private boolean pauseFully(long millis) {
-    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
-    long left = millis;
-    while (left > 0 && !closed) {
-      if (!pause(left)) {
-        return false;
-      }
-      left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
-    }
-    return true;
-  }
-
-  /** Waits so long, or until {@link #acknowledge} or {@link #close}; false when interrupted. */
-  @SuppressWarnings("WaitNotInLoop") // waking early does no harm
-  private synchronized boolean pause(long millis) {
+  /** Waits so long, or until the signal; false when interrupted. */
+  private static boolean pause(Wakeup until, long millis) {
     try {
-      if (!closed) {
-        wait(millis);
-      }
+      boolean _ = until.await(millis);
       return true;
     } catch (InterruptedException e) {
       return false;
@@ -569,7 +558,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
           LOG.debug("acknowledging: {}", e.toString());
         }
       }
-      if (!pause(ACK_MILLIS)) {
+      if (!pause(ackWanted, ACK_MILLIS)) {
         return;
       }
     }

@@ -8,6 +8,8 @@ import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
+import dev.millrace.engine.recovery.CommandTrial;
+import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -28,6 +30,7 @@ final class MasterStream implements AutoCloseable {
   private final ReplicationStream stream;
   private final Keyspace keyspace;
   private final Client client;
+  private final CommandTrial trial;
   private final LongSupplier clockMillis;
   private final Runnable unitEnd;
   private final Runnable onError;
@@ -57,6 +60,7 @@ final class MasterStream implements AutoCloseable {
       Keyspace keyspace,
       Client client,
       CommandLookup lookup,
+      CommandTrial trial,
       LongSupplier clockMillis,
       Runnable unitEnd,
       Runnable onError) {
@@ -64,6 +68,7 @@ final class MasterStream implements AutoCloseable {
     this.stream = stream;
     this.keyspace = keyspace;
     this.client = client;
+    this.trial = trial;
     this.clockMillis = clockMillis;
     this.unitEnd = unitEnd;
     this.onError = onError;
@@ -131,7 +136,8 @@ final class MasterStream implements AutoCloseable {
   /**
    * Takes the next bytes.
    *
-   * @throws IOException when they are no commands: the link is of no use any more
+   * @throws IOException when they are no commands, or unsupported ones: the link is of no use any
+   *     more
    */
   void apply(byte[] bytes, int from, int length) throws IOException {
     ExpiryMode before = keyspace.expiryMode();
@@ -145,11 +151,20 @@ final class MasterStream implements AutoCloseable {
   }
 
   private void run(Request request) throws IOException {
-    if (!rereading) {
+    boolean inTransaction = client.transaction().isOpen();
+    if (inTransaction && !rereading) {
+      // EXEC cannot be undone. Any other command fails before it changes anything.
+      StreamDecoder.requireSupported(request, trial);
+    } else {
       StreamDecoder.requireKnown(request);
     }
     long errorsBefore = client.reply().errors();
-    dispatcher.apply(client, request, clockMillis.getAsLong());
+    String unsupported = dispatcher.apply(client, request, clockMillis.getAsLong());
+    if (unsupported != null) {
+      client.reply().truncate(0);
+      boolean executed = inTransaction && !client.transaction().isOpen();
+      throw UnsupportedCommandException.ofMaster(unsupported, executed);
+    }
     long errors = client.reply().errors() - errorsBefore;
     if (errors > 0) {
       failed(request, errors);

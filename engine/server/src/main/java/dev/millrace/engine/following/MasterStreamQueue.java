@@ -3,6 +3,7 @@ package dev.millrace.engine.following;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.Slice;
+import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import org.slf4j.Logger;
@@ -72,6 +73,10 @@ final class MasterStreamQueue implements Slice {
     }
     renewLinkForDelay();
     boolean more = delay.run(nowMillis);
+    UnsupportedCommandException due = delay.unsupported();
+    if (due != null) {
+      stuckAt(due);
+    }
     return more || mayGoOn();
   }
 
@@ -102,6 +107,7 @@ final class MasterStreamQueue implements Slice {
 
   private void applyNext() {
     Chunk chunk = received.remove();
+    long before = stream.offset();
     try {
       if (link.is(chunk.from) && !brokenOff) {
         if (delay.isOn()) {
@@ -110,13 +116,32 @@ final class MasterStreamQueue implements Slice {
           applier.apply(chunk.bytes, 0, chunk.length);
         }
         chunk.from.applied(stream.offset());
+        if (stream.offset() != before && delay.unsupported() == null) {
+          link.unstuck();
+        }
       }
+    } catch (UnsupportedCommandException e) {
+      stuckAt(e);
+      chunk.from.applied(stream.offset());
+      breakOff(chunk.from, e);
     } catch (IOException e) {
       LOG.error("dropping the link to the master: {}", e.getMessage());
-      brokenOff = true;
-      chunk.from.breakOff(String.valueOf(e.getMessage()));
+      breakOff(chunk.from, e);
     } finally {
       chunk.done.run();
+    }
+  }
+
+  private void breakOff(MasterLink from, IOException why) {
+    brokenOff = true;
+    from.breakOff(String.valueOf(why.getMessage()));
+  }
+
+  private void stuckAt(UnsupportedCommandException command) {
+    link.stuckAt(command, applier.appliedOffset());
+    if (command.isPartlyApplied()) {
+      // No offset describes this dataset: it is not saved, and the next link asks for a full sync.
+      position.diverged(true);
     }
   }
 

@@ -22,6 +22,7 @@ final class ReplicaProgress {
 
   // What the master is to be told of as soon as it is on disk.
   private long awaited = NOT_AWAITED;
+  private boolean asked;
 
   /**
    * Nothing is applied yet.
@@ -32,9 +33,12 @@ final class ReplicaProgress {
     this.tellsAll = tellsAll;
   }
 
-  /** So much is applied. */
-  void applied(long offset) {
+  /** So much is applied; true when the master has asked for that. */
+  boolean applied(long offset) {
     appliedOffset = offset;
+    boolean wanted = asked;
+    asked = false;
+    return wanted;
   }
 
   /** So much is on disk; true when that is what the master waits for. */
@@ -53,6 +57,7 @@ final class ReplicaProgress {
 
   /** The master wants to know, and again when what is applied by now is on disk. */
   void asked() {
+    asked = true;
     awaited = AS_APPLIED;
   }
 

@@ -110,6 +110,7 @@ final class ReplicaRole implements Role {
     position.requireEndReached();
     endLink();
     position.endDelay();
+    link.unstuck();
     settings.replicaof.value(ReplicaOf.NO_ONE);
     stream.takeOver();
     changed.run();
@@ -144,6 +145,11 @@ final class ReplicaRole implements Role {
   @Override
   public void keepData(Client sentinel, long millis) {
     lostMaster.watchedBy(sentinel, millis);
+  }
+
+  @Override
+  public boolean isStuck() {
+    return link.stuckAt() != null;
   }
 
   @Override

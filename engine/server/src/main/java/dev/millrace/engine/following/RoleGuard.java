@@ -6,6 +6,7 @@ import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.pipeline.Gatekeeper;
+import dev.millrace.engine.recovery.UnsupportedCommandException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,11 @@ public final class RoleGuard implements Gatekeeper {
   private @Nullable String ofReplica(Command command) {
     if (command.isWrite() && settings.replicaReadOnly.value()) {
       return "READONLY You can't write against a read only replica.";
+    }
+    UnsupportedCommandException stuckAt = link.stuckAt();
+    if (stuckAt != null && stuckAt.isPartlyApplied() && command.touchesData()) {
+      return "MASTERDOWN A transaction of the MASTER was applied only in part; waiting for a full"
+          + " sync.";
     }
     if (!link.isConnected()
         && !settings.replicaServeStaleData.value()

@@ -1,13 +1,15 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.engine.command.Command;
+import dev.millrace.engine.pipeline.Unsupported;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.protocol.RequestDecoder;
 import dev.millrace.engine.protocol.RequestLimits;
+import dev.millrace.engine.recovery.CommandTrial;
+import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
-import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Cuts a master's stream, which comes in pieces of any size, into its commands.
@@ -19,7 +21,6 @@ public final class StreamDecoder implements AutoCloseable {
 
   private final RequestDecoder decoder;
   private final Request request = new Request();
-  private static final int NAME_CHARS_MAX = 64;
 
   private RequestBuffer buffer = new RequestBuffer(BUFFER_BYTES);
   private RequestBuffer spare = new RequestBuffer(BUFFER_BYTES);
@@ -41,21 +42,22 @@ public final class StreamDecoder implements AutoCloseable {
    * Makes sure that a command of a master can be applied here, before it is passed on: what a later
    * release does by a new command would be missing, here and with whoever follows us.
    *
-   * @throws IOException when there is no such command, which it names
+   * @throws UnsupportedCommandException when there is no such command, or none with that number of
+   *     arguments
    */
-  public static void requireKnown(Request request) throws IOException {
-    Command command = (Command) request.command();
-    String subcommand = "";
-    if (command != null && command.isContainer() && request.argc() > 1) {
-      subcommand = request.text(1);
-      command = command.subcommands().get(subcommand.toLowerCase(Locale.ROOT));
-    }
-    if (command == null) {
-      String name = (request.text(0) + " " + subcommand).strip();
-      throw new IOException(
-          "the master sent the command '"
-              + name.substring(0, Math.min(name.length(), NAME_CHARS_MAX))
-              + "', which this server does not support");
+  public static void requireKnown(Request request) throws UnsupportedCommandException {
+    refuse(Unsupported.byDeclaration(request, false));
+  }
+
+  /** The same, and its options are tried as well. */
+  static void requireSupported(Request request, CommandTrial trial)
+      throws UnsupportedCommandException {
+    refuse(trial.unsupported(request));
+  }
+
+  private static void refuse(@Nullable String unsupported) throws UnsupportedCommandException {
+    if (unsupported != null) {
+      throw UnsupportedCommandException.ofMaster(unsupported, false);
     }
   }
 

@@ -4,6 +4,7 @@ import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
+import dev.millrace.engine.recovery.CommandTrial;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
@@ -24,6 +25,7 @@ public final class StreamIntake implements AutoCloseable {
   private static final byte[] GETACK = lower("getack");
 
   private final ReplicationStream stream;
+  private final CommandTrial trial;
   private final Runnable acknowledge;
   private final StreamDecoder decoder;
   private final StreamDecoder.Target take = this::take;
@@ -40,7 +42,9 @@ public final class StreamIntake implements AutoCloseable {
    *
    * @param acknowledge is run when the master asks for our offset
    */
-  public StreamIntake(ReplicationStream stream, CommandLookup lookup, Runnable acknowledge) {
+  public StreamIntake(
+      ReplicationStream stream, CommandLookup lookup, CommandTrial trial, Runnable acknowledge) {
+    this.trial = trial;
     this.stream = stream;
     this.acknowledge = acknowledge;
     this.decoder = new StreamDecoder(lookup);
@@ -78,7 +82,7 @@ public final class StreamIntake implements AutoCloseable {
   }
 
   private void take(Request request) throws IOException {
-    StreamDecoder.requireKnown(request);
+    StreamDecoder.requireSupported(request, trial);
     if (request.is(0, SELECT) && request.argc() == 2) {
       databaseInUnit = databaseOf(request);
     } else if (request.is(0, MULTI)) {

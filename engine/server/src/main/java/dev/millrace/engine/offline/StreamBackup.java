@@ -17,6 +17,7 @@ import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.persistence.ChannelCopy;
 import dev.millrace.engine.persistence.DiskLogSettings;
 import dev.millrace.engine.persistence.StreamStore;
+import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.replication.ReplicationCounters;
 import java.io.IOException;
@@ -63,6 +64,8 @@ public final class StreamBackup implements MasterLink.Follower, AutoCloseable {
   /** Has the names of all commands, which tell where one ends. */
   private final PastDataset commands;
 
+  private final CommandTrial trial;
+
   private ReplicationHistory history;
   private @Nullable StreamIntake intake;
   private volatile @Nullable StreamStore stream;
@@ -75,6 +78,7 @@ public final class StreamBackup implements MasterLink.Follower, AutoCloseable {
     this.log = log;
     this.history = log.history();
     this.commands = new PastDataset(config, ServerParts.found(), EvictionPolicy.NOEVICTION);
+    this.trial = new CommandTrial(config, ServerParts.found());
     this.link =
         new MasterLink(
             config.replication.replicaof.value(),
@@ -171,7 +175,8 @@ public final class StreamBackup implements MasterLink.Follower, AutoCloseable {
     opened.start();
     opened.stream().following(true);
     opened.stream().continueSegment(log.openSegmentStart());
-    StreamIntake taking = new StreamIntake(opened.stream(), commands.commands(), link::acknowledge);
+    StreamIntake taking =
+        new StreamIntake(opened.stream(), commands.commands(), trial, link::asked);
     taking.begin(UNKNOWN_DATABASE);
     intake = taking;
     stream = opened;
@@ -288,6 +293,7 @@ public final class StreamBackup implements MasterLink.Follower, AutoCloseable {
       if (intake != null) {
         intake.close();
       }
+      trial.close();
       commands.close();
       lock.close();
     }

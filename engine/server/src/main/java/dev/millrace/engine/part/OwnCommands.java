@@ -23,7 +23,7 @@ public interface OwnCommands {
    * past its expiry is for that master to say.
    *
    * @param commands found by {@link #lookup}
-   * @return the name of the first that failed; null when none did
+   * @return the first that failed and its error, after which none is run; null when none did
    */
   @Nullable String runOfMaster(RequestBuffer commands);
 

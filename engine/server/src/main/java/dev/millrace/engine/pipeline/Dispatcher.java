@@ -43,6 +43,11 @@ public final class Dispatcher {
   private final TransactionDispatch transactions;
   private final ScriptDispatch scripts;
   private @Nullable String busy;
+
+  // The client of a call of apply() that is under way, and what that call is to return.
+  private @Nullable Client applying;
+  private @Nullable String unsupported;
+
   private UnitEnd unitEnd = client -> {};
   private AccessCheck access = AccessCheck.NONE;
 
@@ -209,9 +214,23 @@ public final class Dispatcher {
     }
   }
 
-  /** Applies a command of the log or of a master: no refusals, no reply kept. */
-  public void apply(Client client, Request request, long nowMillis) {
+  /**
+   * Applies a command of the log or of a master: no refusals, no reply kept.
+   *
+   * @return null, or the name of the command if it is {@link Unsupported}; for EXEC, of the first
+   *     such command of the transaction, whose other commands have then been applied
+   */
+  public @Nullable String apply(Client client, Request request, long nowMillis) {
+    long errorsBefore = client.reply().errors();
+    boolean queued = client.transaction().isOpen();
+    applying = client;
+    unsupported = null;
     dispatch(client, request, nowMillis, 0);
+    applying = null;
+    if (client.reply().errors() == errorsBefore) {
+      return null;
+    }
+    return unsupported != null ? unsupported : Unsupported.byDeclaration(request, queued);
   }
 
   private @Nullable Command resolve(Client client, Request request) {
@@ -345,6 +364,9 @@ public final class Dispatcher {
     } catch (CommandError | MemoryRefusedError error) {
       failed = true;
       errors.failed(client, replyMark, error);
+      if (client == applying && unsupported == null && error instanceof CommandError refusal) {
+        unsupported = Unsupported.byError(command, refusal.reply());
+      }
     }
     call.end();
     return failed;

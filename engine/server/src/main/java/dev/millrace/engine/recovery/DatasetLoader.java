@@ -63,21 +63,35 @@ public final class DatasetLoader {
   }
 
   /**
-   * Loads the newest base of {@code log} and applies the stream after it, up to {@code to}.
+   * Loads the newest base of {@code log} and applies the stream after it, up to {@code to}. This is
+   * the server's own AOF, which must open: earlier releases stored a master's command even if they
+   * did not support its arguments, so such a command is skipped with a warning.
    *
    * @return the database that is selected there
    */
   public int rebuild(SegmentedLog log, long to) throws IOException {
     List<BaseInfo> bases = log.bases();
-    return rebuild(log, bases.isEmpty() ? null : bases.getFirst(), to);
+    return rebuild(log, bases.isEmpty() ? null : bases.getFirst(), to, true);
   }
 
-  /** The same from any base of the AOF, or from the start of the stream if {@code from} is null. */
+  /**
+   * The same from any base of the AOF, or from the start of the stream if {@code from} is null.
+   *
+   * @throws UnsupportedCommandException rather than build a dataset that lacks a write
+   */
   int rebuild(SegmentedLog log, @Nullable BaseInfo from, long to) throws IOException {
+    return rebuild(log, from, to, false);
+  }
+
+  private int rebuild(SegmentedLog log, @Nullable BaseInfo from, long to, boolean skipUnsupported)
+      throws IOException {
     long started = System.nanoTime();
     return replay(
         commands,
         replay -> {
+          if (skipUnsupported) {
+            replay.skipUnsupported();
+          }
           long keys = 0;
           long baseBytes = from == null ? 0 : from.bytes();
           if (from != null) {
@@ -88,6 +102,9 @@ public final class DatasetLoader {
           }
           replay.tells(bytes -> progress.read(baseBytes + bytes));
           SegmentReplay.of(log, from == null ? log.held().start() : from.offset(), to, replay);
+          if (replay.skipped() > 0) {
+            LOG.warn("Unsupported commands skipped in the AOF: {}", replay.skipped());
+          }
           LOG.info(
               "recovered {} keys from the base and {} commands ({} bytes) from the AOF"
                   + " in {} ms",

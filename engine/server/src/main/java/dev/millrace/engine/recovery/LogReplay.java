@@ -35,6 +35,7 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   private static final int PARTS = 8;
 
   private static final long REPORT_EVERY_BYTES = 256L << 20;
+  private static final int WARNINGS_MAX = 10;
 
   private final Dispatcher dispatcher;
   private final Client client;
@@ -49,6 +50,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   private LongConsumer readListener = read -> {};
   private long nextReport = REPORT_EVERY_BYTES;
   private long betweenUnits;
+  private boolean skipsUnsupported;
+  private long skipped;
 
   /**
    * A replay.
@@ -80,6 +83,16 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
     readListener = listener;
   }
 
+  /** Makes a known command with unsupported arguments a warning, and not the end of the replay. */
+  void skipUnsupported() {
+    skipsUnsupported = true;
+  }
+
+  /** How many commands were skipped as unsupported. */
+  long skipped() {
+    return skipped;
+  }
+
   /** Commands applied so far. */
   public long commands() {
     return commands;
@@ -109,7 +122,7 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
    * {@inheritDoc}
    *
    * @throws NoCommandException when the stream holds something that is no command
-   * @throws IOException when it holds an unknown one: with its offset
+   * @throws UnsupportedCommandException when it holds one that cannot be executed
    */
   @Override
   public void replay(long offset, MemorySegment stream) throws IOException {
@@ -152,7 +165,7 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
         throw new NoCommandException(offset, "a line terminator is missing or misplaced");
       }
       if (request.command() == null) {
-        throw new IOException(
+        throw new UnsupportedCommandException(
             "the AOF contains the unknown command '"
                 + request.text(0)
                 + "' after offset "
@@ -160,11 +173,28 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
                 + "; it was written by a server that supports commands this one does not");
       }
       if (!((Command) request.command()).has(Trait.HEARD_ONCE)) {
-        dispatcher.apply(client, request, clockMillis.getAsLong());
+        String unsupported = dispatcher.apply(client, request, clockMillis.getAsLong());
         client.reply().truncate(0);
+        if (unsupported != null) {
+          stopOrSkip(unsupported, offset);
+        }
       }
       commands++;
       afterEach.run();
+    }
+  }
+
+  private void stopOrSkip(String command, long offset) throws UnsupportedCommandException {
+    if (!skipsUnsupported) {
+      throw new UnsupportedCommandException(
+          "after offset " + offset + " the AOF contains " + command);
+    }
+    if (skipped++ < WARNINGS_MAX) {
+      LOG.warn(
+          "After offset {} the AOF contains {}. It is skipped, so the dataset lacks that write. If this"
+              + " server is a replica, give it a full sync",
+          offset,
+          command);
     }
   }
 

@@ -10,6 +10,7 @@ import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.KnownCommand;
 import dev.millrace.engine.snapshot.RdbFormat;
+import dev.millrace.engine.value.ValueFormatException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
@@ -229,7 +230,20 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
         long replayed = replay.bytes();
         replay.tells(all -> progress.read(before + rdb + all - replayed));
         end = replay(file, size, rdb);
+      } catch (UnsupportedCommandException e) {
+        // The file is intact: redis-check-aof is the wrong advice.
+        throw new IOException(
+            "Cannot load the append only file "
+                + file
+                + ": "
+                + e.getMessage()
+                + ". The AOF is unchanged. Start the server that wrote it, run BGREWRITEAOF there so"
+                + " that the AOF holds data instead of commands, and try again",
+            e);
       } catch (IOException e) {
+        if (ValueFormatException.isUnsupportedType(e)) {
+          throw new IOException("Cannot load " + e.getMessage() + ". The AOF is unchanged", e);
+        }
         throw new IOException(
             "Bad file format reading the append only file "
                 + file

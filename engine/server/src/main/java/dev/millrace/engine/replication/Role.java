@@ -42,6 +42,12 @@ public interface Role {
    */
   void keepData(Client sentinel, long millis);
 
+  /**
+   * Whether this replica has stopped at a command that it cannot execute. It lacks writes that no
+   * wait will bring, so only an operator may promote it.
+   */
+  boolean isStuck();
+
   /** Whether the dataset is all that its stream makes, and none is to take its place. */
   boolean isWhole();
 

@@ -7,6 +7,7 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.part.OwnCommands;
+import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyWriter;
@@ -48,7 +49,8 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
     try (RequestBuffer buffer = new RequestBuffer()) {
       buffer.add(commands, command.toArray(byte[][]::new));
       dataset.internal.select(database);
-      run(buffer, 0);
+      dispatch(dataset.internal, buffer, 0);
+      dataset.internal.reply().truncate(0);
     }
   }
 
@@ -57,15 +59,27 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
     ExpiryMode before = dataset.keyspace.expiryMode();
     dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
     dataset.internal.select(0);
+    Dispatcher dispatcher = dataset.dispatching.current();
+    ReplyWriter reply = dataset.internal.reply();
     String failed = null;
     try {
-      for (int i = 0; i < buffer.count(); i++) {
-        if (!run(buffer, i) && failed == null) {
-          failed = request.text(0);
+      for (int i = 0; i < buffer.count() && failed == null; i++) {
+        buffer.select(i, request);
+        long errors = reply.errors();
+        String unsupported = dispatcher.apply(dataset.internal, request, dataset.clock.getAsLong());
+        if (reply.errors() != errors) {
+          failed =
+              unsupported != null
+                  ? unsupported
+                  : "the command '" + request.text(0) + "' (" + reply.lastError() + ")";
         }
+        reply.truncate(0);
       }
     } finally {
       dataset.keyspace.expiryMode(before);
+      if (failed != null) {
+        dataset.internal.transaction().close();
+      }
     }
     return failed;
   }
@@ -82,15 +96,6 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
     byte[] answer = first.chainToArray();
     first.discardChain();
     return answer;
-  }
-
-  /** Runs one; returns whether it did not fail. */
-  private boolean run(RequestBuffer buffer, int command) {
-    ReplyWriter reply = dataset.internal.reply();
-    long errors = reply.errors();
-    dispatch(dataset.internal, buffer, command);
-    reply.truncate(0);
-    return reply.errors() == errors;
   }
 
   /**

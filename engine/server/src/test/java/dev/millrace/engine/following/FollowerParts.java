@@ -16,6 +16,7 @@ import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Statistics;
+import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.replication.MasterSide;
 import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.ReplicationCounters;
@@ -42,6 +43,7 @@ final class FollowerParts implements AutoCloseable {
   final Replication replication = master.replication();
   final ReplicationStream stream;
   final Dispatcher dispatcher;
+  private final CommandTrial trial = new CommandTrial(config, on -> table -> {});
   final MasterStream applier;
   final Delay delay;
   final CurrentLink link = new CurrentLink();
@@ -74,6 +76,7 @@ final class FollowerParts implements AutoCloseable {
             dataset.keyspace,
             client,
             commands,
+            trial,
             () -> nowMillis,
             () -> {},
             () -> {});
@@ -83,7 +86,7 @@ final class FollowerParts implements AutoCloseable {
             config,
             store,
             applier,
-            new StreamIntake(stream, commands, () -> {}),
+            new StreamIntake(stream, commands, trial, () -> {}),
             offset -> {
               reread = new LogReread(store.log(), requests);
               return reread;
@@ -135,6 +138,7 @@ final class FollowerParts implements AutoCloseable {
   public void close() throws IOException {
     applier.close();
     delay.close();
+    trial.close();
     master.close();
     store.close();
     core.close();

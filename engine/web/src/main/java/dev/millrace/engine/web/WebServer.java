@@ -115,11 +115,16 @@ final class WebServer implements AutoCloseable {
     }
   }
 
-  /** Whether clients should be sent here: not while it loads, or cannot keep what they write. */
+  /**
+   * Whether clients should be sent here: not while it loads, cannot keep what they write, or is
+   * stuck at a command of its master.
+   */
   private Answer ready() throws IOException {
     String info = questions.info("persistence", "replication");
     for (String reason :
-        new String[] {"loading:1", "aof_last_write_status:err", "master_sync_in_progress:1"}) {
+        new String[] {
+          "loading:1", "aof_last_write_status:err", "master_sync_in_progress:1", "repl_stuck:1"
+        }) {
       if (info.contains("\r\n" + reason + "\r\n")) {
         return Answer.text(UNAVAILABLE, TEXT, reason + "\n");
       }

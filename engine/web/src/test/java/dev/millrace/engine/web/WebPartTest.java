@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.ProcessPeer;
+import dev.millrace.engine.testing.ScriptedMaster;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.net.URI;
@@ -58,6 +59,24 @@ class WebPartTest {
         .doesNotContain("secret");
     assertThat(get("/").body()).contains("<title>Millrace</title>");
     assertThat(get("/other").statusCode()).isEqualTo(404);
+  }
+
+  @Test
+  void shouldNotBeReadyWhileStuckAtACommandOfItsMaster() throws Exception {
+    try (ScriptedMaster master =
+        ScriptedMaster.start(link -> {
+          link.shakeHands();
+          link.send("+CONTINUE\r\n*1\r\n$6\r\nNOSUCH\r\n");
+          link.stay();
+        })) {
+      server.follow(master.port());
+      await().until(() -> get("/readyz").statusCode() == 503);
+      assertThat(get("/readyz").body()).isEqualTo("repl_stuck:1\n");
+
+      server.client().text("REPLICAOF", "NO", "ONE");
+
+      assertThat(get("/readyz").body()).isEqualTo("ready\n");
+    }
   }
 
   @Test

@@ -148,8 +148,7 @@ final class TargetNode {
     String failed = server.commands().runOfMaster(portion);
     if (failed != null) {
       whole = false;
-      throw new IllegalStateException(
-          "a " + failed + " command from the source failed on this node");
+      throw new IllegalStateException("this node cannot apply what the source sent: " + failed);
     }
   }
 

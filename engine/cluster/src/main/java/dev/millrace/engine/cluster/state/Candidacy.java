@@ -104,7 +104,10 @@ final class Candidacy {
   }
 
   private boolean mayReplace(Node master) {
-    return master.hasFailed() && !settings.replicaNoFailover() && isFreshEnough();
+    return master.hasFailed()
+        && !settings.replicaNoFailover()
+        && !host.isStuck()
+        && isFreshEnough();
   }
 
   private boolean isFreshEnough() {

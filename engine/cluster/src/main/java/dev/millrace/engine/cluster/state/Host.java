@@ -11,6 +11,9 @@ public interface Host {
   /** For how long a replica has heard nothing from its master, in milliseconds. */
   long silenceOfMaster();
 
+  /** Whether this replica has stopped at a command of its master that it cannot execute. */
+  boolean isStuck();
+
   /** Whether it follows a master. */
   boolean isFollowing();
 

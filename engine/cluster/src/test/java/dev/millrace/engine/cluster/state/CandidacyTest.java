@@ -63,6 +63,16 @@ class CandidacyTest {
   }
 
   @Test
+  void shouldNotReplaceItsMasterWhileStuckAtAnUnsupportedCommand() {
+    member.host.stuck = true;
+
+    member.candidacy.votedBy(voter, 4);
+    member.candidacy.votedBy(other, 4);
+
+    assertThat(member.self.isReplica()).isTrue();
+  }
+
+  @Test
   void shouldNotCountVotesOfEarlierEpochs() {
     member.candidacy.votedBy(voter, 3);
     member.candidacy.votedBy(other, 3);

@@ -10,6 +10,7 @@ final class FakeHost extends QuietHost {
   long offset;
   long silenceMillis;
   boolean holdsWrites;
+  boolean stuck;
 
   /** Whom it follows; empty for a master. */
   String follows = "";
@@ -17,6 +18,11 @@ final class FakeHost extends QuietHost {
   @Override
   public long offset() {
     return offset;
+  }
+
+  @Override
+  public boolean isStuck() {
+    return stuck;
   }
 
   @Override

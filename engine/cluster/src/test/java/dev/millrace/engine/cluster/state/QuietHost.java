@@ -13,6 +13,11 @@ class QuietHost implements Host {
   }
 
   @Override
+  public boolean isStuck() {
+    return false;
+  }
+
+  @Override
   public long silenceOfMaster() {
     return 0;
   }

@@ -154,6 +154,11 @@ final class SimulatedServer implements Host {
   }
 
   @Override
+  public boolean isStuck() {
+    return false;
+  }
+
+  @Override
   public long silenceOfMaster() {
     if (isMaster()) {
       return 0;

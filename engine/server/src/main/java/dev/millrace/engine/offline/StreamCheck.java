@@ -1,0 +1,57 @@
+package dev.millrace.engine.offline;
+
+import dev.millrace.aof.ReplayTarget;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.following.StreamDecoder;
+import dev.millrace.engine.keyspace.EvictionPolicy;
+import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.protocol.Request;
+import dev.millrace.engine.recovery.CommandTrial;
+import dev.millrace.engine.recovery.PastDataset;
+import dev.millrace.engine.recovery.UnsupportedCommandException;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+
+/**
+ * Stops at the first command of an AOF that a server could not execute, without building the
+ * dataset.
+ *
+ * <p>Owned by: one thread.
+ */
+public final class StreamCheck implements ReplayTarget, AutoCloseable {
+  private static final int CHUNK_BYTES = 64 << 10;
+
+  private final PastDataset commands =
+      new PastDataset(new Config(), ServerParts.found(), EvictionPolicy.NOEVICTION);
+  private final CommandTrial trial = new CommandTrial(new Config(), ServerParts.found());
+  private final StreamDecoder decoder = new StreamDecoder(commands.commands());
+  private final byte[] chunk = new byte[CHUNK_BYTES];
+  private long commandOffset;
+
+  @Override
+  public void replay(long offset, MemorySegment stream) throws IOException {
+    commandOffset = offset;
+    for (long at = 0; at < stream.byteSize(); at += CHUNK_BYTES) {
+      int length = (int) Math.min(CHUNK_BYTES, stream.byteSize() - at);
+      MemorySegment.copy(stream, ValueLayout.JAVA_BYTE, at, chunk, 0, length);
+      decoder.take(chunk, 0, length, this::check);
+    }
+  }
+
+  private void check(Request request) throws UnsupportedCommandException {
+    String unsupported = trial.unsupported(request);
+    if (unsupported != null) {
+      throw new UnsupportedCommandException(
+          "at offset " + commandOffset + " the AOF contains " + unsupported);
+    }
+    commandOffset += request.wireLength();
+  }
+
+  @Override
+  public void close() {
+    decoder.close();
+    trial.close();
+    commands.close();
+  }
+}

@@ -1,0 +1,112 @@
+package dev.millrace.engine.pipeline;
+
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.protocol.Request;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognizes a command of a master or of an AOF that this server cannot execute. The command
+ * succeeded where it was written, so an error here means one of two things: the data differs, or
+ * this server does not support the command in that form.
+ *
+ * <p>An unknown option produces all kinds of errors (XADD takes it for an invalid ID), so it is the
+ * errors about data that are listed, and every other one counts as unsupported.
+ *
+ * <p>Stateless.
+ */
+public final class Unsupported {
+  private static final int NAME_BYTES_MAX = 64;
+  private static final int ERROR_CHARS_MAX = 160;
+
+  /** How the errors begin that depend on the dataset, besides all with a code other than ERR. */
+  private static final List<String> ABOUT_DATA =
+      List.of(
+          "ERR no such key",
+          "ERR index out of range",
+          "ERR hash value is not",
+          "ERR increment",
+          "ERR string exceeds maximum allowed size",
+          "ERR One or more scores can't be converted",
+          "ERR could not decode requested zset member",
+          "ERR The ID specified in XADD is equal or smaller",
+          "ERR The ID specified in XSETID is smaller than the target",
+          "ERR The entries_added specified in XSETID",
+          "ERR The stream has exhausted",
+          "ERR The XGROUP subcommand requires the key to exist",
+          "ERR The specified key does not exist",
+          "ERR Library not found",
+          "ERR item exists",
+          "ERR not found",
+          "ERR invalid offset - no link found",
+          "ERR invalid chunk");
+
+  private Unsupported() {}
+
+  /**
+   * Names a command that is unknown or has the wrong number of arguments; null for any other.
+   *
+   * @param queued whether it may be in a transaction, which even a malformed PING discards
+   */
+  public static @Nullable String byDeclaration(Request request, boolean queued) {
+    Command command = (Command) request.command();
+    if (command == null) {
+      return unknown(request.text(0, NAME_BYTES_MAX));
+    }
+    if (command.isContainer() && request.argc() > 1) {
+      String child = request.text(1, NAME_BYTES_MAX);
+      command = command.subcommands().get(child.toLowerCase(Locale.ROOT));
+      if (command == null) {
+        return unknown(request.text(0, NAME_BYTES_MAX) + " " + child);
+      }
+    }
+    return command.accepts(request.argc()) || !(queued || matters(command))
+        ? null
+        : inThisForm(command, "ERR wrong number of arguments");
+  }
+
+  /** Names a command that failed with this error, unless the data explains the error. */
+  public static @Nullable String byError(Command command, String error) {
+    return matters(command) && !isAboutData(command, error) ? inThisForm(command, error) : null;
+  }
+
+  /** A script is also propagated when it fails, and REPLCONF or PUBLISH change no data. */
+  private static boolean matters(Command command) {
+    return command.isWrite() || command.name().equals("select") || command.name().equals("multi");
+  }
+
+  private static boolean isAboutData(Command command, String error) {
+    if (!error.startsWith("ERR ") || error.endsWith(" already exists")) {
+      return true;
+    }
+    if (error.startsWith("ERR value is not")) {
+      // INCR says this of the stored value; a command with options says it of one of those.
+      return command.arity() > 0;
+    }
+    for (int i = 0; i < ABOUT_DATA.size(); i++) {
+      if (error.startsWith(ABOUT_DATA.get(i))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static String unknown(String name) {
+    return printable("the command '" + name + "', which this server does not support");
+  }
+
+  private static String inThisForm(Command command, String error) {
+    return printable(
+        "the command '"
+            + command.fullName().replace('|', ' ').toUpperCase(Locale.ROOT)
+            + "' with arguments that this server does not support ("
+            + error.substring(0, Math.min(error.length(), ERROR_CHARS_MAX))
+            + ")");
+  }
+
+  /** The text goes into a line of INFO. */
+  private static String printable(String text) {
+    return text.replaceAll("\\p{Cntrl}", " ");
+  }
+}

@@ -1,0 +1,146 @@
+package dev.millrace.engine.recovery;
+
+import dev.millrace.engine.command.Argument;
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.EvictionPolicy;
+import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.pipeline.Unsupported;
+import dev.millrace.engine.protocol.Request;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out whether a command is {@link Unsupported} without applying it: for a transaction before
+ * its EXEC, and for a stream that is stored now and applied later.
+ *
+ * <p>Only a command's handler knows its options, so a command that has options is run on an empty
+ * dataset. That misses an option which is parsed only when the key exists; such a command is found
+ * when it is applied.
+ *
+ * <p>Owned by: one thread at a time.
+ */
+public final class CommandTrial implements AutoCloseable {
+  private enum When {
+    NEVER,
+    WITH_OPTIONAL_ARGUMENTS,
+    ALWAYS
+  }
+
+  /** An operation and a value type are options too, though they are declared as strings. */
+  private static final Set<String> ALWAYS_TRIED = Set.of("bitop", "restore", "restore-asking");
+
+  /** On an empty dataset these allocate as much as a number among their arguments says. */
+  private static final Set<String> NEVER_TRIED = Set.of("bitfield", "bf.reserve", "bf.insert");
+
+  private final Config config;
+  private final PluginCommands plugins;
+  private final Map<Command, When> known = new IdentityHashMap<>();
+  private @Nullable PastDataset empty;
+
+  /** Takes no memory for a dataset until a command has to be tried. */
+  public CommandTrial(Config config, PluginCommands plugins) {
+    this.config = config;
+    this.plugins = plugins;
+  }
+
+  /** Names the command if it is unsupported; null if nothing speaks against it. */
+  public @Nullable String unsupported(Request request) {
+    String declared = Unsupported.byDeclaration(request, true);
+    if (declared != null) {
+      return declared;
+    }
+    Command command = (Command) Objects.requireNonNull(request.command());
+    Command called = command.called(request);
+    return switch (known.computeIfAbsent(called, CommandTrial::when)) {
+      case NEVER -> null;
+      case WITH_OPTIONAL_ARGUMENTS ->
+          request.argc() > Math.abs(called.arity()) ? run(command.name(), request) : null;
+      case ALWAYS -> run(command.name(), request);
+    };
+  }
+
+  private static When when(Command command) {
+    if (ALWAYS_TRIED.contains(command.name())) {
+      return When.ALWAYS;
+    }
+    boolean tried =
+        command.isWrite()
+            && !command.keySpecs().isEmpty()
+            && !command.has(CommandFlag.BLOCKING)
+            && !NEVER_TRIED.contains(command.name())
+            && hasKeyword(command.arguments());
+    if (!tried) {
+      return When.NEVER;
+    }
+    return command.arity() > 0 ? When.ALWAYS : When.WITH_OPTIONAL_ARGUMENTS;
+  }
+
+  private static boolean hasKeyword(List<Argument> arguments) {
+    return arguments.stream().anyMatch(each -> !each.token().isEmpty() || hasKeyword(each.parts()));
+  }
+
+  private @Nullable String run(String name, Request request) {
+    PastDataset past = empty();
+    Command found = past.commands().find(name);
+    if (found == null) {
+      return null;
+    }
+    Command command = found.called(request);
+    Dataset dataset = past.dataset();
+    dataset.call.begin(dataset.internal, request, command, dataset.clock.getAsLong());
+    try {
+      Objects.requireNonNull(command.handler()).run(dataset.call);
+      return null;
+    } catch (CommandError e) {
+      // A tool does not know how many databases its server has.
+      boolean ofConfiguration = e.reply().equals("ERR DB index is out of range");
+      return ofConfiguration ? null : Unsupported.byError(command, e.reply());
+    } finally {
+      dataset.effects.truncate(0);
+      dataset.internal.reply().truncate(0);
+      clear(dataset, command.firstKey());
+    }
+  }
+
+  /** Without input from other keys, a command creates at most its first key. */
+  private static void clear(Dataset dataset, int key) {
+    Call call = dataset.call;
+    Database database = call.database();
+    if (database.size() > 0) {
+      database.delete(call.address(key), call.length(key), call.keyHash(key));
+    }
+    assert database.size() == 0;
+    while (!dataset.keyspace.lazyFree().isIdle()) {
+      dataset.keyspace.lazyFree().slice(Long.MAX_VALUE);
+    }
+    dataset.handOver();
+  }
+
+  private PastDataset empty() {
+    PastDataset past = empty;
+    if (past == null) {
+      past = new PastDataset(config, plugins, EvictionPolicy.NOEVICTION);
+      past.dataset().keyspace.expiryMode(ExpiryMode.IGNORE);
+      empty = past;
+    }
+    return past;
+  }
+
+  @Override
+  public void close() {
+    if (empty != null) {
+      empty.close();
+      empty = null;
+    }
+  }
+}

@@ -1,0 +1,37 @@
+package dev.millrace.engine.recovery;
+
+import java.io.IOException;
+
+/**
+ * A replication stream or an AOF is intact, but holds a command that this server cannot execute.
+ */
+public final class UnsupportedCommandException extends IOException {
+  private static final long serialVersionUID = 1L;
+
+  private final boolean partlyApplied;
+
+  /** The command has changed nothing. */
+  public UnsupportedCommandException(String message) {
+    this(message, false);
+  }
+
+  private UnsupportedCommandException(String message, boolean partlyApplied) {
+    super(message);
+    this.partlyApplied = partlyApplied;
+  }
+
+  /**
+   * For a command of a master.
+   *
+   * @param command as {@code Unsupported} names it
+   * @param partlyApplied whether other commands of its transaction have been applied
+   */
+  public static UnsupportedCommandException ofMaster(String command, boolean partlyApplied) {
+    return new UnsupportedCommandException("the master sent " + command, partlyApplied);
+  }
+
+  /** Whether the dataset now holds a part of a transaction. */
+  public boolean isPartlyApplied() {
+    return partlyApplied;
+  }
+}

@@ -1,0 +1,147 @@
+package dev.millrace.engine.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.command.CommandRunner;
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.RealRedis;
+import dev.millrace.engine.testing.ScriptedMaster;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A master or an AOF of a later Redis has a command that this server cannot execute. */
+@Timeout(60)
+@Tag("server")
+class UnsupportedCommandTest {
+  private static final String ID = "a".repeat(40);
+  private static final long START = 1000;
+  private static final String GOOD = "SELECT 0;XGROUP CREATE s g 0 MKSTREAM;SET k old";
+  private static final String IFEQ = "SET k new IFEQ old";
+
+  private static byte[] emptyRdb = {};
+
+  @TempDir Path directory;
+
+  @BeforeAll
+  static void saveNothing() throws IOException {
+    try (RealRedis redis = RealRedis.start()) {
+      redis.client().call("SAVE");
+      emptyRdb = Files.readAllBytes(redis.directory().resolve("dump.rdb"));
+    }
+  }
+
+  private static byte[] bytes(String commands) {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    for (String command : commands.split(";", -1)) {
+      all.writeBytes(CommandRunner.encode((Object[]) command.split(" ", -1)));
+    }
+    return all.toByteArray();
+  }
+
+  private static ScriptedMaster sending(String commands) {
+    return ScriptedMaster.start(link -> {
+      link.shakeHands();
+      link.send("+FULLRESYNC " + ID + " " + START + "\r\n");
+      link.sendDataset(emptyRdb);
+      link.send(bytes(commands));
+      link.stay();
+    });
+  }
+
+  private static void followUntilStuck(InProcessServer replica, ScriptedMaster master) {
+    replica.follow(master.port());
+    await().until(() -> replica.info("replication").containsKey("repl_stuck"));
+    assertThat(replica.info("replication"))
+        .containsEntry("master_link_status", "down")
+        .containsEntry("slave_priority", "0");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {IFEQ, "MULTI;SET k half;" + IFEQ + ";EXEC", "MULTI;SET k half;SET k;EXEC"})
+  void l5_aReplicaShouldStopBeforeItAndBePromotedOnlyByHand(String commands) {
+    try (ScriptedMaster master = sending(GOOD + ";" + commands + ";SET k later");
+        InProcessServer replica = InProcessServer.start()) {
+      followUntilStuck(replica, master);
+
+      assertThat(replica.infoField("replication", "repl_stuck_reason")).contains("'SET'");
+      assertThat(replica.offset()).isEqualTo(START + bytes(GOOD).length);
+      assertThat(replica.client().text("GET", "k")).isEqualTo("old");
+      assertThat(replica.client().text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+      assertThat(replica.client().text("SET", "k", "ours")).isEqualTo("OK");
+    }
+  }
+
+  @Test
+  void l5_aDelayedReplicaShouldNotStoreIt() {
+    try (ScriptedMaster master = sending(GOOD + ";" + IFEQ);
+        InProcessServer replica = InProcessServer.start("--repl-apply-delay", "3600")) {
+      followUntilStuck(replica, master);
+
+      assertThat(replica.offset()).isEqualTo(START + bytes(GOOD).length);
+    }
+  }
+
+  @Test
+  void l5_aTransactionThatFailsOnlyInExecShouldNotBeServedUntilAFullSync() {
+    // XCLAIM reads its options only when the group exists.
+    try (ScriptedMaster master = sending(GOOD + ";MULTI;SET k half;XCLAIM s g c 0 1-1 NEW;EXEC");
+        InProcessServer replica = InProcessServer.start()) {
+      followUntilStuck(replica, master);
+      assertThat(replica.offset()).isEqualTo(START + bytes(GOOD).length);
+      assertThat(replica.client().wire("GET", "k")).startsWith("-MASTERDOWN");
+
+      master.then(ScriptedMaster.fullSync(ID, 5000, emptyRdb));
+      Followers.awaitLink(replica);
+
+      assertThat(master.syncsAsked().getLast()).isEqualTo("PSYNC ? -1");
+      assertThat(replica.info("replication"))
+          .doesNotContainKey("repl_stuck")
+          .containsEntry("slave_priority", "100");
+    }
+  }
+
+  @Test
+  void theImportOfARedisAofShouldStopAndLeaveItUnchanged() throws IOException {
+    Path aof = Files.createDirectory(directory.resolve("appendonlydir"));
+    Files.writeString(
+        aof.resolve("appendonly.aof.manifest"), "file appendonly.aof.1.incr.aof seq 1 type i\n");
+    byte[] content = bytes(GOOD + ";MULTI;XADD s KEEPREF 1-1 a 1;SET a b;EXEC");
+    Path file = Files.write(aof.resolve("appendonly.aof.1.incr.aof"), content);
+
+    assertThatThrownBy(() -> InProcessServer.start(directory).close())
+        .hasStackTraceContaining("the command 'XADD' with arguments")
+        .satisfies(e -> assertThat(e.toString()).doesNotContain("redis-check-aof"));
+
+    assertThat(file).hasBinaryContent(content);
+  }
+
+  @Test
+  void ourOwnAofShouldOpenThoughAnEarlierReleaseStoredSuchACommand() throws IOException {
+    try (InProcessServer server = InProcessServer.start(directory)) {
+      server.client().call("SET", "k", "old");
+      server.stop();
+      Files.write(
+          Segments.of(server.logDirectory()).getLast(),
+          bytes(IFEQ + ";SET after 1"),
+          StandardOpenOption.APPEND);
+
+      server.restart();
+
+      assertThat(server.client().text("GET", "k")).isEqualTo("old");
+      assertThat(server.client().text("GET", "after")).isEqualTo("1");
+    }
+  }
+}
