@@ -88,6 +88,10 @@ final class BloomRdb {
   /** A new chain. */
   long load(ValueSource from) throws IOException {
     long id = from.number();
+    if (id >>> Integer.SIZE == 0) {
+      // A small number has no name in it.
+      throw new ValueFormatException("a module value without a valid type ID");
+    }
     if (id != moduleId()) {
       throw ValueFormatException.unsupportedType("unsupported module type " + describe(id));
     }
