@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
  * <p>A write is acknowledged before the journal has passed it to the kernel, so a crash of the
  * process loses what the journal has not written yet. Writers wait as soon as the oldest such write
  * is {@value #UNWRITTEN_MILLIS_MAX} ms old, which bounds that loss whatever the disk does (decision
- * 0029).
+ * 0027).
  *
  * <p>Owned by: executor thread.
  */
