@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,13 @@ import org.jspecify.annotations.Nullable;
 final class LedgerGeneration implements AutoCloseable {
   // Chronicle maps its file in blocks of this size, and the file grows by as much.
   private static final long BLOCK_BYTES = 1L << 20;
+
+  // Chronicle's two files and the sizes that it first maps. It renames a "precreated" file when it
+  // needs the file for its first record.
+  private static final String METADATA = "metadata.cq4t";
+  private static final int METADATA_BYTES = 128 << 10;
+  private static final String PRECREATED = "19700101F.cq4.precreated";
+  private static final int PRECREATED_BYTES = (int) (BLOCK_BYTES + BLOCK_BYTES / 4);
 
   // How long Chronicle waits for a header that another process may be writing: nobody is, so one
   // that is not there is ruined.
@@ -67,10 +75,35 @@ final class LedgerGeneration implements AutoCloseable {
   }
 
   static LedgerGeneration create(Path directory) throws IOException {
+    allocate(directory);
     try {
       return new LedgerGeneration(directory, builder(directory).build());
     } catch (RuntimeException | Error e) {
       throw failure("cannot create", directory, e);
+    }
+  }
+
+  /**
+   * Writes Chronicle's files in full, where it would map sparse ones. A full disk then fails here
+   * with an exception. In a mapped page without a disk block, it ends the JVM with SIGBUS.
+   */
+  private static void allocate(Path directory) throws IOException {
+    Files.createDirectories(directory);
+    try {
+      writeZeros(directory.resolve(PRECREATED), PRECREATED_BYTES);
+      writeZeros(directory.resolve(METADATA), METADATA_BYTES);
+    } catch (IOException e) {
+      LedgerFiles.delete(directory);
+      throw e;
+    }
+  }
+
+  private static void writeZeros(Path file, int bytes) throws IOException {
+    byte[] zeros = new byte[16 << 10];
+    try (OutputStream out = Files.newOutputStream(file)) {
+      for (int written = 0; written < bytes; written += zeros.length) {
+        out.write(zeros);
+      }
     }
   }
 
@@ -136,7 +169,9 @@ final class LedgerGeneration implements AutoCloseable {
       }
     }
     for (String name : FileSegmentStore.existing(directory).list()) {
-      sizes.put(name, Files.size(directory.resolve(name)));
+      if (!name.equals(PRECREATED)) {
+        sizes.put(name, Files.size(directory.resolve(name)));
+      }
     }
   }
 

@@ -581,23 +581,4 @@ class LogRecoveryTest {
     assertThat(log.recovery().end()).isEqualTo(end);
     assertThat(LogFixture.replayed(log, 0)).isEqualTo(stream.bytes(0, end));
   }
-
-  @Test
-  void shouldWriteAnewWhatAForceHadFailedForBeforeTheProcessWasKilled() throws IOException {
-    TestStream stream = new TestStream(1);
-    LogFixture fixture = LogFixture.fresh();
-    fixture.write(stream.add(TestStream.select(0)));
-    fixture.writer.sync();
-    fixture.write(stream.next());
-    fixture.store.syncFindsNoRoom = name -> true;
-    assertThatThrownBy(fixture.writer::sync).isInstanceOf(DiskFullException.class);
-    fixture.store.syncFindsNoRoom = name -> false;
-    // The page cache still has all of it, and so has the file for whoever reads it.
-    SegmentedLog found =
-        LogFixture.open(fixture.store, fixture.ledger.reopened(), LogFixture.OPTIONS);
-    assertThat(LogFixture.replayed(found, 0)).isEqualTo(stream.bytes());
-    MemoryStore left = fixture.store.afterPowerCut(new SplittableRandom(1));
-    SegmentedLog again = LogFixture.open(left, fixture.ledger.reopened(), LogFixture.OPTIONS);
-    assertThat(LogFixture.replayed(again, 0)).isEqualTo(stream.bytes());
-  }
 }

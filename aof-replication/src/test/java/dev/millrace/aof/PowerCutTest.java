@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +40,25 @@ class PowerCutTest {
   @Tag("long")
   void shouldKeepWhatWasDurableWithTheRemainingSeeds(long seed) throws IOException {
     cutPowerEverywhere(seed);
+  }
+
+  @Test
+  void shouldRewriteWhatAnFsyncHadFailedForBeforeTheProcessWasKilled() throws IOException {
+    TestStream units = new TestStream(1);
+    LogFixture fixture = LogFixture.fresh();
+    fixture.write(units.add(TestStream.select(0)));
+    fixture.writer.sync();
+    fixture.write(units.next());
+    fixture.store.syncFindsNoRoom = name -> true;
+    assertThatThrownBy(fixture.writer::sync).isInstanceOf(DiskFullException.class);
+    fixture.store.syncFindsNoRoom = name -> false;
+    // The page cache still has all of it, and so has the file for whoever reads it.
+    SegmentedLog found =
+        LogFixture.open(fixture.store, fixture.ledger.reopened(), LogFixture.OPTIONS);
+    assertThat(LogFixture.replayed(found, 0)).isEqualTo(units.bytes());
+    MemoryStore left = fixture.store.afterPowerCut(new SplittableRandom(1));
+    SegmentedLog again = LogFixture.open(left, fixture.ledger.reopened(), LogFixture.OPTIONS);
+    assertThat(LogFixture.replayed(again, 0)).isEqualTo(units.bytes());
   }
 
   private void cutPowerEverywhere(long seed) throws IOException {

@@ -171,11 +171,11 @@ public final class Millrace implements AutoCloseable {
     }
     try {
       boolean isSaved = isTemporary || end.prepare(server);
-      server.stop();
+      boolean isKept = server.stop() || isTemporary;
       if (isTemporary) {
         ServerProcess.delete(directory);
       }
-      if (!isSaved) {
+      if (!isSaved || !isKept) {
         throw new IllegalStateException("the dataset could not be saved: see the server log");
       }
     } catch (IOException e) {

@@ -31,6 +31,10 @@ final class IdleClients implements Periodic {
       return;
     }
     for (Client client : List.copyOf(clients.all())) {
+      if (client.repliesHeld() > 0) {
+        // It waits for the disk. Its idle time starts when it has its reply.
+        client.interacted(nowMillis, null);
+      }
       Connection connection = client.connection();
       if (connection != null
           && !client.isReplica()

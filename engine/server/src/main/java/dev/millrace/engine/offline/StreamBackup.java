@@ -284,7 +284,7 @@ public final class StreamBackup implements MasterLink.Follower, AutoCloseable {
         log.close();
       } else {
         open.stream().control(StreamEvent.Kind.STOP, open.log().journal());
-        open.awaitDrained(Runnable::run);
+        open.awaitDrained(Runnable::run, () -> {});
         open.close();
       }
     } catch (InterruptedException e) {

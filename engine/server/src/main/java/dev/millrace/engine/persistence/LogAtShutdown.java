@@ -9,6 +9,9 @@ public interface LogAtShutdown {
   /** False while the AOF lacks its first base, or after its renewal has failed. */
   boolean isComplete();
 
+  /** Bytes of writes that exist only in memory, because the disk is full or has failed. */
+  long unwritableBytes();
+
   /** Requests a base if the AOF lacks keys, and returns true until that base is written. */
   boolean isBaseAwaited();
 }

@@ -143,7 +143,14 @@ public final class LogKeeper {
 
   /** Whether all is on disk that is to be there, once the journal is over. */
   public boolean isKept() {
-    return state == State.FOR_REPLICAS || !disk.isRunning() || disk.state() == JournalState.STOPPED;
+    return disk.state() == JournalState.STOPPED || durableOffset() >= stream.offset();
+  }
+
+  /** Bytes of the stream that a journal which cannot write has not written. */
+  long unwritableBytes() {
+    return state == State.FOR_GOOD && isFailing()
+        ? Math.max(0, stream.offset() - disk.require().writtenOffset())
+        : 0;
   }
 
   /** Whether the journal cannot write. */

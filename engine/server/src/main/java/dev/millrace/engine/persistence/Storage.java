@@ -204,6 +204,11 @@ public final class Storage implements LogAtShutdown {
   }
 
   @Override
+  public long unwritableBytes() {
+    return keeper.unwritableBytes();
+  }
+
+  @Override
   public boolean isBaseAwaited() {
     return unlogged.areBeingKept() || renewal.isUnderWay();
   }
@@ -298,8 +303,10 @@ public final class Storage implements LogAtShutdown {
   /**
    * Cancels the running snapshot and ends the AOF where the stream ends. If another AOF is about to
    * replace it, that is the one to end. Any thread but the executor, which still runs.
+   *
+   * @param whileWaiting is run every few seconds for as long as the disk delays the end
    */
-  public void stop() throws InterruptedException {
+  public void stop(Runnable whileWaiting) throws InterruptedException {
     ExecutorCalls executor = new ExecutorCalls(core.requests());
     executor.run(snapshots::cancel);
     executor.run(starter::end);
@@ -311,6 +318,6 @@ public final class Storage implements LogAtShutdown {
       TimeUnit.MILLISECONDS.sleep(1);
     }
     executor.run(keeper::end);
-    store.awaitDrained(executor::submit);
+    store.awaitDrained(executor::submit, whileWaiting);
   }
 }

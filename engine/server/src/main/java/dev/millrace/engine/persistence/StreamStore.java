@@ -28,6 +28,7 @@ public final class StreamStore {
   private static final Logger LOG = LoggerFactory.getLogger(StreamStore.class);
 
   private static final int RING_EVENTS = 4096;
+  private static final int WARN_EVERY_SECONDS = 5;
   private static final int BLOCK_BYTES = 1 << 20;
   private static final long BACKLOG_BYTES_MAX = 256L << 20;
   private static final long JOURNAL_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -123,8 +124,12 @@ public final class StreamStore {
    * Waits until all consumers have taken all that was published, or the AOF has failed.
    *
    * @param executor runs a task on the thread that appends
+   * @param whileWaiting is run after each warning that this takes long
    */
-  public void awaitDrained(Consumer<Runnable> executor) throws InterruptedException {
+  public void awaitDrained(Consumer<Runnable> executor, Runnable whileWaiting)
+      throws InterruptedException {
+    long startNanos = System.nanoTime();
+    long warnedSeconds = 0;
     CompletableFuture<Boolean> drained;
     do {
       CompletableFuture<Boolean> asked = new CompletableFuture<>();
@@ -133,6 +138,12 @@ public final class StreamStore {
       if (log.state() == JournalState.DISK_FULL) {
         // No space will appear while we wait: what is not written stays unwritten, and is reported.
         log.giveUp();
+      }
+      long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
+      if (seconds >= warnedSeconds + WARN_EVERY_SECONDS) {
+        warnedSeconds = seconds;
+        LOG.warn("Waiting for the disk to write and fsync the AOF before exiting: {} s", seconds);
+        whileWaiting.run();
       }
       TimeUnit.MILLISECONDS.sleep(1);
     } while (!drained.join() && log.state() != JournalState.FAILED);

@@ -117,10 +117,15 @@ public final class MillraceServer {
     public void run() {
       try {
         process.stopping();
-        server.stop();
+        boolean kept = server.stop();
         process.stopped();
+        if (!kept) {
+          LOG.error("The end of the AOF could not be written or fsynced: its writes may be lost");
+          Runtime.getRuntime().halt(1);
+        }
       } catch (IOException e) {
         LOG.error("cannot close the AOF cleanly: {}", FileTrouble.of(e), e);
+        Runtime.getRuntime().halt(1);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

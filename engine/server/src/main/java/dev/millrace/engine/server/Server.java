@@ -206,7 +206,7 @@ public final class Server {
     subsystems.entrances().network().stop();
     subsystems.plugins().close();
     subsystems.following().stop();
-    storage.stop();
+    storage.stop(this::giveUpIfForced);
     executor.stop();
     Thread thread = executorThread;
     if (thread != null) {
@@ -216,6 +216,16 @@ public final class Server {
     subsystems.close();
     ended.countDown();
     return kept;
+  }
+
+  private void giveUpIfForced() {
+    core.requests()
+        .submit(() -> {
+          if (lifecycle.isForced()) {
+            LOG.error("Exiting without waiting for the disk (FORCE): the last writes may be lost");
+            onFatal.run();
+          }
+        });
   }
 
   /** Waits until {@link #stop} is done. */

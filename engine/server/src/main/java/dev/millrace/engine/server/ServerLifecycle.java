@@ -115,6 +115,11 @@ final class ServerLifecycle implements Lifecycle {
     }
   }
 
+  /** Whether the shutdown under way was asked for with FORCE. */
+  boolean isForced() {
+    return wanted != null && wanted.force();
+  }
+
   /** How long a shutdown may still wait for replicas; -1 when there is none. */
   long remainingMillis() {
     return wanted == null ? -1 : Math.max(0, deadlineMillis - clockMillis.getAsLong());
@@ -126,6 +131,15 @@ final class ServerLifecycle implements Lifecycle {
     boolean isLoading = loading.isBlocking();
     if (logged && !isLoading && !how.force() && !log.isComplete()) {
       LOG.warn("Writing initial AOF, can't exit.");
+      fail();
+      return;
+    }
+    long unwritable = logged && !how.force() ? log.unwritableBytes() : 0;
+    if (unwritable > 0 && !Boolean.FALSE.equals(how.save())) {
+      LOG.warn(
+          "The last {} bytes of writes cannot be written to the AOF, can't exit. Free disk space and"
+              + " try again, or discard them with SHUTDOWN NOSAVE.",
+          unwritable);
       fail();
       return;
     }

@@ -168,6 +168,23 @@ class StalledDiskTest {
   }
 
   @Test
+  void shouldNotDisconnectAsIdleAClientWhoseReplyWaitsForTheDisk() throws IOException {
+    InProcessServer server = start("--aof-write-before-reply", "yes");
+    RespClient other = server.client();
+    RespClient writer = closedLater(server.connect());
+    BaseDraft stall = stall();
+    writer.send("SET", "k", "v");
+    awaitStall(other);
+    closedLater(server.connect()).text("CLIENT", "SETNAME", "idle");
+
+    other.text("CONFIG", "SET", "timeout", "1");
+    await().pollInSameThread().until(() -> !other.text("CLIENT", "LIST").contains("name=idle"));
+    stall.close();
+
+    assertThat(RespClient.render(writer.read())).isEqualTo("OK");
+  }
+
+  @Test
   void shouldNotMakeAnybodyWaitForAnAofThatNoStartReads() throws IOException {
     InProcessServer server = start();
     RespClient client = server.client();

@@ -36,6 +36,7 @@ class ServerLifecycleTest {
   private long streamEnd = 100;
   private boolean logComplete = true;
   private boolean baseAwaited;
+  private long unwritableBytes;
   private int ends;
   private final ServerLifecycle lifecycle =
       new ServerLifecycle(
@@ -54,6 +55,11 @@ class ServerLifecycleTest {
     @Override
     public boolean isComplete() {
       return logComplete;
+    }
+
+    @Override
+    public long unwritableBytes() {
+      return unwritableBytes;
     }
 
     @Override
@@ -272,6 +278,26 @@ class ServerLifecycleTest {
     assertThat(ends).isZero();
     assertThat(told).containsExactly(GOES_ON);
     shutdown(FORCED);
+    assertThat(ends).isOne();
+  }
+
+  @Test
+  void shouldNotEndWhileAFullDiskKeepsWritesOutOfTheLog() throws ConfigException {
+    set("appendonly", "yes");
+    unwritableBytes = 1;
+    shutdown(AS_SET);
+    assertThat(ends).isZero();
+    assertThat(told).containsExactly(GOES_ON);
+    unwritableBytes = 0;
+    shutdown(AS_SET);
+    assertThat(ends).isOne();
+  }
+
+  @Test
+  void shouldDiscardUnwritableWritesWhenToldNotToSave() throws ConfigException {
+    set("appendonly", "yes");
+    unwritableBytes = 1;
+    shutdown(new Shutdown(false, false, false));
     assertThat(ends).isOne();
   }
 
