@@ -21,7 +21,7 @@ class MemoryFollowsDataTest {
   private static final String FILLER = "x".repeat(500);
 
   /** Commands in which {@code #} is a number and {@code $} that number with a long text. */
-  private enum Kind {
+  enum Kind {
     KEYS("SET k# $ EX 1000", "DEL k#"),
     KEYS_BY_SLOT("SET k# $", "DEL k#"),
     HASH("HSET k # $", "HDEL k #"),

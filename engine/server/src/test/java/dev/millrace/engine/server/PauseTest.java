@@ -104,7 +104,7 @@ class PauseTest {
     }
   }
 
-  private static String wire(RespClient client, String... command) {
+  private static String wire(RespClient client, Object... command) {
     client.send(command);
     return client.readWire();
   }
