@@ -14,7 +14,6 @@ import dev.millrace.engine.pipeline.Unsupported;
 import dev.millrace.engine.protocol.Request;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +43,7 @@ public final class CommandTrial implements AutoCloseable {
 
   private final Config config;
   private final PluginCommands plugins;
-  private final Map<Command, When> known = new IdentityHashMap<>();
+  private final IdentityHashMap<Command, When> known = new IdentityHashMap<>();
   private @Nullable PastDataset empty;
 
   /** Takes no memory for a dataset until a command has to be tried. */
