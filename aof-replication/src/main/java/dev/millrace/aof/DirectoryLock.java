@@ -65,9 +65,11 @@ public final class DirectoryLock implements AutoCloseable {
     try {
       long started = System.nanoTime();
       boolean told = false;
+      boolean ending = false;
       while (!lock.isTaken()) {
         String[] found = LockFile.read(lock.path).split("\n", -1);
-        boolean ending = found.length > 2 && found[2].equals(ENDING);
+        // An owner deletes the file just before it unlocks it, and is then still ending.
+        ending = found.length > 2 ? found[2].equals(ENDING) : ending;
         long wait = ending ? patience.toNanos() : Math.min(patience.toNanos(), ENDING_UNSAID_NANOS);
         if (System.nanoTime() - started >= wait) {
           throw new DirectoryInUseException(whole, found[0]);

@@ -1,7 +1,6 @@
 package dev.millrace.aof;
 
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,12 +27,11 @@ final class LedgerGeneration implements AutoCloseable {
   // Chronicle maps its file in blocks of this size, and the file grows by as much.
   private static final long BLOCK_BYTES = 1L << 20;
 
-  // Chronicle's two files and the sizes that it first maps. It renames a "precreated" file when it
-  // needs the file for its first record.
+  // Chronicle's two files, and the sizes that it first maps.
   private static final String METADATA = "metadata.cq4t";
   private static final int METADATA_BYTES = 128 << 10;
-  private static final String PRECREATED = "19700101F.cq4.precreated";
-  private static final int PRECREATED_BYTES = (int) (BLOCK_BYTES + BLOCK_BYTES / 4);
+  private static final String RECORDS = "19700101F.cq4";
+  private static final int RECORDS_BYTES = (int) (BLOCK_BYTES + BLOCK_BYTES / 4);
 
   // How long Chronicle waits for a header that another process may be writing: nobody is, so one
   // that is not there is ruined.
@@ -51,6 +49,7 @@ final class LedgerGeneration implements AutoCloseable {
   private final ChronicleQueue queue;
   private final ExcerptAppender appender;
   private final Map<String, Long> sizes = new HashMap<>();
+  private boolean hasRecords;
   private int count;
 
   private LedgerGeneration(Path directory, ChronicleQueue queue) {
@@ -75,7 +74,8 @@ final class LedgerGeneration implements AutoCloseable {
   }
 
   static LedgerGeneration create(Path directory) throws IOException {
-    allocate(directory);
+    Files.createDirectories(directory);
+    allocate(directory, METADATA, METADATA_BYTES);
     try {
       return new LedgerGeneration(directory, builder(directory).build());
     } catch (RuntimeException | Error e) {
@@ -84,26 +84,27 @@ final class LedgerGeneration implements AutoCloseable {
   }
 
   /**
-   * Writes Chronicle's files in full, where it would map sparse ones. A full disk then fails here
-   * with an exception. In a mapped page without a disk block, it ends the JVM with SIGBUS.
+   * Writes a file in full, where Chronicle would map a sparse one. A full disk then fails here with
+   * an exception. In a mapped page without a disk block, it ends the JVM with SIGBUS.
    */
-  private static void allocate(Path directory) throws IOException {
-    Files.createDirectories(directory);
-    try {
-      writeZeros(directory.resolve(PRECREATED), PRECREATED_BYTES);
-      writeZeros(directory.resolve(METADATA), METADATA_BYTES);
-    } catch (IOException e) {
-      LedgerFiles.delete(directory);
-      throw e;
+  private static void allocate(Path directory, String name, int bytes) throws IOException {
+    ByteBuffer zeros = ByteBuffer.allocate(16 << 10);
+    try (SegmentFile file = FileSegmentStore.existing(directory).create(name)) {
+      for (int at = 0; at < bytes; at += zeros.capacity()) {
+        file.write(zeros.clear(), at);
+      }
     }
   }
 
-  private static void writeZeros(Path file, int bytes) throws IOException {
-    byte[] zeros = new byte[16 << 10];
-    try (OutputStream out = Files.newOutputStream(file)) {
-      for (int written = 0; written < bytes; written += zeros.length) {
-        out.write(zeros);
-      }
+  /** Whether a file was allocated, and a crash or a full disk came before Chronicle's header. */
+  private static boolean isBlank(Path directory, String name) throws IOException {
+    FileSegmentStore files = FileSegmentStore.existing(directory);
+    if (!files.exists(name)) {
+      return false;
+    }
+    try (SegmentFile file = files.openToRead(name)) {
+      ByteBuffer header = ByteBuffer.allocate(Integer.BYTES);
+      return !file.readFully(header, 0) || header.getInt(0) == 0;
     }
   }
 
@@ -118,6 +119,9 @@ final class LedgerGeneration implements AutoCloseable {
 
   /** Gives every record that can be read, in order, to {@code into}. */
   static void read(Path directory, Consumer<LedgerRecord> into) throws IOException {
+    if (isBlank(directory, METADATA) || isBlank(directory, RECORDS)) {
+      return;
+    }
     try (ChronicleQueue queue = builder(directory).readOnly(true).build();
         ExcerptTailer tailer = queue.createTailer().toStart()) {
       byte[] bytes = new byte[LedgerCodec.MOST_BYTES];
@@ -149,6 +153,10 @@ final class LedgerGeneration implements AutoCloseable {
 
   void append(LedgerRecord record) throws IOException {
     byte[] encoded = LedgerCodec.encode(record);
+    if (!hasRecords) {
+      allocate(directory, RECORDS, RECORDS_BYTES);
+      hasRecords = true;
+    }
     try {
       appender.writeBytes((BytesOut<?> to) -> to.write(encoded));
       count++;
@@ -169,9 +177,7 @@ final class LedgerGeneration implements AutoCloseable {
       }
     }
     for (String name : FileSegmentStore.existing(directory).list()) {
-      if (!name.equals(PRECREATED)) {
-        sizes.put(name, Files.size(directory.resolve(name)));
-      }
+      sizes.put(name, Files.size(directory.resolve(name)));
     }
   }
 

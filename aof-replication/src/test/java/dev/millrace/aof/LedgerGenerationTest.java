@@ -28,14 +28,20 @@ class LedgerGenerationTest {
   void shouldMapOnlyFilesThatWereWrittenInFullBeforehand() throws IOException {
     LedgerRecord record = new LedgerRecord.Rolled(1, 2);
     try (LedgerGeneration generation = LedgerGeneration.create(directory)) {
-      generation.requireWhole();
-      List<Long> allocated = fileSizes();
       generation.append(record);
-      generation.requireWhole();
-      assertThat(fileSizes()).hasSize(2).containsExactlyInAnyOrderElementsOf(allocated);
+      // Another name would add a file, and a larger mapping would extend one.
+      assertThat(fileSizes()).containsExactlyInAnyOrder(128L << 10, 1280L << 10);
     }
     List<LedgerRecord> read = new ArrayList<>();
     LedgerGeneration.read(directory, read::add);
     assertThat(read).containsExactly(record);
+  }
+
+  @Test
+  void shouldReadNoRecordsWhereACrashFollowedTheAllocation() throws IOException {
+    Files.write(directory.resolve("metadata.cq4t"), new byte[128 << 10]);
+    List<LedgerRecord> read = new ArrayList<>();
+    LedgerGeneration.read(directory, read::add);
+    assertThat(read).isEmpty();
   }
 }
