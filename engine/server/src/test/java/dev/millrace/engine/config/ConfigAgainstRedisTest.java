@@ -31,6 +31,7 @@ class ConfigAgainstRedisTest {
   private static final Set<String> OURS =
       Set.of(
           "aof-segment-size",
+          "aof-write-before-reply",
           "aof-retention-size",
           "aof-retention-time",
           "repl-log-max-gap-percent",

@@ -16,7 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -117,12 +116,8 @@ class RestartTest {
       client.text("BGSAVE");
       await().until(() -> server.infoNumber("persistence", "current_save_keys_processed") > 0);
       client.text("FLUSHALL");
-      // Whatever becomes of the save under way, one of no keys follows.
-      await()
-          .atMost(Duration.ofSeconds(10))
-          .until(() ->
-              server.infoNumber("persistence", "rdb_bgsave_in_progress") == 0
-                  && server.infoNumber("persistence", "rdb_changes_since_last_save") == 0);
+      // Whatever becomes of the save under way, one of no keys follows. INFO does not show it.
+      await().until(() -> Files.size(server.directory().resolve("dump.rdb")) < 1000);
       server.kill();
       server.restart();
       assertThat(server.client().text("DBSIZE")).isEqualTo("0");
