@@ -15,10 +15,26 @@ import org.slf4j.LoggerFactory;
 public final class CurrentLink {
   private static final Logger LOG = LoggerFactory.getLogger(CurrentLink.class);
 
+  /** Keeps the reason why a replica is stuck across a restart. */
+  interface Memory {
+    /** The reason from before this start if it still holds; only the first call returns it. */
+    @Nullable String recall();
+
+    void remember(String reason);
+
+    void forget();
+  }
+
   private @Nullable MasterLink link;
+  private @Nullable Memory memory;
 
   // Outlives the link: reconnecting, or following another master, does not bring the write here.
   private @Nullable UnsupportedCommandException stuckAt;
+
+  /** Before the first link is set. */
+  void rememberIn(Memory kept) {
+    memory = kept;
+  }
 
   /** The link; null while no master is followed. */
   @Nullable MasterLink get() {
@@ -49,18 +65,29 @@ public final class CurrentLink {
               + " promoted automatically until a full sync takes it past that command",
           offset,
           command.getMessage());
+      if (memory != null) {
+        memory.remember(String.valueOf(command.getMessage()));
+      }
     }
     stuckAt = command;
   }
 
   /** The dataset has moved on, was replaced, or is a master's now. */
   void unstuck() {
+    if (stuckAt != null && memory != null) {
+      memory.forget();
+    }
     stuckAt = null;
   }
 
   /** Another one takes its place, or none. */
   void set(@Nullable MasterLink next) {
     link = next;
+    String reason = next == null || memory == null ? null : memory.recall();
+    if (reason != null) {
+      LOG.error("Replication was stuck before this start, and counts as stuck still: {}", reason);
+      stuckAt = new UnsupportedCommandException(reason);
+    }
   }
 
   /** Whether that is still the one. */

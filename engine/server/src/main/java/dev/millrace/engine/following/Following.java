@@ -53,6 +53,7 @@ public final class Following implements AutoCloseable {
   private final RollbackProgress rollbackProgress = new RollbackProgress();
   private final ReplicaRole role;
   private final Failover failover;
+  private final StuckFile stuckFile;
 
   /**
    * A master, until it is made to follow one. The serving dispatcher must be set.
@@ -77,6 +78,11 @@ public final class Following implements AutoCloseable {
     StreamStore store = storage.store();
     Replication replication = masterSide.replication();
     executor = new ExecutorCalls(core.requests());
+    stuckFile = new StuckFile(config.persistence.logDirectory(), store.stream()::offset);
+    if (config.persistence.appendonly.value()) {
+      // Without an AOF, several servers may share the directory.
+      link.rememberIn(stuckFile);
+    }
 
     Client master = dataset.newObeyedClient(clients.nextId());
     clients.master(() -> LinkPeer.of(master, link.get()));
@@ -252,5 +258,6 @@ public final class Following implements AutoCloseable {
     applier.close();
     delay.close();
     trial.close();
+    stuckFile.close();
   }
 }

@@ -85,6 +85,29 @@ class UnsupportedCommandTest {
   }
 
   @Test
+  void l5_aReplicaShouldStayStuckAcrossARestartWithoutItsMasterUntilItIsPromotedByHand() {
+    try (InProcessServer replica = InProcessServer.start()) {
+      int port;
+      try (ScriptedMaster master = sending(GOOD + ";" + IFEQ)) {
+        port = master.port();
+        followUntilStuck(replica, master);
+        replica.stop();
+      }
+      replica.restart();
+      replica.follow(port);
+
+      assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
+      assertThat(replica.infoField("replication", "repl_stuck_reason")).contains("'SET'");
+
+      replica.client().text("REPLICAOF", "NO", "ONE");
+      replica.stop();
+      replica.restart();
+      replica.follow(port);
+      assertThat(replica.info("replication")).doesNotContainKey("repl_stuck");
+    }
+  }
+
+  @Test
   void l5_aDelayedReplicaShouldNotStoreIt() {
     try (ScriptedMaster master = sending(GOOD + ";" + IFEQ);
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", "3600")) {

@@ -8,11 +8,18 @@ import java.util.Map;
  * @param host its master; empty when it was never told
  * @param offset up to where it has applied its master's writes
  * @param isAnnounced whether clients may be told of it
+ * @param isStuck whether it has stopped at a command that it cannot execute
  */
 record Following(
-    String host, int port, boolean isLinkUp, int priority, long offset, boolean isAnnounced) {
+    String host,
+    int port,
+    boolean isLinkUp,
+    int priority,
+    long offset,
+    boolean isAnnounced,
+    boolean isStuck) {
   /** What is taken for true until a replica tells. */
-  static final Following UNKNOWN = new Following("", 0, false, 100, 0, true);
+  static final Following UNKNOWN = new Following("", 0, false, 100, 0, true, false);
 
   /** Reads the fields of INFO; what is missing stays as it was. */
   static Following read(Map<String, String> fields, Following before) {
@@ -22,7 +29,8 @@ record Following(
         fields.getOrDefault("master_link_status", before.isLinkUp ? "up" : "").equals("up"),
         (int) number(fields, "slave_priority", before.priority),
         number(fields, "slave_repl_offset", before.offset),
-        number(fields, "replica_announced", before.isAnnounced ? 1 : 0) != 0);
+        number(fields, "replica_announced", before.isAnnounced ? 1 : 0) != 0,
+        fields.containsKey("repl_stuck"));
   }
 
   private static String host(String text) {

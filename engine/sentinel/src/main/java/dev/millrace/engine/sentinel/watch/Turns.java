@@ -91,7 +91,8 @@ final class Turns {
       replica.turn = Turn.IN_PROGRESS;
       events.tell(Level.NOTICE, "+slave-reconf-inprog", replica);
     }
-    if (replica.turn == Turn.IN_PROGRESS && following.isLinkUp()) {
+    // The link of a stuck replica will not come up, and clients should not wait for that.
+    if (replica.turn == Turn.IN_PROGRESS && (following.isLinkUp() || following.isStuck())) {
       replica.turn = Turn.DONE;
       events.tell(Level.NOTICE, "+slave-reconf-done", replica);
     }

@@ -202,4 +202,18 @@ class SentinelFailoverTest {
     many.pass(2_000);
     assertThat(many.takeEvents("+switch-master")).hasSize(20);
   }
+
+  @Test
+  void shouldNeitherPromoteAStuckReplicaNorWaitForItsLink() {
+    second.more = "repl_stuck:1\r\nslave_priority:0\r\n";
+    second.isLinkUp = false;
+    master.stop();
+    world.pass(3_000);
+    assertThat(first.takeHeard("SLAVEOF")).containsExactly("SLAVEOF NO ONE");
+    first.lead();
+    world.pass(1_000);
+    second.follow(first).isLinkUp = false;
+    world.pass(2_000);
+    assertThat(world.events).contains("+switch-master m 10.0.0.1 6379 10.0.0.2 6379");
+  }
 }
