@@ -15,7 +15,8 @@ import java.util.function.LongSupplier;
 /**
  * Writes the stream from the backlog to the segments, and decides when they are fsynced. The
  * fsyncs, seals, ledger and manifest are the work of a second thread ({@link BackgroundSync}), so a
- * slow fsync delays the durable offset and not the written one.
+ * slow fsync delays the durable offset and not the written one. Under {@code always} the journal
+ * thread does that work itself.
  *
  * <p>Of the ring's events it acts on ROLL and BASE_CUT (a segment begins at the offset),
  * REPLICATION_ID (payload {@link ReplicationHistory}), SYNC_REQUEST (payload {@link
@@ -296,7 +297,9 @@ public final class Journal implements EventHandler<StreamEvent> {
   private void startRequests() throws IOException {
     if (hasRequests) {
       hasRequests = false;
-      if (syncer.endedSegments() > UNSYNCED_SEGMENTS_MAX
+      // Under always nothing unwritten is acknowledged, and a hand-off would delay every reply.
+      if (log.options().fsync() == FsyncPolicy.ALWAYS
+          || syncer.endedSegments() > UNSYNCED_SEGMENTS_MAX
           || syncer.waitingRequests() > WAITING_REQUESTS_MAX) {
         background.complete();
       } else {
