@@ -155,6 +155,7 @@ class EngineArchitectureTest {
                     "MasterLink",
                     "MasterLinkSettings",
                     "ConfiguredLink",
+                    "MasterCheck",
                     "MasterConnection",
                     "MasterHistory",
                     "LinkEnds",

@@ -85,7 +85,7 @@ final class ConsensusCommand implements CommandHandler {
   private void show(ReplyWriter reply, Member member) {
     @Nullable Group group = member.group();
     reply.map(FIELDS);
-    text(reply, "node", node.get().name());
+    text(reply, "node", node.get().nodeName());
     text(reply, "state", member.state().name().toLowerCase(Locale.ROOT));
     reply.bulk("epoch");
     reply.integer(group == null ? 0 : group.epoch());

@@ -11,6 +11,7 @@ import dev.millrace.engine.consensus.member.Member;
 import dev.millrace.engine.consensus.member.NodeIdentity;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.Gatekeeper;
+import dev.millrace.engine.replication.Consensus;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,7 +22,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: executor thread.
  */
-final class ConsensusNode implements Gatekeeper, AutoCloseable {
+final class ConsensusNode implements Consensus, Gatekeeper, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConsensusNode.class);
 
   private static final int TICKS_BETWEEN_LOOKS_AT_CLUSTER = 3;
@@ -46,7 +47,8 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
     files = new BackgroundThread(server.executor());
     file = new NodeIdentityFile(config.persistence.logDirectory());
     seat = new ClusterSeat(server.commands());
-    server.replies().holdUntilAgreed(this::agreed);
+    server.replication().consensus(this);
+    server.replies().holdUntilAgreed(this::commitOffset);
     server.executor().execute(this::begin);
   }
 
@@ -95,7 +97,13 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
     }
   }
 
-  private long agreed() {
+  @Override
+  public boolean isOn() {
+    return true;
+  }
+
+  @Override
+  public long commitOffset() {
     Member present = member;
     long offset = present == null ? Long.MAX_VALUE : present.agreed();
     if (offset >= 0 && offset != shown) {
@@ -105,8 +113,8 @@ final class ConsensusNode implements Gatekeeper, AutoCloseable {
     return offset;
   }
 
-  /** The name by which a leader knows whose acknowledgements these are. Any thread. */
-  String name() {
+  @Override
+  public String nodeName() {
     return name;
   }
 

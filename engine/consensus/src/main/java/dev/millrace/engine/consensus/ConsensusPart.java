@@ -70,11 +70,6 @@ public final class ConsensusPart implements ServerPart {
   }
 
   @Override
-  public String nodeName() {
-    return node == null ? "" : node.name();
-  }
-
-  @Override
   public List<Periodic> jobs() {
     return isOn ? List.of(_ -> node().tick()) : List.of();
   }

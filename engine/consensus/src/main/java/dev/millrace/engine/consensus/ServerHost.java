@@ -128,7 +128,7 @@ final class ServerHost implements Host {
   }
 
   private long told(LinkStatus link) {
-    long nanos = link.toldNanos();
+    long nanos = link.heardNanos();
     return nanos == 0 ? 0 : nanos - startNanos;
   }
 

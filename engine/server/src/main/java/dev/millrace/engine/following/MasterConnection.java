@@ -159,9 +159,14 @@ public final class MasterConnection implements AutoCloseable {
     List<String> lines = new ArrayList<>();
     for (int left = Integer.parseInt(head.substring(1)); left > 0; left--) {
       String line = line();
-      lines.add(line.startsWith("$") ? line() : line.substring(1));
+      lines.add(line.startsWith("$") ? bulk(line) : line.substring(1));
     }
     return lines;
+  }
+
+  /** The string after its header; empty for a null. An empty line here is not a keepalive. */
+  private String bulk(String header) throws IOException {
+    return header.equals("$-1") ? "" : replies.line();
   }
 
   /**

@@ -30,6 +30,7 @@ final class MasterHandshake {
       throw new IOException("the master replied to PING with " + pong);
     }
     open.authenticate(settings.user(), settings.password());
+    settings.masterCheck().verify(open);
     // Old masters do not know REPLCONF; what it says is useful and not needed.
     tell(open, "REPLCONF", "listening-port", Integer.toString(settings.listeningPort()));
     if (!settings.announcedAddress().isEmpty()) {

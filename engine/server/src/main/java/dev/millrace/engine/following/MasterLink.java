@@ -208,8 +208,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   @Override
-  public long toldNanos() {
-    return progress.toldNanos();
+  public long heardNanos() {
+    return heardOf ? lastIoNanos : 0;
   }
 
   /** Notes how far the stream has been applied, for acknowledgements. Executor thread. */
@@ -480,8 +480,6 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private String ask(MasterConnection open, Position position) throws IOException {
     String id = position.id().toString();
     String firstByte = Long.toString(position.offset() + 1);
-    // This tells the master, too, how far we are.
-    progress.telling();
     if (failover) {
       return open.ask("PSYNC", id, firstByte, "FAILOVER");
     }

@@ -42,4 +42,9 @@ public interface MasterLinkSettings {
    * one is waited for, and so tells at once what is on its disk.
    */
   String nodeName();
+
+  /** Verifies the master before each sync. */
+  default MasterCheck masterCheck() {
+    return MasterCheck.NONE;
+  }
 }

@@ -15,7 +15,6 @@ final class ReplicaProgress {
 
   private final BooleanSupplier tellsAll;
   private volatile long appliedOffset;
-  private volatile long toldNanos;
 
   // -1 while no start would find anything there.
   private volatile long durableOffset = -1;
@@ -61,19 +60,8 @@ final class ReplicaProgress {
     awaited = AS_APPLIED;
   }
 
-  /** The master is about to be told; whoever looks after the connection was closed sees that. */
-  void telling() {
-    toldNanos = System.nanoTime();
-  }
-
-  /** When that was last; 0 for never. */
-  long toldNanos() {
-    return toldNanos;
-  }
-
   /** Tells the master. */
   void tell(MasterConnection master) throws IOException {
-    telling();
     String applied = Long.toString(appliedOffset);
     long durable = durableOffset;
     if (durable < 0) {

@@ -7,6 +7,7 @@ import dev.millrace.engine.command.Interception;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.following.MasterCheck;
 import dev.millrace.engine.pipeline.CallObserver;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.Periodic;
@@ -75,11 +76,9 @@ public interface ServerPart {
     return List.of();
   }
 
-  /**
-   * The name by which a master that we follow is to know us; empty for none. After {@link #settle}.
-   */
-  default String nodeName() {
-    return "";
+  /** Verifies a master before this server syncs with it. Any thread, after {@link #settle}. */
+  default MasterCheck masterCheck() {
+    return MasterCheck.NONE;
   }
 
   /** Who is told of each command that ran. */

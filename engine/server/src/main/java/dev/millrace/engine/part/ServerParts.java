@@ -7,6 +7,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.following.MasterCheck;
 import dev.millrace.engine.pipeline.CallObserver;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.Gatekeeper;
@@ -125,15 +126,13 @@ public final class ServerParts implements PluginCommands {
     return every;
   }
 
-  /** The name by which a master is to know this server; empty for none. */
-  public String nodeName() {
-    for (int i = 0; i < all.size(); i++) {
-      String name = all.get(i).nodeName();
-      if (!name.isEmpty()) {
-        return name;
+  /** The checks of all plugins, one after the other. */
+  public MasterCheck masterCheck() {
+    return master -> {
+      for (ServerPart part : all) {
+        part.masterCheck().verify(master);
       }
-    }
-    return "";
+    };
   }
 
   /** The server's own observers of commands, and those of all parts. */

@@ -42,7 +42,7 @@ final class FeederPacing implements Periodic {
       pace.napNanos(IDLE_NAP_NANOS);
     } else {
       // Under consensus, clients wait for the replicas.
-      pace.napNanos(busy && !replication.isAgreedOn() ? BUSY_NAP_NANOS : 0);
+      pace.napNanos(busy && !replication.consensus().isOn() ? BUSY_NAP_NANOS : 0);
     }
   }
 }

@@ -22,6 +22,6 @@ public interface LinkStatus {
   /** When the link was lost, in milliseconds since the epoch; 0 if it was never up. */
   long downSinceMillis();
 
-  /** When the last acknowledgement was sent, by {@code System.nanoTime()}; 0 for never. */
-  long toldNanos();
+  /** When the master last sent any of its stream, by {@code System.nanoTime()}; 0 for never. */
+  long heardNanos();
 }

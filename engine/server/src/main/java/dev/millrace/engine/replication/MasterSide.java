@@ -111,7 +111,7 @@ public final class MasterSide implements AutoCloseable {
 
   /** The replicas that a shutdown waits for. */
   public ReplicasAtEnd replicasAtEnd() {
-    return new ReplicasAtEnd(replication.replicas(), replication::offset);
+    return new ReplicasAtEnd(replication.replicas(), replication::offset, replication::consensus);
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.millrace.engine.replication;
 
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,18 +15,30 @@ public final class ReplicasAtEnd {
 
   private final Replicas replicas;
   private final LongSupplier streamEnd;
+  private final Supplier<Consensus> consensus;
 
   /**
    * Of these.
    *
    * @param streamEnd the offset that they are to acknowledge
    */
-  public ReplicasAtEnd(Replicas replicas, LongSupplier streamEnd) {
+  public ReplicasAtEnd(Replicas replicas, LongSupplier streamEnd, Supplier<Consensus> consensus) {
     this.replicas = replicas;
     this.streamEnd = streamEnd;
+    this.consensus = consensus;
   }
 
-  /** Whether every replica has acknowledged all there is. */
+  /** A shutdown that may wait begins. */
+  public void leave() {
+    consensus.get().leave();
+  }
+
+  /** The shutdown was cancelled. */
+  public void stay() {
+    consensus.get().stay();
+  }
+
+  /** Whether every replica has acknowledged all there is, and no handover is under way. */
   public boolean haveAllCaughtUp() {
     long offset = streamEnd.getAsLong();
     for (Replica replica : replicas.attached()) {
@@ -33,7 +46,7 @@ public final class ReplicasAtEnd {
         return false;
       }
     }
-    return true;
+    return consensus.get().hasLeft();
   }
 
   /** Logs who has and who has not. */

@@ -41,6 +41,7 @@ public final class Replication implements Periodic {
   private final Resyncs resyncs;
 
   private final DatasetPosition position;
+  private volatile Consensus consensus = Consensus.NONE;
   private volatile long agreedOffset = Long.MAX_VALUE;
   private long lastPingMillis;
   private long nextSecondMillis;
@@ -122,9 +123,19 @@ public final class Replication implements Periodic {
     agreedOffset = offset;
   }
 
-  /** Whether clients are told only what several nodes have agreed on. */
-  public boolean isAgreedOn() {
-    return agreedOffset != Long.MAX_VALUE;
+  /** The last {@link Consensus#commitOffset} that was not negative. Any thread. */
+  public long committedOffset() {
+    return agreedOffset;
+  }
+
+  /** The consensus plugin, or {@link Consensus#NONE}. Any thread. */
+  public Consensus consensus() {
+    return consensus;
+  }
+
+  /** Sets the consensus plugin. Only while the server starts. */
+  public void consensus(Consensus plugin) {
+    consensus = plugin;
   }
 
   /** Whether the stream may grow: journal and replicas can follow (L7). */

@@ -32,6 +32,7 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] LISTENING_PORT = word("listening-port");
   private static final byte[] IP_ADDRESS = word("ip-address");
   private static final byte[] NODE_NAME = word("node-name");
+  private static final byte[] CONSENSUS = word("consensus");
   private static final byte[] CAPA = word("capa");
   private static final byte[] PSYNC2 = word("psync2");
   private static final byte[] FAILOVER = word("failover");
@@ -211,6 +212,9 @@ public final class ReplicationCommands implements CommandGroup {
         replica.announcedAddress(call.text(i + 1));
       } else if (call.is(i, NODE_NAME)) {
         replica.nodeName(call.text(i + 1));
+      } else if (call.is(i, CONSENSUS)) {
+        call.reply().simple(replication.consensus().receive(replica, call.text(i + 1)));
+        return;
       } else if (call.is(i, CAPA)) {
         if (call.is(i + 1, PSYNC2)) {
           replica.understandPsync2();

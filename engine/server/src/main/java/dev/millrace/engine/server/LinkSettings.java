@@ -2,35 +2,41 @@ package dev.millrace.engine.server;
 
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.ConfiguredLink;
+import dev.millrace.engine.following.MasterCheck;
+import dev.millrace.engine.replication.Consensus;
 import java.util.function.Supplier;
 
 /** The link to the master that this server follows, which is told where clients connect to. */
 final class LinkSettings extends ConfiguredLink {
   private final Config config;
   private final Entrances entrances;
-  private final Supplier<String> nodeName;
+  private final Supplier<Consensus> consensus;
+  private final MasterCheck masterCheck;
 
-  /**
-   * Asks the configuration each time.
-   *
-   * @param nodeName the name by which masters are to know us
-   */
-  LinkSettings(Config config, Entrances entrances, Supplier<String> nodeName) {
+  /** Asks the configuration each time. */
+  LinkSettings(
+      Config config, Entrances entrances, Supplier<Consensus> consensus, MasterCheck masterCheck) {
     super(config, entrances.tls().layer(config.tls.replication));
     this.config = config;
     this.entrances = entrances;
-    this.nodeName = nodeName;
+    this.consensus = consensus;
+    this.masterCheck = masterCheck;
   }
 
   @Override
   public String nodeName() {
-    return nodeName.get();
+    return consensus.get().nodeName();
+  }
+
+  @Override
+  public MasterCheck masterCheck() {
+    return masterCheck;
   }
 
   @Override
   public long retryMillis() {
-    // Who is silent for as long as the timeout is not waited for any more.
-    return nodeName().isEmpty() ? super.retryMillis() : config.consensus.timeout.value() / 4;
+    // A follower that stays away for consensus-timeout is removed from the in-sync replicas.
+    return consensus.get().isOn() ? config.consensus.timeout.value() / 4 : super.retryMillis();
   }
 
   @Override

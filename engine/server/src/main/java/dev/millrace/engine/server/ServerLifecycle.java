@@ -84,7 +84,11 @@ final class ServerLifecycle implements Lifecycle {
   private void begin(Shutdown how) {
     wanted = how;
     long timeout = config.server.shutdownTimeout.value();
-    if (how.now() || timeout == 0 || replicas.haveAllCaughtUp()) {
+    boolean mayWait = !how.now() && timeout != 0;
+    if (mayWait) {
+      replicas.leave();
+    }
+    if (!mayWait || replicas.haveAllCaughtUp()) {
       finish(how);
       return;
     }
@@ -187,6 +191,7 @@ final class ServerLifecycle implements Lifecycle {
 
   private void giveUp() {
     attempt++;
+    replicas.stay();
     wanted = null;
     waitsForReplicas = false;
     waitsForSave = false;

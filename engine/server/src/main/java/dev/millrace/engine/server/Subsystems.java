@@ -64,7 +64,7 @@ record Subsystems(
             storage,
             master,
             link,
-            new LinkSettings(config, entrances, plugins::nodeName),
+            new LinkSettings(config, entrances, master.replication()::consensus, plugins.masterCheck()),
             plugins,
             new Following.Listeners(clients.tracking(), roleChanged, fatal));
     return new Subsystems(

@@ -11,6 +11,7 @@ import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.persistence.LogAtShutdown;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.AttachedReplicas;
+import dev.millrace.engine.replication.Consensus;
 import dev.millrace.engine.replication.ReplicasAtEnd;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,7 @@ class ServerLifecycleTest {
           fixture.config,
           () -> nowMillis,
           fixture.clients,
-          new ReplicasAtEnd(replicas.all, () -> streamEnd),
+          new ReplicasAtEnd(replicas.all, () -> streamEnd, () -> Consensus.NONE),
           saves,
           new Aof(),
           loading,
