@@ -17,6 +17,15 @@ public interface EncodingLimits {
   /** Members of a set of numbers in one intset. */
   long setMaxIntsetEntries();
 
+  /** Members of any other set in one listpack. */
+  long setMaxListpackEntries();
+
+  /** Bytes of a member in such a set. */
+  long setMaxListpackValue();
+
+  /** Whether encodings are named as in Redis 7.0, which has no listpack for sets and lists. */
+  boolean usesRedis70Names();
+
   /** Members of a sorted set in one listpack. */
   long zsetMaxListpackEntries();
 

@@ -490,7 +490,10 @@ public final class HashType extends PackedOrTable {
 
   @Override
   public String encodingName(long entry) {
-    return isTable(entry) ? "hashtable" : "listpack";
+    if (isTable(entry)) {
+      return "hashtable";
+    }
+    return Entry.hasExpiringFields(entry) && !settings.usesRedis70Names() ? "listpackex" : "listpack";
   }
 
   @Override

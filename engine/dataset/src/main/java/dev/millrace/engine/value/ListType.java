@@ -14,8 +14,7 @@ import java.io.IOException;
 
 /**
  * Lists. A small one is a listpack inside its key's entry ({@link #PACKED}); one that has outgrown
- * it is a {@link Quicklist}, whose state is the entry's inline value ({@link #QUICKLIST}). To the
- * outside both are a "quicklist", as in Redis 7.0.
+ * it is a {@link Quicklist}, whose state is the entry's inline value ({@link #QUICKLIST}). Clients see "listpack" for a list of one node.
  *
  * <p>A list that becomes empty is deleted here: methods that remove return 0 then. Methods that
  * change a list return its entry, which may have moved. Strings passed in must not lie inside the
@@ -457,7 +456,21 @@ public final class ListType implements StoredType {
 
   @Override
   public String encodingName(long entry) {
-    return "quicklist";
+    boolean oneListpack = isPacked(entry) || Quicklist.nodes(Entry.inlineAddress(entry)) == 1;
+    return oneListpack && !settings.usesRedis70Names() && fitsOneNode(entry)
+        ? "listpack"
+        : "quicklist";
+  }
+
+  /** A single element can be larger than a node may be. */
+  private boolean fitsOneNode(long entry) {
+    if (isPacked(entry)) {
+      return true;
+    }
+    background.load(Entry.inlineAddress(entry));
+    background.limits(settings.listMaxListpackSize());
+    long lp = background.onlyListpack();
+    return lp != 0 && background.allows(Listpack.bytes(lp), Listpack.count(lp));
   }
 
   @Override

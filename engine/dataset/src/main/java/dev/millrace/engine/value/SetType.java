@@ -18,7 +18,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * Sets. One of numbers only, up to {@code set-max-intset-entries}, is an intset; another small one
- * is a listpack of its members, which to clients is a hashtable, as it would be in Redis 7.0; a
+ * is a listpack of its members, up to {@code set-max-listpack-entries}; a
  * large one is a dict of {@link MemberItem}s. A set never goes back to a smaller form.
  *
  * <p>A set is never empty: who removes the last member deletes the key. A method that returns an
@@ -31,11 +31,8 @@ public final class SetType extends PackedOrTable {
   static final int LISTPACK = 1;
   static final int TABLE = 2;
 
-  /** The most members of a listpack. */
-  static final int LISTPACK_MEMBERS = 128;
-
-  /** The longest member of a listpack. */
-  static final int LISTPACK_MEMBER_BYTES = 64;
+  /** The most bytes that a listpack adds to a member. */
+  private static final int MEMBER_OVERHEAD_BYTES = 16;
 
   private static final long INTSET_MEMBERS_MAX = 1 << 27;
 
@@ -269,8 +266,8 @@ public final class SetType extends PackedOrTable {
       if (!changed) {
         return current;
       }
-      if (length <= LISTPACK_MEMBER_BYTES && Listpack.count(lp) < LISTPACK_MEMBERS) {
-        int bytes = Listpack.bytes(lp);
+      int bytes = Listpack.bytes(lp);
+      if (fitsListpack(Listpack.count(lp) + 1L, length, bytes + (long) length)) {
         int growth = Listpack.encodedBytes(address, length);
         current = packed.reserve(database, current, hash, bytes, bytes + growth);
         lp = Packed.address(current);
@@ -284,6 +281,12 @@ public final class SetType extends PackedOrTable {
     changed = addTo(table, address, length);
     table.store(current);
     return current;
+  }
+
+  private boolean fitsListpack(long members, int longestMember, long bytes) {
+    return members <= settings.setMaxListpackEntries()
+        && longestMember <= settings.setMaxListpackValue()
+        && bytes + members * MEMBER_OVERHEAD_BYTES <= Packed.LISTPACK_BYTES_MAX;
   }
 
   private boolean addTo(ItemTable to, long address, int length) {
@@ -308,7 +311,7 @@ public final class SetType extends PackedOrTable {
     set = Packed.address(grown);
     Intset.add(set, place, number);
     return Intset.count(set) > numbersMax()
-        ? convertIntset(database, grown, hash, Decimal.MAX_LENGTH)
+        ? convertIntset(database, grown, hash, 0)
         : grown;
   }
 
@@ -410,7 +413,7 @@ public final class SetType extends PackedOrTable {
     long entry;
     if (from.wasNumbersOnly(numbersMax())) {
       entry = create(database, keyAddress, keyLength, hash, true, Database.NO_EXPIRY);
-    } else if (from.size() <= LISTPACK_MEMBERS && from.longest() <= LISTPACK_MEMBER_BYTES) {
+    } else if (fitsListpack(from.size(), from.longest(), from.size() * from.longest())) {
       entry = create(database, keyAddress, keyLength, hash, false, Database.NO_EXPIRY);
     } else {
       entry =
@@ -441,7 +444,12 @@ public final class SetType extends PackedOrTable {
   private long convertIntset(Database database, long entry, long hash, int memberLength) {
     long set = Packed.address(entry);
     int count = Intset.count(set);
-    if (count >= LISTPACK_MEMBERS || memberLength > LISTPACK_MEMBER_BYTES) {
+    int longest = memberLength;
+    if (count > 0) {
+      longest = Math.max(longest, Decimal.length(Intset.get(set, 0)));
+      longest = Math.max(longest, Decimal.length(Intset.get(set, count - 1)));
+    }
+    if (!fitsListpack(count + 1L, longest, (count + 1L) * longest)) {
       return convertToTable(database, entry, hash);
     }
     database.aboutToChange(hash);
@@ -456,8 +464,8 @@ public final class SetType extends PackedOrTable {
     }
     boolean outside = Entry.isExternal(entry);
     database.encode(entry, hash, LISTPACK, false);
-    long converted = database.resizeInline(entry, hash, bytes);
-    Memory.copy(lp, Entry.inlineAddress(converted), bytes);
+    long converted = packed.reserve(database, entry, hash, 0, bytes);
+    Memory.copy(lp, Packed.address(converted), bytes);
     memory.free(lp);
     if (outside) {
       memory.free(set);
@@ -498,7 +506,7 @@ public final class SetType extends PackedOrTable {
             Intset.bytes(set),
             expireAt);
     return Intset.count(set) > numbersMax()
-        ? convertIntset(database, entry, hash, Decimal.MAX_LENGTH)
+        ? convertIntset(database, entry, hash, 0)
         : entry;
   }
 
@@ -517,7 +525,11 @@ public final class SetType extends PackedOrTable {
 
   @Override
   public String encodingName(long entry) {
-    return Entry.encoding(entry) == INTSET ? "intset" : "hashtable";
+    return switch (Entry.encoding(entry)) {
+      case INTSET -> "intset";
+      case LISTPACK -> settings.usesRedis70Names() ? "hashtable" : "listpack";
+      default -> "hashtable";
+    };
   }
 
   @Override

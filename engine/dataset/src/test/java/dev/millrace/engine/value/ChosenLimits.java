@@ -6,6 +6,8 @@ final class ChosenLimits implements EncodingLimits {
   long hashMaxListpackValue = 64;
   long listMaxListpackSize = -2;
   long setMaxIntsetEntries = 512;
+  long setMaxListpackEntries = 128;
+  long setMaxListpackValue = 64;
   long zsetMaxListpackEntries = 128;
   long zsetMaxListpackValue = 64;
   long streamNodeMaxBytes = 4096;
@@ -24,6 +26,21 @@ final class ChosenLimits implements EncodingLimits {
   @Override
   public long listMaxListpackSize() {
     return listMaxListpackSize;
+  }
+
+  @Override
+  public long setMaxListpackEntries() {
+    return setMaxListpackEntries;
+  }
+
+  @Override
+  public long setMaxListpackValue() {
+    return setMaxListpackValue;
+  }
+
+  @Override
+  public boolean usesRedis70Names() {
+    return true;
   }
 
   @Override

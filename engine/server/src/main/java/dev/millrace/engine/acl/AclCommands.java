@@ -121,7 +121,7 @@ public final class AclCommands implements CommandGroup {
       throw new CommandError("ERR Unknown category '" + call.text(2) + "'");
     }
     List<String> found = new ArrayList<>();
-    for (Command command : access.commands().all()) {
+    for (Command command : access.commands().shown()) {
       if (command.categories().contains(category)) {
         found.add(command.fullName());
       }

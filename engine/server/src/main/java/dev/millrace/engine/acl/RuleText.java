@@ -90,7 +90,7 @@ final class RuleText {
       told.setCategory(best, additive, commands.all());
       left.setCategory(best, !additive, commands.all());
     }
-    for (Command command : commands.all()) {
+    for (Command command : commands.shown()) {
       tellException(command, wanted, told, text);
       for (Command child : command.subcommands().values()) {
         tellException(child, wanted, told, text);

@@ -1,5 +1,6 @@
 package dev.millrace.engine.command;
 
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.Watches;
@@ -19,6 +20,7 @@ public final class Call {
   private final Watches watches;
   private final KeyWaiters waiters;
   private final Effects effects;
+  private final RedisVersion version;
 
   private @Nullable KeyEventListener keyEvents;
   private TrackedKeys tracked = TrackedKeys.NONE;
@@ -43,7 +45,9 @@ public final class Call {
       KeyWaiters waiters,
       Effects effects,
       Client internal,
-      Command none) {
+      Command none,
+      RedisVersion version) {
+    this.version = version;
     this.keyspace = keyspace;
     this.watches = watches;
     this.waiters = waiters;
@@ -95,6 +99,18 @@ public final class Call {
         effects.verbatim(client.database(), request);
       }
     }
+  }
+
+  /** Whether replies are those of Redis 7.0, byte for byte ({@code redis-version 7.0}). */
+  public boolean repliesAsRedis70() {
+    return version.isRedis70();
+  }
+
+  /**
+   * Whether options that Redis 7.0 refuses are accepted. From a master or an AOF they always are.
+   */
+  public boolean acceptsLaterOptions() {
+    return !version.isRedis70() || client.isMasterOrInternal();
   }
 
   public Client client() {

@@ -397,6 +397,10 @@ public final class Command implements KnownCommand {
       this.name = name;
     }
 
+    String name() {
+      return name;
+    }
+
     public Builder arity(int count) {
       this.arity = count;
       return this;

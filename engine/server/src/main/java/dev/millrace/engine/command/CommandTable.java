@@ -1,5 +1,8 @@
 package dev.millrace.engine.command;
 
+import java.util.HashSet;
+import java.util.Set;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.memory.Memory;
@@ -22,7 +25,9 @@ public final class CommandTable implements CommandLookup {
 
   private final Map<String, Command> byName = new LinkedHashMap<>();
   private final TypedNames typed = new TypedNames(this);
+  private final Set<Command> unshown = new HashSet<>();
   private Mode mode = Mode.STANDALONE;
+  private RedisVersion version = RedisVersion.DEFAULT;
   private KeyHashing hashing = KeyHashing.PLAIN;
   private Interception interception = Interception.NONE;
   private int nextNumber;
@@ -37,6 +42,17 @@ public final class CommandTable implements CommandLookup {
   /** What the server is there for. */
   public Mode mode() {
     return mode;
+  }
+
+  /** Sets the version that the server reports, before anything is declared. */
+  public CommandTable reporting(RedisVersion reported) {
+    version = reported;
+    return this;
+  }
+
+  /** The version that the server reports; some declarations depend on it. */
+  public RedisVersion version() {
+    return version;
   }
 
   /** Says how the keyspace hashes keys, before anybody looks a command up. */
@@ -71,6 +87,19 @@ public final class CommandTable implements CommandLookup {
       byName.values().forEach(this::place);
     } else {
       place(command);
+    }
+  }
+
+  /**
+   * Declares a command that Redis 7.0 lacks. With {@code redis-version 7.0} clients and scripts do
+   * not see it, but it is still applied when a master or an AOF has it.
+   */
+  public void addLater(Command.Builder declaration) {
+    add(declaration);
+    Command command = byName.get(declaration.name());
+    if (command != null && version.isRedis70()) {
+      unshown.add(command);
+      typed.rename(command.name(), "");
     }
   }
 
@@ -143,9 +172,10 @@ public final class CommandTable implements CommandLookup {
 
   /** Those that COMMAND tells of. */
   public Collection<Command> shown() {
-    return mode.keepsData()
-        ? all()
-        : all().stream().filter(command -> !command.has(Trait.UNSHOWN_BY_SENTINEL)).toList();
+    return all().stream()
+        .filter(command -> mode.keepsData() || !command.has(Trait.UNSHOWN_BY_SENTINEL))
+        .filter(command -> !unshown.contains(command))
+        .toList();
   }
 
   /** Every command, in order of declaration. */

@@ -72,7 +72,7 @@ public final class Config {
     persistence = new PersistenceSettings(declare);
     replication = new ReplicationSettings(declare);
     memory = new MemorySettings(declare);
-    encodings = new EncodingSettings(declare);
+    encodings = new EncodingSettings(declare, server.redisVersion);
     tls = new TlsSettings(declare);
     cluster = new ClusterSettings(declare);
     consensus = new ConsensusSettings(declare);

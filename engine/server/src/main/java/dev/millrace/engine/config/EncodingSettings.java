@@ -13,6 +13,8 @@ public final class EncodingSettings implements EncodingLimits {
   public final NumberDirective listMaxListpackSize;
   public final NumberDirective listCompressDepth;
   public final NumberDirective setMaxIntsetEntries;
+  public final NumberDirective setMaxListpackEntries;
+  public final NumberDirective setMaxListpackValue;
   public final NumberDirective zsetMaxListpackEntries;
   public final NumberDirective zsetMaxListpackValue;
   public final NumberDirective hllSparseMaxBytes;
@@ -20,7 +22,10 @@ public final class EncodingSettings implements EncodingLimits {
   public final NumberDirective streamNodeMaxEntries;
   public final BooleanDirective activerehashing;
 
-  EncodingSettings(Declarations declare) {
+  private final ChoiceDirective<RedisVersion> version;
+
+  EncodingSettings(Declarations declare, ChoiceDirective<RedisVersion> version) {
+    this.version = version;
     hashMaxListpackEntries =
         declare.integer("hash-max-listpack-entries|hash-max-ziplist-entries", 512, 0, LONG_MAX);
     hashMaxListpackValue =
@@ -29,6 +34,8 @@ public final class EncodingSettings implements EncodingLimits {
         declare.integer("list-max-listpack-size|list-max-ziplist-size", -2, INT_MIN, INT_MAX);
     listCompressDepth = declare.integer("list-compress-depth", 0, 0, INT_MAX);
     setMaxIntsetEntries = declare.integer("set-max-intset-entries", 512, 0, LONG_MAX);
+    setMaxListpackEntries = declare.integer("set-max-listpack-entries", 128, 0, LONG_MAX);
+    setMaxListpackValue = declare.memory("set-max-listpack-value", 64, 0, LONG_MAX);
     zsetMaxListpackEntries =
         declare.integer("zset-max-listpack-entries|zset-max-ziplist-entries", 128, 0, LONG_MAX);
     zsetMaxListpackValue =
@@ -57,6 +64,21 @@ public final class EncodingSettings implements EncodingLimits {
   @Override
   public long setMaxIntsetEntries() {
     return setMaxIntsetEntries.value();
+  }
+
+  @Override
+  public long setMaxListpackEntries() {
+    return setMaxListpackEntries.value();
+  }
+
+  @Override
+  public long setMaxListpackValue() {
+    return setMaxListpackValue.value();
+  }
+
+  @Override
+  public boolean usesRedis70Names() {
+    return version.value().isRedis70();
   }
 
   @Override

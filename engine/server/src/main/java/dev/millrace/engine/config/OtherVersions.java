@@ -75,7 +75,7 @@ final class OtherVersions {
               max-new-tls-connections-per-cycle min-io-threads-avoid-copy-reply
               min-string-size-avoid-copy-reply min-string-size-avoid-copy-reply-threaded mptcp
               prefetch-batch-max-size rdb-version-check rdma-bind rdma-completion-vector rdma-port
-              rdma-rx-size repl-mptcp req-res-logfile set-max-listpack-entries set-max-listpack-value
+              rdma-rx-size repl-mptcp req-res-logfile
               slot-migration-max-failover-repl-bytes slowlog-entry-max-argc
               slowlog-entry-max-string-len stream-idmp-duration stream-idmp-maxsize
               tls-auto-reload-interval unixsocketgroup vset-force-single-threaded-execution

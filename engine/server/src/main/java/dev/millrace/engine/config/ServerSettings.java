@@ -63,6 +63,7 @@ public final class ServerSettings {
     RESETCHANNELS
   }
 
+  public final ChoiceDirective<RedisVersion> redisVersion;
   public final NumberDirective databases;
   public final TextDirective requirepass;
   public final TextDirective aclfile;
@@ -110,6 +111,7 @@ public final class ServerSettings {
   public final BooleanDirective luaEnableDeprecatedApi;
 
   ServerSettings(Declarations declare) {
+    redisVersion = declare.choice("redis-version", RedisVersion.DEFAULT, IMMUTABLE);
     databases = declare.integer("databases", 16, 1, INT_MAX, IMMUTABLE);
     requirepass = declare.text("requirepass", "", SENSITIVE);
     aclfile = declare.text("aclfile", "", IMMUTABLE);

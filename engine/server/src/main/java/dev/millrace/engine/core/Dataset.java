@@ -1,5 +1,7 @@
 package dev.millrace.engine.core;
 
+import dev.millrace.engine.protocol.DoubleFormat;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
@@ -43,7 +45,7 @@ public final class Dataset implements AutoCloseable {
   public final Watches watches;
   public final KeyWaiters waiters;
   public final Effects effects = new Effects();
-  public final ReplyPool replies = new ReplyPool();
+  public final ReplyPool replies;
   public final DumpPayload payload = new DumpPayload();
 
   /** Runs commands on this dataset. */
@@ -70,6 +72,8 @@ public final class Dataset implements AutoCloseable {
   public final ValueTypes types;
 
   public Dataset(Config config, Clients clients) {
+    RedisVersion version = config.server.redisVersion.value();
+    replies = new ReplyPool(version.isRedis70() ? DoubleFormat.SEVENTEEN_DIGITS : DoubleFormat.SHORTEST);
     keyspace = newKeyspace(config, memory, KeyspaceClock.of(clock));
     types = new ValueTypes(memory, config.encodings, keyspace);
     watches = new Watches(keyspace, clientMemory);
@@ -77,7 +81,7 @@ public final class Dataset implements AutoCloseable {
     internal = newObeyedClient(0);
     asking = newObeyedClient(0);
     Command none = Command.named("none").arity(1).handledBy(each -> {}).build();
-    call = new Call(keyspace, watches, waiters, effects, internal, none);
+    call = new Call(keyspace, watches, waiters, effects, internal, none, version);
     DeletionPropagation.tell(keyspace, types.hashes(), effects, call);
   }
 

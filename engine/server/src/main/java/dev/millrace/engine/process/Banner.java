@@ -34,7 +34,7 @@ final class Banner {
           """
               .formatted(
                   Release.PRODUCT,
-                  Release.REDIS,
+                  config.server.redisVersion.value().text(),
                   config.mode().word(),
                   port,
                   ProcessHandle.current().pid()));

@@ -25,7 +25,22 @@ public final class ReplyPool implements AutoCloseable {
   private final Shelf small = new Shelf(SMALL_KEPT);
   private final Shelf large = new Shelf(LARGE_KEPT);
   private final AtomicInteger mapped = new AtomicInteger();
+  private final DoubleFormat doubles;
   private volatile boolean closed;
+
+  /** A pool whose writers format doubles as Redis 7.0 does. */
+  public ReplyPool() {
+    this(DoubleFormat.SEVENTEEN_DIGITS);
+  }
+
+  public ReplyPool(DoubleFormat doubles) {
+    this.doubles = doubles;
+  }
+
+  /** How every writer on this pool formats doubles. */
+  public DoubleFormat doubles() {
+    return doubles;
+  }
 
   /** Buffers that exist, in use or free. Any thread. */
   public int mapped() {

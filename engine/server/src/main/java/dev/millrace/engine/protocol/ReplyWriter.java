@@ -27,6 +27,7 @@ public final class ReplyWriter extends ReplyChain {
   /** Room for a number of 64 bits with a sign and a point. */
   private static final int FIXED_BYTES = 48;
 
+  private final DoubleFormat doubles;
   private int protocol = 2;
   private long errors;
   private String lastError = "";
@@ -34,6 +35,7 @@ public final class ReplyWriter extends ReplyChain {
 
   public ReplyWriter(ReplyPool pool, ReplySink sink) {
     super(pool, sink);
+    this.doubles = pool.doubles();
   }
 
   private static byte[] ascii(String s) {
@@ -171,22 +173,22 @@ public final class ReplyWriter extends ReplyChain {
     header((byte) '|', entries);
   }
 
-  /** A double with 17 significant digits as Redis 7.0 prints it; in RESP2 a bulk string. */
+  /** A double in the server's {@link DoubleFormat}; in RESP2 a bulk string. */
   public void doubleValue(double value) {
     if (protocol == 2) {
       bulkDouble(value);
       return;
     }
-    room(HEADER_BYTES + RealText.MAX_LENGTH);
+    room(HEADER_BYTES + DoubleFormat.MAX_LENGTH);
     put((byte) ',');
-    at += RealText.write(value, at);
+    at += doubles.write(value, at);
     crlf();
   }
 
   /** The text of a double as a bulk string, in either protocol. */
   public void bulkDouble(double value) {
-    room(HEADER_BYTES + RealText.MAX_LENGTH);
-    bulkWritten(RealText.write(value, at + 5));
+    room(HEADER_BYTES + DoubleFormat.MAX_LENGTH);
+    bulkWritten(doubles.write(value, at + 5));
   }
 
   /** A double with so many digits behind the point, at most 19, as a bulk string. */
@@ -198,9 +200,13 @@ public final class ReplyWriter extends ReplyChain {
 
   /**
    * A double with up to so many digits behind the point, zeros at the end left out; in RESP2 a bulk
-   * string.
+   * string. Where doubles have their shortest text, that is written instead.
    */
   public void shortDouble(double value, int decimals) {
+    if (doubles == DoubleFormat.SHORTEST) {
+      doubleValue(value);
+      return;
+    }
     room(HEADER_BYTES + FIXED_BYTES);
     if (protocol == 2) {
       bulkWritten(RealText.writeFixed(value, decimals, true, at + 5));

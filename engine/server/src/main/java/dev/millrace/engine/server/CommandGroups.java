@@ -92,7 +92,7 @@ final class CommandGroups {
     return table ->
         table.addAll(
             new ConnectionCommands(
-                access, Release.REDIS, config.mode(), () -> role.link() != null, services::forget),
+                access, config.server.redisVersion.value().text(), config.mode(), () -> role.link() != null, services::forget),
             new ClientCommands(
                 core.clients(),
                 new TrackingCommands(services.tracking(), core.clients()),
@@ -114,7 +114,7 @@ final class CommandGroups {
         table.addAll(
             configuration,
             new CommandCommands(table),
-            new ServerCommands(ClientServices::microsNow, Release.REDIS),
+            new ServerCommands(ClientServices::microsNow, config.server.redisVersion.value().text()),
             membership == null ? new ClusterCommands() : new ClusterCommands(membership::handler),
             new ModuleCommands(config),
             new PersistenceCommands(server.storage().persistence(), lifecycle, core.clients()),

@@ -1,5 +1,6 @@
 package dev.millrace.engine.server;
 
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.LogDamagedException;
 import dev.millrace.engine.config.Config;
@@ -61,7 +62,7 @@ public final class MillraceServer {
     try {
       switch (parsed.action()) {
         case VERSION -> {
-          System.out.println(Release.PRODUCT + " (Redis " + Release.REDIS + " protocol)");
+          System.out.println(Release.PRODUCT + " (Redis " + RedisVersion.DEFAULT.text() + " protocol)");
           return 0;
         }
         case HELP -> {

@@ -1,5 +1,6 @@
 package dev.millrace.engine.server;
 
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.ServerStatus;
 import dev.millrace.engine.config.Release;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServerFacts implements ServerStatus {
   private final String runId = ReplicationId.random(new SplittableRandom()).toString();
+  private final RedisVersion version;
   private final long startedMillis;
   private final Supervision supervision;
   private final Entrances entrances;
@@ -29,6 +31,7 @@ final class ServerFacts implements ServerStatus {
   private final @Nullable Membership membership;
 
   ServerFacts(
+      RedisVersion version,
       long startedMillis,
       Supervision supervision,
       Entrances entrances,
@@ -36,6 +39,7 @@ final class ServerFacts implements ServerStatus {
       Snapshots snapshots,
       ServerLifecycle lifecycle,
       @Nullable Membership membership) {
+    this.version = version;
     this.startedMillis = startedMillis;
     this.supervision = supervision;
     this.entrances = entrances;
@@ -49,7 +53,7 @@ final class ServerFacts implements ServerStatus {
 
   @Override
   public String redisVersion() {
-    return Release.REDIS;
+    return version.text();
   }
 
   @Override

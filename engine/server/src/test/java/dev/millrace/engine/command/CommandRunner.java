@@ -1,5 +1,7 @@
 package dev.millrace.engine.command;
 
+import dev.millrace.engine.protocol.DoubleFormat;
+import dev.millrace.engine.config.RedisVersion;
 import com.sun.management.ThreadMXBean;
 import dev.millrace.engine.command.bitmap.BitmapCommands;
 import dev.millrace.engine.command.generic.GenericCommands;
@@ -72,7 +74,7 @@ public final class CommandRunner implements AutoCloseable {
 
   private final CommandTable table = new CommandTable();
   private final SlabAllocator memory = new SlabAllocator();
-  private final ReplyPool pool = new ReplyPool();
+  private final ReplyPool pool;
   private final Config config = new Config();
   private final Keyspace keyspace;
   private final ValueTypes types;
@@ -109,6 +111,18 @@ public final class CommandRunner implements AutoCloseable {
 
   /** The same with keys that are hashed so: by slots as in a cluster, or not. */
   public CommandRunner(KeyHashing hashing, long seed, ServerPart... others) {
+    this(RedisVersion.V7_0, hashing, seed, others);
+  }
+
+  /** A server that reports this version; the other constructors give 7.0, as Debian's Redis is. */
+  public CommandRunner(RedisVersion version, long seed, ServerPart... others) {
+    this(version, KeyHashing.PLAIN, seed, others);
+  }
+
+  private CommandRunner(RedisVersion version, KeyHashing hashing, long seed, ServerPart... others) {
+    config.server.redisVersion.value(version);
+    table.reporting(version);
+    pool = new ReplyPool(version.isRedis70() ? DoubleFormat.SEVENTEEN_DIGITS : DoubleFormat.SHORTEST);
     KeyspaceClock clock =
         new KeyspaceClock() {
           @Override
@@ -128,7 +142,7 @@ public final class CommandRunner implements AutoCloseable {
     watches = new Watches(keyspace, memory);
     Session internal = new Session(0);
     waiters = new KeyWaiters(keyspace, memory, new Clients());
-    call = new Call(keyspace, watches, waiters, effects, internal.client, nothing());
+    call = new Call(keyspace, watches, waiters, effects, internal.client, nothing(), version);
     DeletionPropagation.tell(keyspace, types.hashes(), effects, call);
     dispatcher =
         new Dispatcher(call, effects, this::record, new Statistics(), List.of(), List.of());

@@ -46,6 +46,9 @@ class ConfigAgainstRedisTest {
           "consensus-group",
           "consensus-timeout",
           "consensus-stale-reads",
+          "redis-version",
+          "set-max-listpack-entries",
+          "set-max-listpack-value",
           "io-poll-time",
           "io-transport");
 

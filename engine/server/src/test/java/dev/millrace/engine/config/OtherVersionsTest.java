@@ -29,8 +29,8 @@ class OtherVersionsTest {
 
     assertThat(config.remarks())
         .containsExactly(
-            "Ignoring directives that have no effect in Millrace: locale-collate, set-max-listpack-entries,"
-                + " set-max-listpack-value, hide-user-data-from-log,"
+            "Ignoring directives that have no effect in Millrace: locale-collate,"
+                + " hide-user-data-from-log,"
                 + " commandlog-request-larger-than");
     assertThat(config.replication.replRdbChannel.value()).isFalse();
     assertThat(config.server.slowlogLogSlowerThan.value()).isEqualTo(77);

@@ -30,6 +30,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the test's thread.
  */
 public final class InProcessServer implements Peer, AutoCloseable {
+  /**
+   * Test servers reply as Debian's Redis does, which most tests compare them with. A test of later
+   * behaviour passes its own {@code --redis-version}.
+   */
+  static final List<String> AS_DEBIAN_REDIS = List.of("--redis-version", "7.0");
+
   private final Path directory;
   private final boolean ownsDirectory;
   private final Supplier<ServerParts> parts;
@@ -127,6 +133,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
     List<String> all = new ArrayList<>(List.of("--bind", "127.0.0.1"));
     all.addAll(List.of("--port", Integer.toString(port)));
     all.addAll(List.of("--dir", directory.toString(), "--enable-debug-command", "yes"));
+    all.addAll(AS_DEBIAN_REDIS);
     all.addAll(List.of(arguments));
     Config config = new Config(Mode.STANDALONE, parts::declare);
     try {

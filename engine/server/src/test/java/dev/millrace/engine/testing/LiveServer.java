@@ -139,6 +139,7 @@ public final class LiveServer extends ProcessPeer {
     command.addAll(program(jvmFlags));
     command.addAll(List.of("--port", Integer.toString(port()), "--bind", "127.0.0.1"));
     command.addAll(List.of("--dir", directory().toString(), "--enable-debug-command", "yes"));
+    command.addAll(InProcessServer.AS_DEBIAN_REDIS);
     command.addAll(arguments);
     command.addAll(argumentsOfThisStart);
     launch(command);

@@ -20,8 +20,6 @@ import org.slf4j.LoggerFactory;
  */
 final class RedisModule {
   private static final Logger LOG = LoggerFactory.getLogger("script");
-  private static final String VERSION = "7.0.15";
-  private static final int VERSION_NUMBER = (7 << 16) | 15;
   private static final int LOG_WARNING = 3;
   private static final int LOG_CHARS_MAX = 1 << 20;
   private static final int REPLICATE_ALL = 3;
@@ -65,15 +63,15 @@ final class RedisModule {
     return common().function("register_function", register);
   }
 
-  private static LuaModule common() {
+  private LuaModule common() {
     return new LuaModule("redis")
         .function("log", RedisModule::log)
         .number("LOG_DEBUG", 0)
         .number("LOG_VERBOSE", 1)
         .number("LOG_NOTICE", 2)
         .number("LOG_WARNING", LOG_WARNING)
-        .text("REDIS_VERSION", VERSION)
-        .number("REDIS_VERSION_NUM", VERSION_NUMBER);
+        .text("REDIS_VERSION", calls.version().text())
+        .number("REDIS_VERSION_NUM", calls.version().number());
   }
 
   private static int yes(long lua) {

@@ -1,5 +1,7 @@
 package dev.millrace.engine.command.script;
 
+import dev.millrace.engine.protocol.DoubleFormat;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
@@ -54,15 +56,22 @@ final class ScriptCalls implements AutoCloseable {
   private final Request request = new Request();
   private final LuaReplies replies = new LuaReplies();
   private final Region length = new Region(Long.BYTES);
+  private final RedisVersion version;
   private int callsMade;
   private boolean unrestricted;
   private @Nullable ScriptRunner runner;
   private @Nullable ScriptRun run;
 
-  ScriptCalls(CommandLookup commands, ReplyPool pool) {
+  ScriptCalls(CommandLookup commands, ReplyPool pool, RedisVersion version) {
+    this.version = version;
     this.commands = commands;
     this.client = new Client(0, null, new ReplyWriter(pool, new DroppedReplies()), 0);
     client.authenticate(true);
+  }
+
+  /** The version that the server reports. */
+  RedisVersion version() {
+    return version;
   }
 
   /** A script begins, in the database of its caller. */
@@ -186,7 +195,7 @@ final class ScriptCalls implements AutoCloseable {
     LuaApi.setTop(lua, 0);
   }
 
-  private static byte[] digits(double value) {
+  private byte[] digits(double value) {
     String text;
     if (value == Math.rint(value) && Math.abs(value) < 1e17 && (value != 0 || 1 / value > 0)) {
       text = Long.toString((long) value);
@@ -195,7 +204,7 @@ final class ScriptCalls implements AutoCloseable {
     } else if (Double.isInfinite(value)) {
       text = value > 0 ? "inf" : "-inf";
     } else {
-      text = DoubleText.percent17g(value);
+      text = version.isRedis70() ? DoubleText.percent17g(value) : DoubleText.shortest(value);
     }
     return text.getBytes(StandardCharsets.US_ASCII);
   }

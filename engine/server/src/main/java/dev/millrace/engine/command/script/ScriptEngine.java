@@ -66,7 +66,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
       Supplier<ScriptRunner> runner,
       LongSupplier busyMillis,
       Supplier<List<Path>> folders) {
-    this.calls = new ScriptCalls(commands.typed(), replies);
+    this.calls = new ScriptCalls(commands.typed(), replies, commands.version());
     this.runner = runner;
     this.busyMillis = busyMillis;
     this.folders = folders;

@@ -1,0 +1,175 @@
+package dev.millrace.engine.memory;
+
+import java.math.BigInteger;
+
+/**
+ * Doubles as short text that reads back as the same double ({@code 0.1}), as Redis 7.2 and later
+ * write them. Allocates nothing. Stateless; any thread.
+ *
+ * <p>The digits come from Loitsch's Grisu2, as in Redis. For about one double in a thousand it
+ * yields one digit more than necessary, so {@link Double#toString} would not give the same replies.
+ */
+public final class ShortRealText {
+  /** The longest text: a minus, 18 digits and seven zeros. */
+  public static final int MAX_LENGTH = 26;
+
+  private static final long HIDDEN_BIT = 1L << 52;
+  private static final double WHOLE_MAX = 0x1p62;
+  private static final double LOG10_OF_2 = 0.30102999566398114;
+
+  // Every eighth power of ten, as a 64-bit significand and a binary exponent.
+  private static final int FIRST_POWER = -348;
+  private static final int POWER_STEP = 8;
+  private static final int POWER_COUNT = 87;
+  private static final long[] SIGNIFICANDS = new long[POWER_COUNT];
+  private static final int[] EXPONENTS = new int[POWER_COUNT];
+
+  // After scaling, the whole part fits 32 bits and the fraction can be multiplied by ten.
+  private static final int SCALED_EXPONENT_MIN = -60;
+  private static final int SCALED_EXPONENT_MAX = -32;
+
+  private static final long[] TENS = {
+    1, 10, 100, 1_000, 10_000, 100_000, 1_000_000, 10_000_000, 100_000_000, 1_000_000_000
+  };
+
+  static {
+    for (int i = 0; i < POWER_COUNT; i++) {
+      int power = FIRST_POWER + i * POWER_STEP;
+      BigInteger ten = BigInteger.TEN.pow(Math.abs(power));
+      int scale = power < 0 ? ten.bitLength() + 2 * Long.SIZE : 0;
+      BigInteger value = power < 0 ? BigInteger.ONE.shiftLeft(scale).divide(ten) : ten;
+      int excess = value.bitLength() - Long.SIZE;
+      SIGNIFICANDS[i] = value.shiftRight(excess - 1).add(BigInteger.ONE).shiftRight(1).longValue();
+      EXPONENTS[i] = excess - scale;
+    }
+  }
+
+  private ShortRealText() {}
+
+  /**
+   * Writes the text; inf, -inf and nan as these words.
+   *
+   * @return its length, {@link #MAX_LENGTH} at most
+   */
+  public static int write(double value, long to) {
+    if (value == 0 || !Double.isFinite(value)) {
+      return RealText.write(value, to);
+    }
+    double size = Math.abs(value);
+    if (size <= WHOLE_MAX && size == Math.rint(size)) {
+      return (int) (Decimal.write(to, (long) value) - to);
+    }
+    long at = to;
+    if (value < 0) {
+      Memory.putByte(at++, (byte) '-');
+    }
+    return (int) (scaled(Double.doubleToRawLongBits(size), at) - to);
+  }
+
+  /** Scales the number and the bounds of its rounding interval by a power of ten. */
+  private static long scaled(long bits, long to) {
+    int biased = (int) (bits >>> 52);
+    long significand = (bits & (HIDDEN_BIT - 1)) | (biased == 0 ? 0 : HIDDEN_BIT);
+    int shift = Long.numberOfLeadingZeros(significand);
+    int exponent = Math.max(biased, 1) - 1075 - shift;
+    long middle = significand << shift;
+    long upper = middle + (1L << (shift - 1));
+    long lower = middle - (1L << (shift - (significand == HIDDEN_BIT ? 2 : 1)));
+
+    int index = ((int) (-(exponent + POWER_COUNT) * LOG10_OF_2) - FIRST_POWER) / POWER_STEP;
+    while (exponent + EXPONENTS[index] + Long.SIZE < SCALED_EXPONENT_MIN) {
+      index++;
+    }
+    while (exponent + EXPONENTS[index] + Long.SIZE > SCALED_EXPONENT_MAX) {
+      index--;
+    }
+    long factor = SIGNIFICANDS[index];
+    long top = times(upper, factor) - 1;
+    return digits(
+        top,
+        top - times(middle, factor),
+        top - (times(lower, factor) + 1),
+        -(exponent + EXPONENTS[index] + Long.SIZE),
+        -(FIRST_POWER + index * POWER_STEP),
+        to);
+  }
+
+  /** The upper half of the product, rounded. */
+  private static long times(long a, long b) {
+    return Math.unsignedMultiplyHigh(a, b) + ((a * b) >>> 63);
+  }
+
+  /**
+   * Takes digits of the interval's top until what is left of it lies inside the interval.
+   *
+   * @param toValue the distance from the top to the number itself
+   * @param point how many bits lie behind the binary point
+   * @param power the power of ten that the scaled number stands for
+   */
+  private static long digits(long top, long toValue, long width, int point, int power, long to) {
+    long one = 1L << point;
+    long whole = top >>> point;
+    long fraction = top & (one - 1);
+    long digits = whole;
+    if (Long.compareUnsigned(fraction, width) <= 0) {
+      for (int places = TENS.length - 1; ; places--) {
+        long rest = ((whole % TENS[places]) << point) + fraction;
+        if (Long.compareUnsigned(rest, width) <= 0) {
+          digits = nearest(whole / TENS[places], rest, TENS[places] << point, toValue, width);
+          return layOut(digits, power + places, to);
+        }
+      }
+    }
+    do {
+      fraction *= 10;
+      width *= 10;
+      toValue *= 10;
+      power--;
+      digits = digits * 10 + (fraction >>> point);
+      fraction &= one - 1;
+    } while (Long.compareUnsigned(fraction, width) >= 0);
+    return layOut(nearest(digits, fraction, one, toValue, width), power, to);
+  }
+
+  /** Lowers the last digit while that comes closer to the number and stays inside the interval. */
+  private static long nearest(long digits, long rest, long unit, long toValue, long width) {
+    while (Long.compareUnsigned(rest, toValue) < 0
+        && Long.compareUnsigned(width - rest, unit) >= 0
+        && (Long.compareUnsigned(rest + unit, toValue) < 0
+            || Long.compareUnsigned(toValue - rest, rest + unit - toValue) > 0)) {
+      digits--;
+      rest += unit;
+    }
+    return digits;
+  }
+
+  /** Writes {@code digits × 10^power}; Redis's thresholds choose the notation. */
+  private static long layOut(long digits, int power, long to) {
+    int count = Decimal.length(digits);
+    int exponent = power + count - 1;
+    if (power >= 0 && exponent < count + 7) {
+      long end = Decimal.write(to, digits);
+      Memory.fill(end, power, (byte) '0');
+      return end + power;
+    }
+    if (power < 0 && (power > -7 || Math.abs(exponent) < 4)) {
+      if (exponent >= 0) {
+        return withPoint(digits, exponent + 1, to);
+      }
+      Memory.fill(to, 1L - exponent, (byte) '0');
+      Memory.putByte(to + 1, (byte) '.');
+      return Decimal.write(to + 1 - exponent, digits);
+    }
+    long at = count == 1 ? Decimal.write(to, digits) : withPoint(digits, 1, to);
+    Memory.putByte(at, (byte) 'e');
+    Memory.putByte(at + 1, (byte) (exponent < 0 ? '-' : '+'));
+    return Decimal.write(at + 2, Math.abs(exponent));
+  }
+
+  private static long withPoint(long digits, int before, long to) {
+    long end = Decimal.write(to + 1, digits);
+    Memory.copy(to + 1, to, before);
+    Memory.putByte(to + before, (byte) '.');
+    return end;
+  }
+}

@@ -1,0 +1,21 @@
+package dev.millrace.engine.protocol;
+
+import dev.millrace.engine.memory.RealText;
+import dev.millrace.engine.memory.ShortRealText;
+
+/** How a server writes doubles. Both forms read back as the same double. */
+public enum DoubleFormat {
+  /** {@code 0.10000000000000001}, as in Redis 7.0. */
+  SEVENTEEN_DIGITS,
+
+  /** {@code 0.1}, as in Redis 7.2 and later. */
+  SHORTEST;
+
+  /** The longest text of either form. */
+  public static final int MAX_LENGTH = Math.max(RealText.MAX_LENGTH, ShortRealText.MAX_LENGTH);
+
+  /** Writes the text and returns its length. */
+  public int write(double value, long to) {
+    return this == SHORTEST ? ShortRealText.write(value, to) : RealText.write(value, to);
+  }
+}
