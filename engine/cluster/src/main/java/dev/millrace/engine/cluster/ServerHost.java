@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.state.Host;
 import dev.millrace.engine.cluster.state.SlotRange;
@@ -77,10 +78,18 @@ final class ServerHost implements Host {
 
   @Override
   public boolean isStuck() {
-    return server().role().isStuck();
+    // A Valkey master may have keys in other databases, which this node could not serve.
+Keyspace keyspace = server().keyspace();
+return server().role().isStuck() || keyspace.size() != keyspace.database(0).size();
   }
 
   @Override
+public boolean isLinkUp() {
+LinkStatus link = server().role().link();
+return link != null && link.isConnected();
+}
+
+@Override
   public boolean isFollowing() {
     return isLedByVoters() || server().role().link() != null;
   }

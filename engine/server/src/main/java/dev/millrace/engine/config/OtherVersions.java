@@ -41,7 +41,8 @@ final class OtherVersions {
   /** What they are where they ask for nothing. */
   private static final Map<String, String> ONLY_OFF =
       Map.of(
-          "import-mode", "no",
+          "cluster-databases", "1",
+"import-mode", "no",
           "preload-file", "",
           "tls-auth-clients-user", "off",
           "tls-expected-peer-name", "");
@@ -58,7 +59,7 @@ final class OtherVersions {
               cluster-announce-client-ipv4 cluster-announce-client-ipv6 cluster-announce-client-port
               cluster-announce-client-tls-port cluster-announce-human-nodename cluster-blacklist-ttl
               cluster-bus-port-protected-mode cluster-compatibility-sample-ratio
-              cluster-config-save-behavior cluster-databases cluster-manual-failover-timeout
+              cluster-config-save-behavior cluster-manual-failover-timeout
               cluster-message-gossip-perc cluster-ping-interval
               cluster-slot-migration-handoff-max-lag-bytes cluster-slot-migration-log-max-len
               cluster-slot-migration-max-archived-tasks

@@ -80,7 +80,7 @@ final class Candidacy {
   /** Does the next step, if there is reason to and it is time. */
   void advance() {
     Node master = known.self().master();
-    if (master == null || !master.hasSlots() || !(handover.isReady() || mayReplace(master))) {
+    if (master == null || !master.hasSlots() || !(handover.isReady() || mayReplace(master)) || host.isStuck()) {
       return;
     }
     long limit = Math.max(LIMIT_MILLIS_LEAST, LIMIT_TIMEOUTS * settings.nodeTimeout());
@@ -106,7 +106,6 @@ final class Candidacy {
   private boolean mayReplace(Node master) {
     return master.hasFailed()
         && !settings.replicaNoFailover()
-        && !host.isStuck()
         && isFreshEnough();
   }
 

@@ -135,7 +135,10 @@ public final class Changes {
     if (how == Failover.AGREED && (master.hasFailed() || master.to() == null)) {
       throw refused("Master is down or failed, please use CLUSTER FAILOVER FORCE");
     }
-    LOG.info("Manual failover user request accepted: {}", how);
+    if (how != Failover.TAKEN && host.isStuck()) {
+throw refused("This replica cannot serve all of its master's data: replication is stuck (see INFO replication), or there are keys outside database 0. CLUSTER FAILOVER TAKEOVER promotes it anyway");
+}
+LOG.info("Manual failover user request accepted: {}", how);
     candidacy.forget();
     switch (how) {
       case AGREED -> handover.begin(master);

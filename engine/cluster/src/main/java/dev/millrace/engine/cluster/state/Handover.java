@@ -140,11 +140,11 @@ final class Handover {
   }
 
   /**
-   * Whether this replica has all that its master has. Before it was connected to that master its
-   * offset is one in another's stream, and says nothing.
+   * Whether this replica has caught up. Until its link is up, its offset may belong to another
+   * master's stream. A silent link is no obstacle: an idle master sends only a rare PING.
    */
   private boolean hasAll() {
-    return host.offset() >= masterOffset && host.silenceOfMaster() < LIMIT_MILLIS;
+    return host.offset() >= masterOffset && host.isLinkUp();
   }
 
   /** It is done, or will not be. */

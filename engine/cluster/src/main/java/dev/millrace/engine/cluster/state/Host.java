@@ -11,10 +11,13 @@ public interface Host {
   /** For how long a replica has heard nothing from its master, in milliseconds. */
   long silenceOfMaster();
 
-  /** Whether this replica has stopped at a command of its master that it cannot execute. */
+  /** Whether this replica could not apply, or could not serve, some of its master's data. */
   boolean isStuck();
 
-  /** Whether it follows a master. */
+  /** Whether this replica is connected to its current master and applies its stream. */
+boolean isLinkUp();
+
+/** Whether it follows a master. */
   boolean isFollowing();
 
   /** Follows a master from now on. */

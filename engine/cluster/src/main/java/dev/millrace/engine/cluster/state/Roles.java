@@ -70,7 +70,10 @@ final class Roles {
       self.set(NodeFlag.REPLICA, true);
       known.slots.endMoves();
     }
-    self.follows(master);
+    if (self.shard() != master) {
+self.shard().slots.stream().forEach(host::leftShard);
+}
+self.follows(master);
     host.follow(master.address());
     handover.end();
     durable.promised();

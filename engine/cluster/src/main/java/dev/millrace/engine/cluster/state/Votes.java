@@ -62,7 +62,8 @@ final class Votes {
     if (!master.hasFailed() && !request.forced()) {
       return "its master is up";
     }
-    if (world.now() - master.votedMillis < APART_TIMEOUTS * settings.nodeTimeout()) {
+    // The pause keeps siblings from outbidding each other; a manual failover has one candidate.
+if (!request.forced() && world.now() - master.votedMillis < APART_TIMEOUTS * settings.nodeTimeout()) {
       return "voted for a replica of the same master too recently";
     }
     return newerOwner(request);

@@ -11,6 +11,8 @@ final class FakeHost extends QuietHost {
   long silenceMillis;
   boolean holdsWrites;
   boolean stuck;
+boolean linkUp = true;
+final BitSet left = new BitSet();
 
   /** Whom it follows; empty for a master. */
   String follows = "";
@@ -31,6 +33,11 @@ final class FakeHost extends QuietHost {
   }
 
   @Override
+public boolean isLinkUp() {
+return linkUp;
+}
+
+@Override
   public boolean isFollowing() {
     return !follows.isEmpty();
   }
@@ -64,4 +71,9 @@ final class FakeHost extends QuietHost {
   public void holdWrites(boolean held) {
     holdsWrites = held;
   }
+
+@Override
+public void leftShard(int slot) {
+left.set(slot);
+}
 }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster.state;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.cluster.wire.PacketType;
@@ -65,12 +66,12 @@ class HandoverTest {
   @Test
   void shouldNotTakeItsPlaceInAnotherMastersStreamForOneInThis() {
     member.host.offset = 200;
-    member.host.silenceMillis = Long.MAX_VALUE / 2;
+    member.host.linkUp = false;
     beginAsReplica();
     answers(100);
     assertThat(handover.isReady()).isFalse();
     member.host.offset = 100;
-    member.host.silenceMillis = 0;
+    member.host.linkUp = true;
     handover.advance();
     assertThat(handover.isReady()).isTrue();
   }
@@ -113,4 +114,22 @@ class HandoverTest {
     handover.force();
     assertThat(handover.isReady()).isTrue();
   }
+
+@Test
+void shouldBeReadyAlthoughTheShardHasBeenIdle() {
+member.host.silenceMillis = 9_000;
+beginAsReplica();
+answers(0);
+assertThat(handover.isReady()).isTrue();
+}
+
+@Test
+void shouldRefuseAManualFailoverOfAStuckReplicaUnlessItIsATakeover() {
+member.roles.follow(member.master("b", 1, 1));
+member.host.stuck = true;
+assertThatThrownBy(() -> member.changes.failover(Changes.Failover.AGREED)).hasMessageContaining("stuck");
+assertThatThrownBy(() -> member.changes.failover(Changes.Failover.FORCED)).hasMessageContaining("stuck");
+member.changes.failover(Changes.Failover.TAKEN);
+assertThat(member.self.isMaster()).isTrue();
+}
 }

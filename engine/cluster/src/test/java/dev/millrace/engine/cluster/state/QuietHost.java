@@ -23,6 +23,11 @@ class QuietHost implements Host {
   }
 
   @Override
+public boolean isLinkUp() {
+return true;
+}
+
+@Override
   public boolean isFollowing() {
     return following;
   }

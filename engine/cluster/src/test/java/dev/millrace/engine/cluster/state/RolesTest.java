@@ -70,4 +70,17 @@ class RolesTest {
     assertThat(master.address()).isEqualTo(elsewhere);
     assertThat(member.host.follows).isEqualTo("10.0.0.200");
   }
+
+@Test
+void shouldEndShardSubscriptionsWhenAReplicaChangesItsShard() {
+Member replica = new Member("a");
+Node first = replica.master("b", 1, 1, 2);
+Node second = replica.master("c", 2, 3);
+replica.roles.follow(first);
+replica.host.left.clear();
+replica.roles.follow(first);
+assertThat(replica.host.left.stream()).isEmpty();
+replica.roles.follow(second);
+assertThat(replica.host.left.stream()).containsExactly(1, 2);
+}
 }

@@ -102,4 +102,11 @@ class VotesTest {
     asks(replica, 4);
     assertThat(voter.sentTo(replica)).isEmpty();
   }
+
+@Test
+void shouldVoteForManualFailoversInQuickSuccession() {
+asks(replica, 4, true);
+asks(replica, 5, true);
+assertThat(voter.sentTo(replica)).containsExactly(PacketType.VOTE, PacketType.VOTE);
+}
 }

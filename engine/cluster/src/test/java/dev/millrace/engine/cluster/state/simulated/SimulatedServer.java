@@ -17,7 +17,8 @@ final class SimulatedServer implements Host {
   private static final int WRITE_MILLIS = 60;
   private static final int COPY_MILLIS = 50;
   private static final int FIRST_COPY_MILLIS = 1_000;
-  private static final int WRITE_BYTES = 100;
+  private static final int LINK_TIMEOUT_MILLIS = 5_000;
+private static final int WRITE_BYTES = 100;
   private static final long NEVER = Long.MAX_VALUE / 2;
 
   /**
@@ -167,6 +168,11 @@ final class SimulatedServer implements Host {
   }
 
   @Override
+public boolean isLinkUp() {
+return !isMaster() && silenceOfMaster() < LINK_TIMEOUT_MILLIS;
+}
+
+@Override
   public boolean isFollowing() {
     return !isMaster();
   }
