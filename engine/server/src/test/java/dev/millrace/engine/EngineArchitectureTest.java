@@ -159,7 +159,7 @@ class EngineArchitectureTest {
                     "MasterConnection",
                     "MasterHistory",
                     "LinkEnds",
-                    "DamagedCopyException",
+                    "UnloadableCopyException",
                     "StreamDecoder",
                     "StreamIntake"),
             "limits", List.of("Limits"),
@@ -169,13 +169,14 @@ class EngineArchitectureTest {
                     "OwnProcess", "Supervision", "StopSignals", "OomScore", "StandardOutputLog"),
             "offline", List.of("StreamBackup", "PastKeys", "StreamCheck", "StreamKeys"),
             "server", List.of("Server", "MillraceServer", "OrderlyEnd"));
-    shown.forEach((name, expected) ->
-        assertThat(
-                topLevelOf(classes, name)
-                    .filter(one -> one.getModifiers().contains(JavaModifier.PUBLIC))
-                    .map(JavaClass::getSimpleName))
-            .as("the public classes of " + name)
-            .containsExactlyInAnyOrderElementsOf(expected));
+    shown.forEach(
+        (name, expected) ->
+            assertThat(
+                    topLevelOf(classes, name)
+                        .filter(one -> one.getModifiers().contains(JavaModifier.PUBLIC))
+                        .map(JavaClass::getSimpleName))
+                .as("the public classes of " + name)
+                .containsExactlyInAnyOrderElementsOf(expected));
   }
 
   @ArchTest

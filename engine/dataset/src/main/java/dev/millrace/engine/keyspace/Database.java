@@ -127,7 +127,7 @@ public final class Database {
   public long find(long keyAddress, int keyLength, long hash) {
     long entry = peek(keyAddress, keyLength, hash);
     if (entry != 0) {
-      recency.touch(entry);
+      recency.touchForRead(entry);
     }
     return entry;
   }

@@ -11,7 +11,9 @@ public enum EvictionPolicy {
   VOLATILE_LRU("volatile-lru", true, Choice.LRU),
   VOLATILE_LFU("volatile-lfu", true, Choice.LFU),
   VOLATILE_RANDOM("volatile-random", true, Choice.RANDOM),
-  VOLATILE_TTL("volatile-ttl", true, Choice.TTL);
+  VOLATILE_TTL("volatile-ttl", true, Choice.TTL),
+  ALLKEYS_LRM("allkeys-lrm", false, Choice.LRU),
+  VOLATILE_LRM("volatile-lrm", true, Choice.LRU);
 
   /** By what an entry is chosen among the sampled ones. */
   enum Choice {
@@ -50,6 +52,11 @@ public enum EvictionPolicy {
   /** Whether the access bits of entries are LFU counters (OBJECT FREQ) or LRU times. */
   public boolean isLfu() {
     return choice == Choice.LFU;
+  }
+
+  /** Whether only writes count as accesses (least recently modified). */
+  boolean ignoresReads() {
+    return this == ALLKEYS_LRM || this == VOLATILE_LRM;
   }
 
   /** Whether only entries with an expiry may be evicted. */

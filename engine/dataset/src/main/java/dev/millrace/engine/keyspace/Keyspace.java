@@ -217,6 +217,7 @@ public final class Keyspace implements AutoCloseable {
   public void evictionPolicy(EvictionPolicy wanted) {
     policy = wanted;
     recency.useLfu(wanted.isLfu());
+    recency.ignoreReads(wanted.ignoresReads());
     eviction.reset();
   }
 

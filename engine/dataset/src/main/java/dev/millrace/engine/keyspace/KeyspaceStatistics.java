@@ -5,6 +5,7 @@ package dev.millrace.engine.keyspace;
  * by: executor thread.
  */
 public final class KeyspaceStatistics {
+  private long expiredFields;
   long hits;
   long misses;
   long expiredKeys;
@@ -94,6 +95,7 @@ public final class KeyspaceStatistics {
 
   /** CONFIG RESETSTAT. */
   public void reset() {
+    expiredFields = 0;
     hits = 0;
     misses = 0;
     expiredKeys = 0;
@@ -108,5 +110,14 @@ public final class KeyspaceStatistics {
     defragKeyMisses = 0;
     defragNanos = 0;
     currentDefragNanos = 0;
+  }
+
+  /** Hash fields deleted because they expired. */
+  public long expiredFields() {
+    return expiredFields;
+  }
+
+  public void fieldExpired() {
+    expiredFields++;
   }
 }

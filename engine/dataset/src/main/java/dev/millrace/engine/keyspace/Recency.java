@@ -34,6 +34,7 @@ final class Recency {
   private final RandomGenerator random;
   private boolean lfu;
   private boolean frozen;
+  private boolean ignoresReads;
   private int logFactor = 10;
   private int decayMinutes = 1;
 
@@ -70,6 +71,17 @@ final class Recency {
   /** The bits of a new entry. */
   int initial() {
     return lfu ? lfuBits(LFU_INITIAL) : lruNow();
+  }
+
+  void ignoreReads(boolean wanted) {
+    ignoresReads = wanted;
+  }
+
+  /** Notes a read of the entry. */
+  void touchForRead(long entry) {
+    if (!ignoresReads) {
+      touch(entry);
+    }
   }
 
   /** Notes an access to the entry. */

@@ -1,6 +1,9 @@
 package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.value.ValueSink;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Copies the parts of a value into a snapshot's chunks as they come; the snapshot thread encodes
@@ -9,6 +12,14 @@ import dev.millrace.engine.value.ValueSink;
  * <p>Owned by: executor thread.
  */
 final class ChannelSink implements ValueSink {
+  /** The opcode of an aux field, the length of its name and the name: two words of eight bytes. */
+  private static final ByteBuffer ANNOTATION_HEAD =
+      ByteBuffer.allocate(2 * Long.BYTES)
+          .order(ByteOrder.LITTLE_ENDIAN)
+          .put((byte) RdbFormat.OPCODE_AUX)
+          .put((byte) RdbFormat.AUX_ANNOTATION.length())
+          .put(RdbFormat.AUX_ANNOTATION.getBytes(StandardCharsets.US_ASCII));
+
   private final SnapshotChannel channel;
   private final SnapshotLane lane;
   private int database;
@@ -70,5 +81,12 @@ final class ChannelSink implements ValueSink {
   public void raw(long address, long bytes) {
     channel.part(lane, SnapshotChunk.PART_RAW, bytes);
     channel.partBytes(lane, address, bytes);
+  }
+
+  @Override
+  public void annotation(long address, long bytes) {
+    eightBytes(ANNOTATION_HEAD.getLong(0));
+    eightBytes(ANNOTATION_HEAD.getLong(Long.BYTES));
+    string(address, bytes);
   }
 }

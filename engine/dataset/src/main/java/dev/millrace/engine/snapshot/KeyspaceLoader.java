@@ -1,6 +1,7 @@
 package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.Inspection;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.Memory;
@@ -36,6 +37,9 @@ public final class KeyspaceLoader implements RdbVisitor {
   private Consumer<byte[]> libraries = source -> {};
   private Runnable afterKey = () -> {};
   private long keysAtMost;
+
+  /** The entry of the key that was read last; 0 if it was left out. */
+  private long lastEntry;
 
   /**
    * @param nowMillis keys that expired before this time (Unix milliseconds) are left out, as a
@@ -133,6 +137,7 @@ public final class KeyspaceLoader implements RdbVisitor {
 
   @Override
   public void value(RdbEntry entry, int rdbType, ValueSource from) throws IOException {
+    lastEntry = 0;
     StoredType type = types.reading(rdbType);
     if (type == null) {
       throw ValueFormatException.unsupportedType("unsupported value type");
@@ -161,12 +166,20 @@ public final class KeyspaceLoader implements RdbVisitor {
   }
 
   @Override
+  public void annotation(long address, long bytes) throws ValueFormatException {
+    if (lastEntry != 0 && Entry.type(lastEntry) != Entry.STRING) {
+      types.of(lastEntry).annotate(lastEntry, address, bytes);
+    }
+  }
+
+  @Override
   public void functionLibrary(long address, long bytes) {
     libraries.accept(Memory.bytes(address, Math.toIntExact(bytes)));
   }
 
   private void loaded(RdbEntry read, long entry) {
     keysLoaded++;
+    lastEntry = entry;
     if (read.idleSeconds() != RdbEntry.NONE) {
       inspection.setIdleSeconds(entry, read.idleSeconds());
     }

@@ -56,6 +56,9 @@ public final class RdbFormat {
 
   static final int VERSION_WITH_CHECKSUM = 5;
 
+  /** The aux field that holds an annotation of the value before it. Its length must stay 14. */
+  static final String AUX_ANNOTATION = "millrace-value";
+
   static final int OPCODE_HASH_TEMPLATE = 242;
 
   /** In Redis; see {@link #OPCODE_SLOT_IMPORT}. */

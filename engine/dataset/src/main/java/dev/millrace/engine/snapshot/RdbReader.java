@@ -8,7 +8,6 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.BiConsumer;
 
 /**
  * Reads an RDB stream of Redis or Valkey as its bytes arrive: all versions up to Redis 8.10 and
@@ -85,7 +84,7 @@ public final class RdbReader implements AutoCloseable {
           verifyChecksum();
           return;
         }
-        case RdbFormat.OPCODE_AUX -> readAux(visitor::aux);
+        case RdbFormat.OPCODE_AUX -> readAux(visitor, at);
         case RdbFormat.OPCODE_SELECT_DATABASE -> selectDatabase(at);
         case RdbFormat.OPCODE_RESIZE_DATABASE ->
             visitor.sizes(
@@ -134,7 +133,8 @@ public final class RdbReader implements AutoCloseable {
     Map<String, String> told = new HashMap<>();
     readVersion();
     while (in.readByte("an opcode") == RdbFormat.OPCODE_AUX) {
-      readAux(told::put);
+      String name = readAuxField();
+      told.put(name, text(in.stringAddress(), in.stringLength()));
     }
     return told;
   }
@@ -206,12 +206,26 @@ public final class RdbReader implements AutoCloseable {
     }
   }
 
-  private void readAux(BiConsumer<String, String> listener) throws IOException {
+  private void readAux(RdbVisitor visitor, long at) throws IOException {
+    String name = readAuxField();
+    if (name.equals(RdbFormat.AUX_ANNOTATION)) {
+      try {
+        visitor.annotation(in.stringAddress(), in.stringLength());
+      } catch (ValueFormatException e) {
+        throw new RdbFormatException(String.valueOf(e.getMessage()), at);
+      }
+    } else {
+      visitor.aux(name, text(in.stringAddress(), in.stringLength()));
+    }
+    value.clear();
+  }
+
+  /** Returns the field's name; its value is the input's current string. */
+  private String readAuxField() throws IOException {
     in.readText(key, "the name of an aux field");
     String name = text(in.stringAddress(), in.stringLength());
     in.readText(value, "an aux field");
-    listener.accept(name, text(in.stringAddress(), in.stringLength()));
-    value.clear();
+    return name;
   }
 
   private void selectDatabase(long at) throws IOException {

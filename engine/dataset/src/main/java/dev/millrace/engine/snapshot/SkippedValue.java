@@ -10,6 +10,7 @@ import java.io.IOException;
  */
 final class SkippedValue {
   private static final String WHAT = "a value";
+  private static final int ID_BYTES = 16;
 
   private SkippedValue() {}
 
@@ -48,11 +49,48 @@ final class SkippedValue {
                 in.skipLength(WHAT);
                 in.skipString(WHAT);
               });
+      case 19 -> stream(in);
       default -> {
         return false;
       }
     }
     return true;
+  }
+
+  private static void stream(RdbInput in) throws IOException {
+    each(
+        in,
+        () -> {
+          in.skipString(WHAT);
+          in.skipString(WHAT);
+        });
+    // The length, three IDs, and the number of entries ever added.
+    numbers(in, 8);
+    each(in, () -> group(in));
+  }
+
+  private static void group(RdbInput in) throws IOException {
+    in.skipString(WHAT);
+    numbers(in, 3);
+    each(
+        in,
+        () -> {
+          in.skip(ID_BYTES + Long.BYTES, WHAT);
+          in.skipLength(WHAT);
+        });
+    each(
+        in,
+        () -> {
+          in.skipString(WHAT);
+          in.skip(Long.BYTES, WHAT);
+          each(in, () -> in.skip(ID_BYTES, WHAT));
+        });
+  }
+
+  private static void numbers(RdbInput in, int count) throws IOException {
+    for (int i = 0; i < count; i++) {
+      in.skipLength(WHAT);
+    }
   }
 
   private interface Element {

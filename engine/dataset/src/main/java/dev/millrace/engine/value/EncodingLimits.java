@@ -37,4 +37,10 @@ public interface EncodingLimits {
 
   /** Entries of a stream's node; 0 is no limit. */
   long streamNodeMaxEntries();
+
+  /** Seconds for which a stream remembers an idempotent ID, unless it has its own limit. */
+  long streamIdmpDuration();
+
+  /** Idempotent IDs that a stream remembers for each producer, unless it has its own limit. */
+  long streamIdmpMaxsize();
 }

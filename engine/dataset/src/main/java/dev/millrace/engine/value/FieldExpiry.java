@@ -189,6 +189,7 @@ final class FieldExpiry {
       table.removeItem(item, FieldItem.KEYS.hash(item));
       gone(visitedEntry);
       expired++;
+      keyspace.statistics().fieldExpired();
     } else {
       long passed = Memory.getLong(Entry.inlineAddress(visitedEntry) + PASSED);
       put(visitedEntry, PASSED, Math.min(at, passed));

@@ -9,16 +9,20 @@ import dev.millrace.engine.struct.Tree;
  *
  * <pre>
  *   0 int length of the name   4 int where the name begins   8 long seen, Unix milliseconds
- *  16 tree of its pending entries by ID   48 name
+ *  16 long active, Unix milliseconds   24 tree of its pending entries by ID   56 name
  * </pre>
  *
  * <p>Owned by: executor thread.
  */
 public final class StreamConsumer {
-  static final int PENDING = 16;
+  static final int PENDING = 24;
   static final int NAME = PENDING + Tree.STATE_BYTES;
 
   private static final int SEEN = 8;
+  private static final int ACTIVE = 16;
+
+  /** The {@link #activeMillis} of a consumer that has never received an entry. */
+  public static final long NEVER = -1;
 
   private StreamConsumer() {}
 
@@ -26,6 +30,7 @@ public final class StreamConsumer {
     Memory.fill(consumer, NAME, (byte) 0);
     NameTree.name(consumer, NAME, nameAddress, nameLength);
     seen(consumer, seenMillis);
+    active(consumer, NEVER);
   }
 
   public static long nameAddress(long consumer) {
@@ -49,5 +54,19 @@ public final class StreamConsumer {
   /** How many entries it has not acknowledged. */
   public static long pending(long consumer) {
     return IdTree.size(consumer + PENDING);
+  }
+
+  /** When it last received an entry, in Unix milliseconds, or {@link #NEVER}. */
+  public static long activeMillis(long consumer) {
+    return Memory.getLong(consumer + ACTIVE);
+  }
+
+  public static void active(long consumer, long millis) {
+    Memory.putLong(consumer + ACTIVE, millis);
+  }
+
+  /** Whether it exists only to hold {@link StreamPending#isReleased released} entries. */
+  public static boolean isPlaceholder(long consumer) {
+    return nameLength(consumer) == 0 && seenMillis(consumer) == 0;
   }
 }

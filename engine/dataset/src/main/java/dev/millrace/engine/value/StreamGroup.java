@@ -104,4 +104,56 @@ public final class StreamGroup {
     }
     last(group, millis, sequence);
   }
+
+  /** As {@link #lag}, by the rules of Redis 8, which do not count trimmed entries. */
+  public static long lagWithoutTrimmed(long stream, long group) {
+    if (StreamHead.added(stream) == 0 || StreamHead.length(stream) == 0) {
+      return 0;
+    }
+    if (isBeforeFirst(stream, group) && !StreamHead.hasGapsFrom(stream, 0, 0)) {
+      return StreamHead.length(stream);
+    }
+    long read =
+        hasExactCount(stream, group)
+            ? entriesRead(group)
+            : estimate(stream, lastMillis(group), lastSequence(group));
+    return read == UNKNOWN ? NO_LAG : StreamHead.added(stream) - read;
+  }
+
+  /** As {@link #delivered}, by the rules of Redis 8, which count trimmed entries as read. */
+  public static void deliveredPastTrimmed(long stream, long group, long millis, long sequence) {
+    if (hasExactCount(stream, group) && !isBeforeFirst(stream, group)) {
+      entriesRead(group, entriesRead(group) + 1);
+    } else if (StreamHead.added(stream) != 0) {
+      entriesRead(group, estimate(stream, millis, sequence));
+    }
+    last(group, millis, sequence);
+  }
+
+  private static boolean isBeforeFirst(long stream, long group) {
+    return StreamId.compare(
+            lastMillis(group),
+            lastSequence(group),
+            StreamHead.firstMillis(stream),
+            StreamHead.firstSequence(stream))
+        < 0;
+  }
+
+  private static boolean hasExactCount(long stream, long group) {
+    boolean anyDeleted =
+        (StreamHead.deletedMillis(stream) | StreamHead.deletedSequence(stream)) != 0;
+    return entriesRead(group) != UNKNOWN
+        && !(anyDeleted && compareToDeleted(stream, lastMillis(group), lastSequence(group)) <= 0);
+  }
+
+  private static long estimate(long stream, long millis, long sequence) {
+    return (millis | sequence) != 0 && compareToDeleted(stream, millis, sequence) < 0
+        ? UNKNOWN
+        : StreamHead.addedUpTo(stream, millis, sequence);
+  }
+
+  private static int compareToDeleted(long stream, long millis, long sequence) {
+    return StreamId.compare(
+        millis, sequence, StreamHead.deletedMillis(stream), StreamHead.deletedSequence(stream));
+  }
 }

@@ -106,6 +106,12 @@ public final class StreamGroups {
     return consumer;
   }
 
+  /** The consumer that holds a group's released entries; created if it is absent. */
+  public long holderOfReleased(long stream, long group) {
+    long consumer = findConsumer(stream, group, group, 0);
+    return consumer != 0 ? consumer : createConsumer(stream, group, group, 0, 0);
+  }
+
   /** Deletes a consumer with all it has not acknowledged. */
   public void deleteConsumer(long stream, long group, long consumer) {
     IdTree mine = others.open(stream, consumer + StreamConsumer.PENDING);
@@ -239,12 +245,14 @@ public final class StreamGroups {
     for (long consumer = firstConsumer(stream, group);
         consumer != 0;
         consumer = consumerAfter(stream, group, consumer)) {
-      createConsumer(
-          to,
-          copy,
-          StreamConsumer.nameAddress(consumer),
-          StreamConsumer.nameLength(consumer),
-          StreamConsumer.seenMillis(consumer));
+      long same =
+          createConsumer(
+              to,
+              copy,
+              StreamConsumer.nameAddress(consumer),
+              StreamConsumer.nameLength(consumer),
+              StreamConsumer.seenMillis(consumer));
+      StreamConsumer.active(same, StreamConsumer.activeMillis(consumer));
     }
     IdTree source = new IdTree(memory).open(stream, group + StreamGroup.PENDING);
     for (long pending = source.first(); pending != 0; pending = source.next()) {

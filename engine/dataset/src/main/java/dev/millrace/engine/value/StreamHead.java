@@ -12,12 +12,13 @@ import dev.millrace.engine.struct.Tree;
  *  56 long entries ever added                      64 long bytes outside the entry, this block too
  *  72 tree of nodes by ID   104 tree of groups by name
  * 136 long nodes a radix tree of the nodes' IDs would have, which XINFO tells
+ * 144 long its {@link StreamProducers}, or 0
  * </pre>
  *
  * <p>An ID is two longs, time and number. Owned by: executor thread.
  */
 public final class StreamHead {
-  static final int BYTES = 144;
+  static final int BYTES = 152;
   static final int NODES = 72;
   static final int GROUPS = NODES + Tree.STATE_BYTES;
 
@@ -27,6 +28,9 @@ public final class StreamHead {
   private static final int ADDED = 56;
   private static final int USED = 64;
   private static final int RADIX = GROUPS + Tree.STATE_BYTES;
+
+  /** Where the address of the idempotency state is. */
+  static final int PRODUCERS = RADIX + Long.BYTES;
 
   private StreamHead() {}
 

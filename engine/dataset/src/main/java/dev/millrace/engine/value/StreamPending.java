@@ -59,4 +59,18 @@ public final class StreamPending {
   static void consumer(long pending, long consumer) {
     Memory.putLong(pending + CONSUMER, consumer);
   }
+
+  /**
+   * Whether XNACK has released it. Redis 7.0 requires an owner for every pending entry, so a
+   * released one belongs to the consumer with the empty name and has the delivery time 0.
+   */
+  public static boolean isReleased(long pending) {
+    return deliveredMillis(pending) == 0 && StreamConsumer.nameLength(consumer(pending)) == 0;
+  }
+
+  /** The delivery count after one more delivery. The maximum marks a fatal entry, and stays. */
+  public static long nextDeliveries(long pending) {
+    long deliveries = deliveries(pending);
+    return deliveries == Long.MAX_VALUE ? deliveries : deliveries + 1;
+  }
 }

@@ -24,10 +24,13 @@ final class StreamRdb {
   private final SlabAllocator memory;
   private final StreamNodes nodes;
   private final StreamGroups groups;
+  private final StreamProducersRdb producers;
   private final StreamCursor cursor;
   private final StreamNodeCheck check = new StreamNodeCheck();
 
-  StreamRdb(SlabAllocator memory, StreamNodes nodes, StreamGroups groups) {
+  StreamRdb(
+      SlabAllocator memory, StreamNodes nodes, StreamGroups groups, StreamProducersRdb producers) {
+    this.producers = producers;
     this.memory = memory;
     this.nodes = nodes;
     this.groups = groups;
@@ -61,6 +64,7 @@ final class StreamRdb {
     for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
       saveGroup(stream, group, to);
     }
+    producers.save(stream, to);
   }
 
   private void saveGroup(long stream, long group, ValueSink to) {
@@ -127,24 +131,8 @@ final class StreamRdb {
       loadGroup(rdbType, from, stream);
     }
     if (rdbType >= FOURTH_FORM) {
-      passOverProducers(from);
+      producers.load(from, stream);
     }
-  }
-
-  /** What entries producers have sent, so that none comes twice, which Redis 7.0 does not know. */
-  private static void passOverProducers(ValueSource from) throws IOException {
-    from.length(); // for how long
-    from.length(); // and how many are remembered
-    for (long producers = from.length(); producers > 0; producers--) {
-      from.string();
-      for (long left = from.length(); left > 0; left--) {
-        from.string();
-        from.number();
-        from.number();
-      }
-    }
-    from.length(); // how many were remembered ever
-    from.length(); // and how many came twice
   }
 
   private long loadNodes(ValueSource from, long stream) throws IOException {
@@ -227,11 +215,7 @@ final class StreamRdb {
     long count = from.length();
     for (long left = count; left > 0; left--) {
       long pending = unassigned(from, stream, group);
-      long consumer = groups.findConsumer(stream, group, pending, 0);
-      if (consumer == 0) {
-        long seen = StreamPending.deliveredMillis(pending);
-        consumer = groups.createConsumer(stream, group, pending, 0, seen);
-      }
+      long consumer = groups.holderOfReleased(stream, group);
       groups.assign(stream, pending, consumer);
     }
     return count;
@@ -256,9 +240,8 @@ final class StreamRdb {
     }
     long consumer = groups.createConsumer(stream, group, from.address(), (int) from.bytes(), 0);
     StreamConsumer.seen(consumer, from.eightBytes());
-    if (rdbType >= THIRD_FORM) {
-      from.eightBytes(); // when it last got an entry, which Redis 7.0 does not know
-    }
+    StreamConsumer.active(
+        consumer, rdbType >= THIRD_FORM ? from.eightBytes() : StreamConsumer.seenMillis(consumer));
     long count = from.length();
     for (long left = count; left > 0; left--) {
       groups.assign(stream, unassigned(from, stream, group), consumer);

@@ -66,13 +66,18 @@ final class StreamTrim {
 
   /** Whether the last entry of a node, deleted or not, comes before the ID. */
   private boolean endsBefore(long node) {
+    return lastOf(node).compareTo(millis, sequence) < 0;
+  }
+
+  /** The last ID in a node; valid until the next call. */
+  StreamId lastOf(long node) {
     long lp = StreamNodes.listpack(node);
     int pos = Listpack.last(lp);
     for (long parts = nodes.integer(lp, pos); parts > 0; parts--) {
       pos = Listpack.previous(lp, pos);
     }
     readId(node, lp, pos);
-    return entry.compareTo(millis, sequence) < 0;
+    return entry;
   }
 
   private void readId(long node, long lp, int flags) {

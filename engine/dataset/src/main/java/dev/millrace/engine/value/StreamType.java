@@ -29,6 +29,8 @@ public final class StreamType implements StoredType {
   private final StreamTrim trim;
   private final StreamGroups groups;
   private final StreamCursor cursor;
+  private final StreamProducers producers;
+  private final StreamProducersRdb producersRdb;
   private final StreamRdb rdb;
   private final StreamCompaction compaction;
   private final EntryVisitor free;
@@ -41,7 +43,9 @@ public final class StreamType implements StoredType {
     this.trim = new StreamTrim(nodes);
     this.groups = new StreamGroups(memory);
     this.cursor = new StreamCursor(memory);
-    this.rdb = new StreamRdb(memory, nodes, groups);
+    this.producers = new StreamProducers(memory, settings);
+    this.producersRdb = new StreamProducersRdb(memory, producers);
+    this.rdb = new StreamRdb(memory, nodes, groups, producersRdb);
     this.compaction = new StreamCompaction(memory);
     this.free = memory::free;
   }
@@ -100,6 +104,26 @@ public final class StreamType implements StoredType {
   /** The groups of all streams. */
   public StreamGroups groups() {
     return groups;
+  }
+
+  /** The idempotency records of all streams. */
+  public StreamProducers producers() {
+    return producers;
+  }
+
+  /**
+   * Describes the node that holds the first entry at or after {@code from}.
+   *
+   * @param last receives the last ID in the node, whose entry may be deleted
+   * @return the number of entries in the node; 0 if there is no such node
+   */
+  public long nodeFrom(long stream, StreamId from, StreamId last) {
+    cursor.forward(stream, from.millis, from.sequence, StreamId.MAX, StreamId.MAX);
+    if (!cursor.next()) {
+      return 0;
+    }
+    last.set(trim.lastOf(cursor.node()));
+    return nodes.entries(cursor.node());
   }
 
   /** Whether an entry with these fields is too long for a node. */
@@ -239,7 +263,9 @@ public final class StreamType implements StoredType {
   @Override
   public long freeEffort(long entry) {
     long stream = of(entry);
-    long effort = StreamHead.nodes(stream);
+    long effort =
+        StreamHead.nodes(stream)
+            + StreamProducers.count(stream) * producers.recordsPerProducer(stream);
     for (long group = groups.first(stream);
         group != 0 && effort <= LazyFree.EAGER_EFFORT;
         group = groups.after(stream, group)) {
@@ -254,7 +280,7 @@ public final class StreamType implements StoredType {
   }
 
   private boolean freeSomeOf(long stream, int effort) {
-    if (nodes.freeSome(stream, effort, free)) {
+    if (nodes.freeSome(stream, effort, free) || producers.freeSome(stream, effort)) {
       return true;
     }
     for (int left = effort; left > 0; left -= FREES_PER_STEP) {
@@ -292,6 +318,7 @@ public final class StreamType implements StoredType {
     for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
       groups.copy(stream, group, copy);
     }
+    producers.copy(stream, copy);
   }
 
   // RDB
@@ -299,6 +326,11 @@ public final class StreamType implements StoredType {
   @Override
   public void save(long entry, ValueSink to) {
     rdb.save(of(entry), to);
+  }
+
+  @Override
+  public void annotate(long entry, long address, long bytes) throws ValueFormatException {
+    producersRdb.annotate(of(entry), address, bytes);
   }
 
   @Override

@@ -27,4 +27,10 @@ public interface ValueSink {
 
   /** Bytes as they are, in no encoding. */
   void raw(long address, long bytes);
+
+  /**
+   * After a value: data that its RDB type has no place for. A snapshot stores it as an aux field,
+   * which other servers ignore; a DUMP payload omits it.
+   */
+  default void annotation(long address, long bytes) {}
 }

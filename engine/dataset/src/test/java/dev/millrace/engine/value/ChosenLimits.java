@@ -67,4 +67,14 @@ final class ChosenLimits implements EncodingLimits {
   public long streamNodeMaxEntries() {
     return streamNodeMaxEntries;
   }
+
+  @Override
+  public long streamIdmpDuration() {
+    return 100;
+  }
+
+  @Override
+  public long streamIdmpMaxsize() {
+    return 100;
+  }
 }

@@ -1,6 +1,8 @@
 package dev.millrace.engine.script;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -10,6 +12,7 @@ import java.util.Map;
  */
 public final class LuaModule {
   private final String name;
+  private final List<String> aliases = new ArrayList<>();
   private final Map<String, LuaFunction> functions = new LinkedHashMap<>();
   private final Map<String, Long> addresses = new LinkedHashMap<>();
   private final Map<String, Object> constants = new LinkedHashMap<>();
@@ -21,6 +24,16 @@ public final class LuaModule {
   /** The global variable that holds it. */
   public String name() {
     return name;
+  }
+
+  /** Offers the same table under a second name. */
+  public LuaModule alsoNamed(String alias) {
+    aliases.add(alias);
+    return this;
+  }
+
+  List<String> aliases() {
+    return aliases;
   }
 
   public LuaModule function(String field, LuaFunction function) {
@@ -48,20 +61,22 @@ public final class LuaModule {
   void push(LuaState state, long lua) {
     LuaApi.createTable(lua, 0, functions.size() + constants.size());
     int table = LuaApi.top(lua);
-    functions.forEach((field, function) -> {
-      long address = addresses.computeIfAbsent(field, each -> state.address(function));
-      LuaApi.pushClosure(lua, address, 0);
-      LuaValues.setField(lua, table, field);
-    });
-    constants.forEach((field, value) -> {
-      if (value instanceof Double number) {
-        LuaApi.pushNumber(lua, number);
-      } else if (value instanceof String text) {
-        LuaValues.push(lua, text);
-      } else {
-        LuaApi.pushLightUserData(lua, 0);
-      }
-      LuaValues.setField(lua, table, field);
-    });
+    functions.forEach(
+        (field, function) -> {
+          long address = addresses.computeIfAbsent(field, each -> state.address(function));
+          LuaApi.pushClosure(lua, address, 0);
+          LuaValues.setField(lua, table, field);
+        });
+    constants.forEach(
+        (field, value) -> {
+          if (value instanceof Double number) {
+            LuaApi.pushNumber(lua, number);
+          } else if (value instanceof String text) {
+            LuaValues.push(lua, text);
+          } else {
+            LuaApi.pushLightUserData(lua, 0);
+          }
+          LuaValues.setField(lua, table, field);
+        });
   }
 }

@@ -65,9 +65,10 @@ public final class Sandbox {
     this.calls = new ProtectedCalls(state);
     this.nextAddress = state.address(this::next);
     this.refuseAddress =
-        state.address(each -> {
-          throw LuaError.positioned(READ_ONLY);
-        });
+        state.address(
+            each -> {
+              throw LuaError.positioned(READ_ONLY);
+            });
     this.missingAddress = state.address(Sandbox::missing);
     long lua = state.main();
     LuaApi.pushValue(lua, LuaApi.GLOBALS);
@@ -104,6 +105,7 @@ public final class Sandbox {
       for (LuaModule module : group) {
         module.push(state, lua);
         offerLibrary(lua, to, module.name());
+        offerAliases(lua, to, module);
       }
     }
     stringMetaTable = protectStrings(lua, to);
@@ -151,6 +153,13 @@ public final class Sandbox {
   private void offer(long lua, int table, String name, LuaFunction function) {
     state.push(lua, function);
     LuaValues.setField(lua, table, name);
+  }
+
+  private static void offerAliases(long lua, int to, LuaModule module) {
+    for (String alias : module.aliases()) {
+      LuaValues.field(lua, to, module.name());
+      LuaValues.setField(lua, to, alias);
+    }
   }
 
   /** Makes the table on top read-only, pops it, and offers it under a name. */
@@ -249,6 +258,7 @@ public final class Sandbox {
     watch(lua, top + 2);
     protect(lua);
     LuaValues.setField(lua, top + 1, only.name());
+    offerAliases(lua, top + 1, only);
     watch(lua, top + 1);
     LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE - 3);
   }

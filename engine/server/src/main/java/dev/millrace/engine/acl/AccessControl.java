@@ -181,6 +181,9 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
       return null;
     }
     note(client, denial, object(denial, user, command, request), user.name());
+    if (!commands.version().isRedis70()) {
+      return "NOPERM " + denial.text(user.name(), command);
+    }
     return "NOPERM "
         + switch (denial) {
           case KEY -> "this user has no permissions to access one of the keys used as arguments";
@@ -218,6 +221,9 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
       return null;
     }
     add(client, denial, "lua", object(denial, user, command, request), user.name());
+    if (!commands.version().isRedis70()) {
+      return "ERR ACL failure in script: " + denial.text(user.name(), command);
+    }
     return "ERR The user executing the script can't "
         + switch (denial) {
           case KEY -> "access at least one of the keys mentioned in the command arguments";
@@ -245,6 +251,16 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     log.add(
         new AccessLog.Entry(
             denial, context, object, userName, clockMillis.getAsLong(), describe.apply(client)));
+  }
+
+  /** How often each reason for a denial has occurred, by the name of its INFO field. */
+  public Map<String, Long> denials() {
+    return log.totals();
+  }
+
+  /** CONFIG RESETSTAT. */
+  public void resetStatistics() {
+    log.resetTotals();
   }
 
   AccessLog log() {
@@ -415,7 +431,8 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
         try {
           rules.apply(user, rule);
         } catch (RuleException refused) {
-          throw new AclException("Error in user declaration '" + name + "': " + refused.reason());
+          throw new AclException(
+              "Error in user declaration '" + name + "': " + refused.about(rule));
         }
       }
       put(user);
@@ -501,11 +518,13 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     try {
       rules.apply(user, rule);
     } catch (RuleException refused) {
-      errors.append(where).append(": ");
-      if (refused.reason().equals(RuleException.UNKNOWN)) {
-        errors.append("Error in applying operation '").append(rule).append("': ");
-      }
-      errors.append(refused.reason()).append(". ");
+      boolean namesRule =
+          !commands.version().isRedis70() || refused.reason().equals(RuleException.UNKNOWN);
+      errors
+          .append(where)
+          .append(": ")
+          .append(namesRule ? refused.about(rule) : refused.reason())
+          .append(". ");
     }
   }
 
@@ -519,11 +538,12 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
         endClientsOf(known, caller);
       }
     }
-    loaded.forEach((name, user) -> {
-      if (!users.containsKey(name)) {
-        put(user);
-      }
-    });
+    loaded.forEach(
+        (name, user) -> {
+          if (!users.containsKey(name)) {
+            put(user);
+          }
+        });
     sweep();
     onOpenness.run();
   }

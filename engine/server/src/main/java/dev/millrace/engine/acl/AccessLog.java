@@ -1,8 +1,11 @@
 package dev.millrace.engine.acl;
 
 import java.util.ArrayDeque;
+import java.util.EnumMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
@@ -22,6 +25,8 @@ final class AccessLog {
     final String object;
     final String user;
     long count = 1;
+    long id;
+    long createdMillis;
     long millis;
     String client;
 
@@ -31,6 +36,7 @@ final class AccessLog {
       this.object = object;
       this.user = user;
       this.millis = millis;
+      this.createdMillis = millis;
       this.client = client;
     }
 
@@ -45,21 +51,28 @@ final class AccessLog {
 
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
   private final LongSupplier lengthMax;
+  private final Map<Denial, Long> totals = new EnumMap<>(Denial.class);
+  private long nextId;
 
   AccessLog(LongSupplier lengthMax) {
     this.lengthMax = lengthMax;
   }
 
   void add(Entry entry) {
+    totals.merge(entry.reason, 1L, Long::sum);
+    entry.id = nextId;
     Iterator<Entry> known = entries.iterator();
     for (int i = 0; i < LOOKED_AT && known.hasNext(); i++) {
       Entry before = known.next();
       if (before.isLike(entry)) {
         known.remove();
         entry.count += before.count;
+        entry.id = before.id;
+        entry.createdMillis = before.createdMillis;
         break;
       }
     }
+    nextId = Math.max(nextId, entry.id + 1);
     entries.addFirst(entry);
     while (entries.size() > lengthMax.getAsLong()) {
       entries.removeLast();
@@ -73,5 +86,19 @@ final class AccessLog {
 
   void clear() {
     entries.clear();
+  }
+
+  /** The number of denials for each reason, by the name of its INFO field. */
+  Map<String, Long> totals() {
+    Map<String, Long> fields = new LinkedHashMap<>();
+    fields.put("acl_access_denied_auth", totals.getOrDefault(Denial.AUTH, 0L));
+    fields.put("acl_access_denied_cmd", totals.getOrDefault(Denial.COMMAND, 0L));
+    fields.put("acl_access_denied_key", totals.getOrDefault(Denial.KEY, 0L));
+    fields.put("acl_access_denied_channel", totals.getOrDefault(Denial.CHANNEL, 0L));
+    return fields;
+  }
+
+  void resetTotals() {
+    totals.clear();
   }
 }

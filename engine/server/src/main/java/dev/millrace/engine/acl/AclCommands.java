@@ -227,7 +227,8 @@ public final class AclCommands implements CommandGroup {
   }
 
   private static void denied(Call call, String what) {
-    call.reply().bulk("This user has no permissions to " + what);
+    String who = !call.repliesAsRedis70() ? "User " + call.text(2) : "This user";
+    call.reply().bulk(who + " has no permissions to " + what);
   }
 
   private void log(Call call) {
@@ -244,7 +245,8 @@ public final class AclCommands implements CommandGroup {
     ReplyWriter reply = call.reply();
     reply.array(entries.size());
     for (AccessLog.Entry entry : entries) {
-      reply.map(7);
+      boolean showsIdentity = !call.repliesAsRedis70();
+      reply.map(showsIdentity ? 10 : 7);
       reply.bulk("count");
       reply.integer(entry.count);
       field(reply, "reason", entry.reason.word());
@@ -254,6 +256,14 @@ public final class AclCommands implements CommandGroup {
       reply.bulk("age-seconds");
       reply.doubleValue((access.nowMillis() - entry.millis) / 1000.0);
       field(reply, "client-info", entry.client);
+      if (showsIdentity) {
+        reply.bulk("entry-id");
+        reply.integer(entry.id);
+        reply.bulk("timestamp-created");
+        reply.integer(entry.createdMillis);
+        reply.bulk("timestamp-last-updated");
+        reply.integer(entry.millis);
+      }
     }
   }
 

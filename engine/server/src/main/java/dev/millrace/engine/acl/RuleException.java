@@ -14,4 +14,12 @@ final class RuleException extends Exception {
   String reason() {
     return String.valueOf(getMessage());
   }
+
+  /**
+   * The reason with the rule that caused it. A rule that holds a password or its hash is not shown.
+   */
+  String about(String rule) {
+    String shown = "><#!".indexOf(rule.charAt(0)) < 0 ? rule : rule.charAt(0) + "(redacted)";
+    return "Error in applying operation '" + shown + "': " + reason();
+  }
 }

@@ -20,6 +20,8 @@ final class Rules {
   private static final String AFTER_ALL_CHANNELS =
       "Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid and does not"
           + " have any effect. Try 'resetchannels' to start with an empty list of channels";
+  private static final String NO_DATABASE_RULES =
+      "Millrace cannot restrict a user to some databases; use key patterns, or deny SELECT";
   private static final String BAD_HASH =
       "The password hash must be exactly 64 characters and contain only lowercase hexadecimal"
           + " characters";
@@ -175,8 +177,12 @@ final class Rules {
         selector.allChannels = false;
         selector.channels.clear();
       }
+      case "alldbs", "+@array", "-@array" -> {
+        // Every user may use all databases, and there are no commands on arrays.
+      }
       case "allcommands", "+@all" -> selector.commands.setAll(true, commands.all());
       case "nocommands", "-@all" -> selector.commands.setAll(false, commands.all());
+      case "resetdbs" -> throw new RuleException(NO_DATABASE_RULES);
       default -> applyPattern(selector, rule);
     }
   }
@@ -194,7 +200,9 @@ final class Rules {
         }
       }
       case '+', '-' -> applyCommand(selector, rule.charAt(0) == '+', rule.substring(1));
-      default -> throw new RuleException(RuleException.SYNTAX);
+      default ->
+          throw new RuleException(
+              rule.regionMatches(true, 0, "db=", 0, 3) ? NO_DATABASE_RULES : RuleException.SYNTAX);
     }
   }
 

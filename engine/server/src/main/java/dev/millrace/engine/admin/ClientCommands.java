@@ -9,6 +9,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.HelpText;
 import dev.millrace.engine.command.MasterPeer;
+import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.tracking.TrackingCommands;
 import java.nio.charset.StandardCharsets;
@@ -86,9 +87,11 @@ public final class ClientCommands implements CommandGroup {
       client
           .subcommand(ClientDeclarations.clientNoTouch().handledBy(ClientCommands::noTouch))
           .subcommand(ClientDeclarations.clientSetinfo().handledBy(ClientCommands::setInfo))
-          .subcommand(
-              // Of a client that could be sent elsewhere by an error; it never is.
-              ClientDeclarations.clientCapa().handledBy(call -> call.reply().ok()));
+          .subcommand(ClientDeclarations.clientCapa().handledBy(ClientCommands::capabilities));
+      if (!table.version().isRedis70()) {
+        client.subcommand(
+            ClientDeclarations.clientImportSource().handledBy(ClientCommands::importSource));
+      }
     }
     table.add(client);
   }
@@ -140,16 +143,17 @@ public final class ClientCommands implements CommandGroup {
   private void list(Call call) {
     List<Client> present = present();
     List<Client> shown = new ArrayList<>();
+    MasterPeer master = clients.master();
     if (call.argc() == 2) {
       shown.addAll(present);
     } else if (call.argc() == 4 && call.is(2, TYPE)) {
-      ClientFilter.Kind kind = ClientFilter.Kind.parse(call.text(3));
+      ClientFilter.Kind kind = ClientFilter.Kind.parse(call, 3);
       for (Client client : present) {
         if (ClientFilter.Kind.of(client) == kind) {
           shown.add(client);
         }
       }
-    } else if (call.argc() > 3 && call.is(2, ID)) {
+    } else if (call.argc() > 3 && call.is(2, ID) && !hasFilterAfterIds(call)) {
       for (int i = 3; i < call.argc(); i++) {
         long id = call.longArgument(i, BAD_ID);
         for (Client client : present) {
@@ -158,10 +162,18 @@ public final class ClientCommands implements CommandGroup {
           }
         }
       }
+    } else if (!call.repliesAsRedis70()) {
+      ClientFilter filter = ClientFilter.parse(call, isUser, false);
+      for (Client client : present) {
+        if (master != null && client == master.client()
+            ? filter.accepts(master)
+            : filter.accepts(client)) {
+          shown.add(client);
+        }
+      }
     } else {
       throw CommandError.SYNTAX;
     }
-    MasterPeer master = clients.master();
     // Line by line, for there may be very many.
     ReplyWriter reply = call.reply();
     reply.beginVerbatim("txt");
@@ -173,6 +185,15 @@ public final class ClientCommands implements CommandGroup {
       reply.part("\n");
     }
     reply.endVerbatim();
+  }
+
+  private static boolean hasFilterAfterIds(Call call) {
+    for (int i = 4; i < call.argc() - 1; i++) {
+      if (!Decimal.isLong(call.address(i), call.length(i))) {
+        return !call.repliesAsRedis70();
+      }
+    }
+    return false;
   }
 
   /** All there are for others to see, the master among them. */
@@ -197,13 +218,13 @@ public final class ClientCommands implements CommandGroup {
 
   private void kill(Call call) {
     if (call.argc() == 3) {
-      if (close(ClientFilter.byAddress(call.text(2)), call.client()) == 0) {
+      if (close(ClientFilter.byAddress(call, call.text(2)), call.client()) == 0) {
         throw NO_SUCH_CLIENT;
       }
       call.reply().ok();
       return;
     }
-    call.reply().integer(close(ClientFilter.parse(call, isUser), call.client()));
+    call.reply().integer(close(ClientFilter.parse(call, isUser, true), call.client()));
   }
 
   private int close(ClientFilter filter, Client caller) {
@@ -214,7 +235,7 @@ public final class ClientCommands implements CommandGroup {
       master.disconnect();
     }
     for (Client client : clients.all()) {
-      if (client.isClosing() || !filter.accepts(client, caller)) {
+      if (client.isClosing() || !filter.accepts(client)) {
         continue;
       }
       closed++;
@@ -338,6 +359,26 @@ public final class ClientCommands implements CommandGroup {
       throw CommandError.SYNTAX;
     }
     call.client().noEvict(call.is(2, ON));
+    call.reply().ok();
+  }
+
+  /** The capability is recorded for CLIENT LIST; a replica never redirects its clients. */
+  private static void capabilities(Call call) {
+    for (int i = 2; i < call.argc(); i++) {
+      if (call.text(i).equalsIgnoreCase("redirect")) {
+        call.client().understandRedirects();
+      }
+    }
+    call.reply().ok();
+  }
+
+  /** Replies as Valkey does with {@code import-mode no}, the only value that is supported. */
+  private static void importSource(Call call) {
+    if (!call.is(2, OFF)) {
+      throw call.is(2, ON)
+          ? new CommandError("ERR Server is not in import mode")
+          : CommandError.SYNTAX;
+    }
     call.reply().ok();
   }
 }

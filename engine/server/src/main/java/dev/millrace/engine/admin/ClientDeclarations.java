@@ -291,4 +291,16 @@ final class ClientDeclarations {
         .arguments(
             Argument.oneOf("enabled", Argument.token("on", "ON"), Argument.token("off", "OFF")));
   }
+
+  static Command.Builder clientImportSource() {
+    return Command.named("import-source")
+        .since("8.1.0")
+        .arity(3)
+        .flags(NOSCRIPT, LOADING, STALE)
+        .categories("connection")
+        .summary("Marks the connection as the source of an import, which requires import mode.")
+        .complexity("O(1)")
+        .arguments(
+            Argument.oneOf("enabled", Argument.token("on", "ON"), Argument.token("off", "OFF")));
+  }
 }

@@ -110,7 +110,7 @@ public final class ClientDescription {
         : " sub=" + all.channels() + " psub=" + all.patterns() + " ssub=" + all.shardChannels();
   }
 
-  private static String flags(Client client) {
+  static String flags(Client client) {
     StringBuilder flags = new StringBuilder();
     if (client.isReplica()) {
       flags.append('S');

@@ -1,5 +1,6 @@
 package dev.millrace.engine.admin;
 
+import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.config.Config;
@@ -10,7 +11,8 @@ import dev.millrace.engine.tracking.Tracking;
  *
  * <p>Owned by: executor thread.
  */
-public record ClientsInfo(Config config, ServerStatus server, Clients clients, Tracking tracking) {
+public record ClientsInfo(
+    Config config, ServerStatus server, Clients clients, Tracking tracking, Call call) {
   public InfoSection section() {
     return InfoSection.of("Clients", this::write);
   }
@@ -32,5 +34,25 @@ public record ClientsInfo(Config config, ServerStatus server, Clients clients, T
     out.field("blocked_clients", clients.blockedCount());
     out.field("tracking_clients", tracking.clients());
     out.field("clients_in_timeout_table", 0);
+    if (!call.repliesAsRedis70()) {
+      writeLaterFields(out);
+    }
+  }
+
+  private void writeLaterFields(InfoWriter out) {
+    out.field("pubsub_clients", clients.all().stream().filter(Client::isSubscriber).count());
+    out.field(
+        "watching_clients",
+        clients.all().stream().filter(client -> client.watcher().isWatching()).count());
+    out.field("total_watched_keys", call.watches().watchedKeys());
+    out.field("total_blocking_keys", call.waiters().waitedKeys());
+    out.field("total_blocking_keys_on_nokey", call.waiters().keysWaitedForAnything());
+    long pausedMillis = Math.max(0, clients.pausedUntilMillis() - call.nowMillis());
+    out.field(
+        "paused_actions",
+        !clients.isPaused(call.nowMillis())
+            ? "none"
+            : clients.isPauseForWritesOnly(call.nowMillis()) ? "write" : "all");
+    out.field("paused_timeout_milliseconds", pausedMillis);
   }
 }

@@ -52,6 +52,9 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
     out.field("executable", ProcessHandle.current().info().command().orElse(""));
     out.field("config_file", file == null ? "" : file);
     out.field("io_threads_active", config.network.ioThreads.value() > 1);
+    if (config.server.availabilityZone.isSet()) {
+      out.field("availability_zone", config.server.availabilityZone.value());
+    }
     long shutdownInMillis = server.shutdownInMillis();
     if (shutdownInMillis >= 0) {
       out.field("shutdown_in_milliseconds", shutdownInMillis);

@@ -22,8 +22,7 @@ import java.util.function.LongSupplier;
  * <p>Owned by: executor thread.
  */
 public final class Slowlog implements CallObserver {
-  private static final int ARGUMENTS_MAX = 32;
-  private static final int ARGUMENT_BYTES_MAX = 128;
+
   private static final byte[] REDACTED = "(redacted)".getBytes(StandardCharsets.US_ASCII);
 
   /**
@@ -76,11 +75,12 @@ public final class Slowlog implements CallObserver {
   }
 
   private List<byte[]> arguments(Request request, Command command) {
-    int kept = Math.min(request.argc(), ARGUMENTS_MAX);
+    int most = (int) config.server.slowlogEntryMaxArgc.value();
+    int kept = Math.min(request.argc(), most);
     List<byte[]> arguments = new ArrayList<>(kept);
     for (int i = 0; i < kept; i++) {
-      if (i == ARGUMENTS_MAX - 1 && request.argc() > ARGUMENTS_MAX) {
-        arguments.add(ascii("... (" + (request.argc() - ARGUMENTS_MAX + 1) + " more arguments)"));
+      if (i == most - 1 && request.argc() > most) {
+        arguments.add(ascii("... (" + (request.argc() - most + 1) + " more arguments)"));
       } else if (isSecret(request, command, i)) {
         arguments.add(REDACTED);
       } else {
@@ -90,15 +90,16 @@ public final class Slowlog implements CallObserver {
     return arguments;
   }
 
-  private static byte[] shortened(Request request, int argument) {
+  private byte[] shortened(Request request, int argument) {
+    int mostBytes = (int) config.server.slowlogEntryMaxStringLen.value();
     int length = request.length(argument);
-    if (length <= ARGUMENT_BYTES_MAX) {
+    if (length <= mostBytes) {
       return request.bytes(argument);
     }
-    byte[] more = ascii("... (" + (length - ARGUMENT_BYTES_MAX) + " more bytes)");
-    byte[] shown = new byte[ARGUMENT_BYTES_MAX + more.length];
-    dev.millrace.engine.memory.Memory.get(request.address(argument), shown, 0, ARGUMENT_BYTES_MAX);
-    System.arraycopy(more, 0, shown, ARGUMENT_BYTES_MAX, more.length);
+    byte[] more = ascii("... (" + (length - mostBytes) + " more bytes)");
+    byte[] shown = new byte[mostBytes + more.length];
+    dev.millrace.engine.memory.Memory.get(request.address(argument), shown, 0, mostBytes);
+    System.arraycopy(more, 0, shown, mostBytes, more.length);
     return shown;
   }
 

@@ -1,5 +1,7 @@
 package dev.millrace.engine.admin;
 
+import dev.millrace.engine.acl.AccessControl;
+import dev.millrace.engine.config.Config;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.KeyspaceStatistics;
 import dev.millrace.engine.pipeline.Statistics;
@@ -25,6 +27,8 @@ public final class StatsInfo {
   private final Messaging messaging;
   private final Tracking tracking;
   private final Rates rates;
+  private final AccessControl access;
+  private final Config config;
 
   /** The section over these counters. */
   public StatsInfo(
@@ -32,7 +36,11 @@ public final class StatsInfo {
       Statistics statistics,
       Keyspace keyspace,
       Messaging messaging,
-      Tracking tracking) {
+      Tracking tracking,
+      AccessControl access,
+      Config config) {
+    this.access = access;
+    this.config = config;
     this.server = server;
     this.statistics = statistics;
     this.keyspace = keyspace;
@@ -59,6 +67,7 @@ public final class StatsInfo {
   /** CONFIG RESETSTAT of the counters of commands and keys. */
   public void reset() {
     statistics.reset();
+    access.resetStatistics();
     keyspace.statistics().reset();
   }
 
@@ -79,6 +88,9 @@ public final class StatsInfo {
     out.field("sync_full", server.fullSyncs());
     out.field("sync_partial_ok", server.partialSyncs());
     out.field("sync_partial_err", server.partialSyncsRefused());
+    if (!config.server.redisVersion.value().isRedis70()) {
+      out.field("expired_subkeys", keys.expiredFields());
+    }
     out.field("expired_keys", keys.expiredKeys());
     out.decimal("expired_stale_perc", keys.expiredStaleFraction() * 100);
     out.field("expired_time_cap_reached_count", keys.expireTimeCapReached());
@@ -116,5 +128,8 @@ public final class StatsInfo {
     out.field("io_threaded_writes_processed", 0);
     out.field("reply_buffer_shrinks", 0);
     out.field("reply_buffer_expands", 0);
+    if (!config.server.redisVersion.value().isRedis70()) {
+      access.denials().forEach(out::field);
+    }
   }
 }

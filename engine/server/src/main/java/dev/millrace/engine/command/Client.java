@@ -74,6 +74,7 @@ public final class Client {
   private boolean noEvict;
   private boolean debugsScripts;
   private boolean noTouch;
+  private boolean understandsRedirects;
   private boolean readsFromReplica;
   private boolean asking;
   private String libraryName = "";
@@ -316,6 +317,14 @@ public final class Client {
 
   public String libraryVersion() {
     return libraryVersion;
+  }
+
+  public boolean understandsRedirects() {
+    return understandsRedirects;
+  }
+
+  public void understandRedirects() {
+    understandsRedirects = true;
   }
 
   public void libraryVersion(String value) {

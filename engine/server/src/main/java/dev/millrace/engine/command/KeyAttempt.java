@@ -23,4 +23,14 @@ public interface KeyAttempt {
    * @throws CommandError answered to the client, whose wait is over
    */
   boolean attempt(Call call, int argument);
+
+  /** Whether the passing of time alone can make the attempt succeed. */
+  default boolean isTimed() {
+    return false;
+  }
+
+  /** For a timed attempt: whether it should be made again now, with all of its keys. */
+  default boolean becomesDue(long nowMillis) {
+    return false;
+  }
 }

@@ -9,6 +9,8 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.HeapShare;
 import dev.millrace.engine.memory.SlabAllocator;
 import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.Set;
 
 /**
  * Which clients wait for which keys, in the order in which they began to; and which of those keys
@@ -64,6 +66,7 @@ public final class KeyWaiters implements AutoCloseable {
   private final Clients clients;
   private final ArrayDeque<WaitedKey> ready = new ArrayDeque<>();
   private final KeyTable<WaitedKey> keys;
+  private final Set<KeyWait> timed = new LinkedHashSet<>();
 
   /** A registry in which nobody waits. */
   public KeyWaiters(Keyspace keyspace, SlabAllocator memory, Clients clients) {
@@ -110,6 +113,9 @@ public final class KeyWaiters implements AutoCloseable {
       long hash = call.keyHash(i);
       queue(wait, keys.findOrAdd(database.index(), call.address(i), call.length(i), hash), i);
     }
+    if (attempt.isTimed()) {
+      timed.add(wait);
+    }
     clients.block(client, wait, untilMillis);
   }
 
@@ -143,11 +149,12 @@ public final class KeyWaiters implements AutoCloseable {
 
   /** A database has been flushed, swapped or loaded; after the change. */
   public void replaced(Database database) {
-    keys.forEach(key -> {
-      if (key.database == database.index()) {
-        examine(key);
-      }
-    });
+    keys.forEach(
+        key -> {
+          if (key.database == database.index()) {
+            examine(key);
+          }
+        });
   }
 
   /** All databases have been flushed; after the change. */
@@ -172,6 +179,27 @@ public final class KeyWaiters implements AutoCloseable {
   private int held(WaitedKey key) {
     long entry = keyspace.database(key.database).glance(key.address, key.length, key.hash);
     return entry == 0 ? ABSENT : holding(Entry.type(entry));
+  }
+
+  /** How many keys have a waiter that must also learn of their deletion. */
+  public int keysWaitedForAnything() {
+    int[] count = {0};
+    keys.forEach(key -> count[0] += key.wanted == ANYTHING ? 1 : 0);
+    return count[0];
+  }
+
+  /** Makes the keys of the timed waits that are due ready. */
+  public void tick(long nowMillis) {
+    if (timed.isEmpty()) {
+      return;
+    }
+    for (KeyWait wait : timed) {
+      if (wait.attempt.becomesDue(nowMillis)) {
+        for (Place place = wait.first; place != null; place = place.nextOfWait) {
+          examine(place.key);
+        }
+      }
+    }
   }
 
   /** Whether a key waits to be served. */
@@ -210,6 +238,9 @@ public final class KeyWaiters implements AutoCloseable {
 
   /** Takes a wait out of all queues. */
   void forget(KeyWait wait) {
+    if (wait.attempt.isTimed()) {
+      timed.remove(wait);
+    }
     for (Place place = wait.first; place != null; place = place.nextOfWait) {
       WaitedKey key = place.key;
       if (place.previousOfKey == null) {
@@ -234,5 +265,6 @@ public final class KeyWaiters implements AutoCloseable {
   public void close() {
     keys.close();
     ready.clear();
+    timed.clear();
   }
 }

@@ -63,6 +63,7 @@ public final class ChoiceDirective<E extends Enum<E>> extends Directive {
     return new ConfigException(
         Arrays.stream(choices)
             .map(ChoiceDirective::word)
+            .filter(word -> !OtherVersions.isLaterValue(word))
             .collect(Collectors.joining(", ", "argument(s) must be one of the following: ", "")));
   }
 

@@ -142,7 +142,7 @@ public final class Config {
 
   /** The directive of that name or alias, in any case; or null. */
   public @Nullable Directive find(String name) {
-    return byName.get(name.toLowerCase(Locale.ROOT));
+    return byName.get(OtherVersions.nameHere(name.toLowerCase(Locale.ROOT)));
   }
 
   /** The {@code user} lines, as words, for whoever keeps the users. */
@@ -268,7 +268,8 @@ public final class Config {
     List<Object> before = directives.stream().map(Directive::snapshot).toList();
     for (int i = 0; i < directives.size(); i++) {
       try {
-        setOne(directives.get(i), namesAndValues.get(2 * i + 1));
+        Directive directive = directives.get(i);
+        setOne(directive, OtherVersions.valueHere(directive.name(), namesAndValues.get(2 * i + 1)));
       } catch (ConfigException refused) {
         restore(directives, before, i - 1);
         throw failed(namesAndValues.get(2 * i), refused.text());

@@ -5,6 +5,7 @@ import static dev.millrace.engine.config.Declarations.INT_MIN;
 import static dev.millrace.engine.config.Declarations.LONG_MAX;
 
 import dev.millrace.engine.value.EncodingLimits;
+import dev.millrace.engine.value.StreamProducers;
 
 /** Directives that say up to which size a collection stays in its compact form. */
 public final class EncodingSettings implements EncodingLimits {
@@ -20,6 +21,8 @@ public final class EncodingSettings implements EncodingLimits {
   public final NumberDirective hllSparseMaxBytes;
   public final NumberDirective streamNodeMaxBytes;
   public final NumberDirective streamNodeMaxEntries;
+  public final NumberDirective streamIdmpDuration;
+  public final NumberDirective streamIdmpMaxsize;
   public final BooleanDirective activerehashing;
 
   private final ChoiceDirective<RedisVersion> version;
@@ -43,6 +46,9 @@ public final class EncodingSettings implements EncodingLimits {
     hllSparseMaxBytes = declare.memory("hll-sparse-max-bytes", 3000, 0, LONG_MAX);
     streamNodeMaxBytes = declare.memory("stream-node-max-bytes", 4096, 0, LONG_MAX);
     streamNodeMaxEntries = declare.integer("stream-node-max-entries", 100, 0, LONG_MAX);
+    streamIdmpDuration =
+        declare.integer("stream-idmp-duration", 100, 1, StreamProducers.DURATION_SECONDS_MAX);
+    streamIdmpMaxsize = declare.integer("stream-idmp-maxsize", 100, 1, StreamProducers.RECORDS_MAX);
     activerehashing = declare.bool("activerehashing", true);
   }
 
@@ -99,5 +105,15 @@ public final class EncodingSettings implements EncodingLimits {
   @Override
   public long streamNodeMaxEntries() {
     return streamNodeMaxEntries.value();
+  }
+
+  @Override
+  public long streamIdmpDuration() {
+    return streamIdmpDuration.value();
+  }
+
+  @Override
+  public long streamIdmpMaxsize() {
+    return streamIdmpMaxsize.value();
   }
 }

@@ -15,7 +15,9 @@ public final class MemorySettings {
     ALLKEYS_LRU,
     ALLKEYS_LFU,
     ALLKEYS_RANDOM,
-    NOEVICTION
+    NOEVICTION,
+    VOLATILE_LRM,
+    ALLKEYS_LRM
   }
 
   public final NumberDirective maxmemory;

@@ -31,9 +31,6 @@ final class OtherVersions {
   /** The nearest that we have to a value, by directive and value. */
   private static final Map<String, String> VALUES =
       Map.of(
-          "loglevel nothing", "warning",
-          "maxmemory-policy allkeys-lrm", "allkeys-lru",
-          "maxmemory-policy volatile-lrm", "volatile-lru",
           "repl-diskless-load flush-before-load", "disabled",
           "repl-diskless-load flushdb", "disabled",
           "replica-full-sync-buffer-limit 0", "1gb");
@@ -55,7 +52,7 @@ final class OtherVersions {
       Arrays.stream(
               """
               active-defrag-cycle-us aof-load-corrupt-tail-max-size array-slice-size array-sparse-kmax
-              array-sparse-kmin availability-zone backup-sealed-ttl backupdirname client-default-resp
+              array-sparse-kmin backup-sealed-ttl backupdirname client-default-resp
               cluster-announce-client-ipv4 cluster-announce-client-ipv6 cluster-announce-client-port
               cluster-announce-client-tls-port cluster-announce-human-nodename cluster-blacklist-ttl
               cluster-bus-port-protected-mode cluster-compatibility-sample-ratio
@@ -76,9 +73,7 @@ final class OtherVersions {
               max-new-tls-connections-per-cycle min-io-threads-avoid-copy-reply
               min-string-size-avoid-copy-reply min-string-size-avoid-copy-reply-threaded mptcp
               prefetch-batch-max-size rdb-version-check rdma-bind rdma-completion-vector rdma-port
-              rdma-rx-size repl-mptcp req-res-logfile
-              slot-migration-max-failover-repl-bytes slowlog-entry-max-argc
-              slowlog-entry-max-string-len stream-idmp-duration stream-idmp-maxsize
+              rdma-rx-size repl-mptcp req-res-logfile slot-migration-max-failover-repl-bytes
               tls-auto-reload-interval unixsocketgroup vset-force-single-threaded-execution
               """
                   .strip()
@@ -100,6 +95,11 @@ final class OtherVersions {
   /** The value that comes nearest to one we do not have; else that value. */
   static String valueHere(String name, String value) {
     return VALUES.getOrDefault(name + " " + value.toLowerCase(java.util.Locale.ROOT), value);
+  }
+
+  /** Whether it is a value that Millrace has, and that the error texts of Redis 7.0 do not list. */
+  static boolean isLaterValue(String word) {
+    return word.equals("nothing") || word.endsWith("-lrm");
   }
 
   /** Whether a line that begins so belongs to another version. */

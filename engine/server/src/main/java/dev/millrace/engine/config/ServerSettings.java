@@ -25,7 +25,8 @@ public final class ServerSettings {
     DEBUG,
     VERBOSE,
     NOTICE,
-    WARNING
+    WARNING,
+    NOTHING
   }
 
   /** Who starts and watches the process. */
@@ -91,6 +92,9 @@ public final class ServerSettings {
   public final NumberDirective busyReplyThreshold;
   public final NumberDirective slowlogLogSlowerThan;
   public final NumberDirective slowlogMaxLen;
+  public final NumberDirective slowlogEntryMaxArgc;
+  public final NumberDirective slowlogEntryMaxStringLen;
+  public final TextDirective availabilityZone;
   public final NumberDirective latencyMonitorThreshold;
   public final BooleanDirective latencyTracking;
   public final ValueDirective<List<Double>> latencyTrackingInfoPercentiles;
@@ -143,6 +147,9 @@ public final class ServerSettings {
     busyReplyThreshold = declare.integer("busy-reply-threshold|lua-time-limit", 5000, 0, LONG_MAX);
     slowlogLogSlowerThan = declare.integer("slowlog-log-slower-than", 10000, -1, LONG_MAX);
     slowlogMaxLen = declare.integer("slowlog-max-len", 128, 0, LONG_MAX);
+    slowlogEntryMaxArgc = declare.integer("slowlog-entry-max-argc", 32, 2, INT_MAX);
+    slowlogEntryMaxStringLen = declare.memory("slowlog-entry-max-string-len", 128, 1, INT_MAX);
+    availabilityZone = declare.text("availability-zone", "", ServerSettings::oneLine);
     latencyMonitorThreshold = declare.integer("latency-monitor-threshold", 0, 0, LONG_MAX);
     latencyTracking = declare.bool("latency-tracking", true);
     latencyTrackingInfoPercentiles =
@@ -177,6 +184,14 @@ public final class ServerSettings {
       Declarations declare, String name) {
     return declare.value(
         name, new ListFormats.ShutdownWords(), Set.of(ShutdownMode.DEFAULT), MANY_ARGUMENTS);
+  }
+
+  /** The text goes into a line of INFO. */
+  private static String oneLine(String text) throws ConfigException {
+    if (text.chars().anyMatch(Character::isISOControl)) {
+      throw new ConfigException("argument must not contain control characters");
+    }
+    return text;
   }
 
   private static String knownVariables(String template) throws ConfigException {

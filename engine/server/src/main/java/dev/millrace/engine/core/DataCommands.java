@@ -36,7 +36,7 @@ public final class DataCommands {
             new BitmapCommands(config.network.protoMaxBulkLen::value, dataset.scratch),
             new HyperLogLogCommands(
                 config.encodings.hllSparseMaxBytes::value, dataset.scratch, dataset.keyspace),
-            new StreamCommands(dataset.types.streams(), config.encodings),
+            new StreamCommands(dataset.types.streams(), config.encodings, dataset.scratch),
             new HashCommands(dataset.types.hashes()),
             new SetCommands(dataset.types.sets()),
             new SortedSetCommands(dataset.types, dataset.keyspace.random()),

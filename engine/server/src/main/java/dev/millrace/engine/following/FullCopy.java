@@ -160,10 +160,10 @@ final class FullCopy implements MasterLink.Copy {
         throw new RdbFormatException("unexpected bytes after the end of the RDB", reader.offset());
       }
     } catch (RdbFormatException | RuntimeException e) {
-      throw new DamagedCopyException(String.valueOf(e.getMessage()), e);
+      throw new UnloadableCopyException(String.valueOf(e.getMessage()), e);
     } catch (OutOfMemoryError e) {
       room.lacked();
-      throw new DamagedCopyException("there is not enough memory: " + e.getMessage(), e);
+      throw new UnloadableCopyException("there is not enough memory: " + e.getMessage(), e);
     }
     database = RdbAux.selectedDatabase(loader.aux());
     LOG.info(

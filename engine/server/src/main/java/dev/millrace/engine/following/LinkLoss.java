@@ -44,7 +44,16 @@ final class LinkLoss {
     }
     String ours = brokenOff;
     brokenOff = null;
-    reason = (ours == null ? end.toString() : ours).replaceAll("\\p{Cntrl}", " ");
+    String cause = end.toString();
+    if (end instanceof UnloadableCopyException copy) {
+      what = "Cannot load the full sync from master";
+      cause =
+          copy.getMessage()
+              + (copy.isUnsupported()
+                  ? ". Delete or convert the keys of this type on the master; the full sync is retried"
+                  : "");
+    }
+    reason = (ours == null ? cause : ours).replaceAll("\\p{Cntrl}", " ");
     LOG.warn("{} {}:{}: {}", what, master.host(), master.port(), reason);
   }
 }

@@ -57,7 +57,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     /**
      * Takes the RDB, which ends where the channel does.
      *
-     * @throws DamagedCopyException when it is whole and cannot be loaded
+     * @throws UnloadableCopyException when it is whole and cannot be loaded
      */
     void receive(ReadableByteChannel rdb) throws IOException, InterruptedException;
 
@@ -135,7 +135,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private volatile boolean withoutDataset;
 
   // Datasets in a row that could not be loaded; the link's thread only.
-  private int damagedCopies;
+  private int unloadableCopies;
 
   /** A link that is not connected yet; {@link #start} begins. */
   public MasterLink(
@@ -317,7 +317,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         connection = null;
         forgetStreamAhead();
       }
-      long retryMillis = settings.retryMillis() << Math.clamp(damagedCopies - 1, 0, DOUBLINGS_MAX);
+      long retryMillis =
+          settings.retryMillis() << Math.clamp(unloadableCopies - 1, 0, DOUBLINGS_MAX);
       if (!pause(closing, retryMillis)) {
         break;
       }
@@ -357,12 +358,13 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         StreamAhead kept = ahead;
         if (kept != null) {
           kept.beLast();
-          receive((into, from, length) -> {
-            if (kept.bytesKept() == 0) {
-              connected(open);
-            }
-            return kept.take(into, from, length);
-          });
+          receive(
+              (into, from, length) -> {
+                if (kept.bytesKept() == 0) {
+                  connected(open);
+                }
+                return kept.take(into, from, length);
+              });
           forgetStreamAhead();
         }
         connected(open);
@@ -506,9 +508,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     try (Copy copy = follower.copy(this, stands.id(), stands.offset(), payload.bytes())) {
       copy.receive(payload);
       copy.install();
-      damagedCopies = 0;
-    } catch (DamagedCopyException e) {
-      damagedCopies++;
+      unloadableCopies = 0;
+    } catch (UnloadableCopyException e) {
+      unloadableCopies++;
       throw e;
     }
     LOG.info("MASTER <-> REPLICA sync: Finished with success ({} bytes)", copyBytesRead);

@@ -90,6 +90,12 @@ public final class TakenSocket implements AutoCloseable {
     return write(new Part(file, position, bytes), bytes);
   }
 
+  /** Sends a copy of some bytes by way of the event loop; completes like {@link #writeFile}. */
+  public CompletableFuture<Long> writeBytes(byte[] bytes, int offset, int length) {
+    return write(
+        channel.alloc().directBuffer(length, length).writeBytes(bytes, offset, length), length);
+  }
+
   private ByteBuf copy(FileChannel file, long position, int bytes) throws IOException {
     ByteBuf copy = channel.alloc().directBuffer(bytes, bytes);
     try {
@@ -109,15 +115,16 @@ public final class TakenSocket implements AutoCloseable {
     ChannelFuture _ =
         channel
             .writeAndFlush(message)
-            .addListener(sent -> {
-              if (sent.isSuccess()) {
-                done.complete(bytes);
-              } else {
-                // A part of it may have left, and what follows would be taken for the rest.
-                connection.close();
-                done.completeExceptionally(sent.cause());
-              }
-            });
+            .addListener(
+                sent -> {
+                  if (sent.isSuccess()) {
+                    done.complete(bytes);
+                  } else {
+                    // A part of it may have left, and what follows would be taken for the rest.
+                    connection.close();
+                    done.completeExceptionally(sent.cause());
+                  }
+                });
     return done;
   }
 

@@ -41,7 +41,7 @@ final class ErrorReplies {
   /** Refuses a command that does not exist, or closes the connection if it is speaking HTTP. */
   void unknownCommand(Client client, Request request) {
     if (!webRequests.end(client, request)) {
-      refuse(client, request, null, UnknownCommand.refusal(request));
+      refuse(client, request, null, UnknownCommand.refusal(request, call.repliesAsRedis70()));
     }
   }
 

@@ -154,6 +154,9 @@ public final class Executor implements Runnable {
       if (now - nextTick >= 0) {
         nextTick = now + TICK_NANOS;
         clients.expirePause(clock.getAsLong());
+        if (!clients.isPaused(clock.getAsLong()) && !clients.holdsWrites()) {
+          dispatcher.waiters().tickKeyWaits(clock.getAsLong());
+        }
         tick();
       }
       endRound();

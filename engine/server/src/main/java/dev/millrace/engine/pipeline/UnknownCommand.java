@@ -10,7 +10,18 @@ final class UnknownCommand {
 
   private UnknownCommand() {}
 
-  static String refusal(Request request) {
+  static String refusal(Request request, boolean asRedis70) {
+    String feature = AbsentFeatures.of(shown(request, 0));
+    if (feature != null && !asRedis70) {
+      // Client libraries recognize a missing module by this beginning.
+      return "ERR unknown command '"
+          + shown(request, 0)
+          + "': Millrace does not support "
+          + feature;
+    }
+    if (request.argc() == 1 && !asRedis70) {
+      return "ERR unknown command '" + shown(request, 0) + "'";
+    }
     StringBuilder text =
         new StringBuilder("ERR unknown command '")
             .append(shown(request, 0))
@@ -27,7 +38,7 @@ final class UnknownCommand {
     return text.toString();
   }
 
-  /** As {@link #refusal(Request)}, of a subcommand. */
+  /** As {@link #refusal(Request, boolean)}, of a subcommand. */
   static String refusal(Request request, Command container) {
     return "ERR unknown subcommand '"
         + shown(request, 1)

@@ -34,6 +34,7 @@ public final class Unsupported {
           "ERR The ID specified in XSETID is smaller than the target",
           "ERR The entries_added specified in XSETID",
           "ERR The stream has exhausted",
+          "ERR No such message in stream",
           "ERR The XGROUP subcommand requires the key to exist",
           "ERR The specified key does not exist",
           "ERR Library not found",
@@ -93,7 +94,12 @@ public final class Unsupported {
   }
 
   private static String unknown(String name) {
-    return printable("the command '" + name + "', which this server does not support");
+    String feature = AbsentFeatures.of(name);
+    return printable(
+        "the command '"
+            + name
+            + "', which this server does not support"
+            + (feature == null ? "" : " (" + feature + ")"));
   }
 
   private static String inThisForm(Command command, String error) {

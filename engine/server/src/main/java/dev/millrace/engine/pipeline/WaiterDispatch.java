@@ -85,4 +85,9 @@ final class WaiterDispatch {
     }
     return answered;
   }
+
+  /** Marks the keys of timed waits that are due, so that they are served next. */
+  void tickKeyWaits(long nowMillis) {
+    call.waiters().tick(nowMillis);
+  }
 }

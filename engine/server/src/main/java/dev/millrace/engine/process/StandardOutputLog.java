@@ -63,6 +63,7 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
               case DEBUG, VERBOSE -> Level.DEBUG;
               case NOTICE -> Level.INFO;
               case WARNING -> Level.WARN;
+              case NOTHING -> Level.OFF;
             });
   }
 

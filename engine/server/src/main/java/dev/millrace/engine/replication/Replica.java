@@ -57,6 +57,7 @@ public final class Replica {
   private State state = State.HANDSHAKE;
   private int listeningPort;
   private String announcedAddress = "";
+  private boolean valkeyFormat;
   private String nodeName = "";
   private boolean psync2;
   private boolean rdbChannelKnown;
@@ -168,6 +169,16 @@ public final class Replica {
 
   void wantsNoDataset(boolean wanted) {
     this.withoutDataset = wanted;
+  }
+
+  /** Notes the version that it announced, which only Valkey does. */
+  void valkeyVersion(String version) {
+    valkeyFormat = version.matches("(9|[1-9][0-9]+)\\..*");
+  }
+
+  /** Whether it runs Valkey 9 or later, which has its own RDB format. */
+  boolean readsValkeyFormat() {
+    return valkeyFormat;
   }
 
   /** True when it can fetch a base by a second connection. */

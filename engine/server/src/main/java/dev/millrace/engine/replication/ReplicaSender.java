@@ -69,6 +69,7 @@ final class ReplicaSender implements AutoCloseable {
   private volatile boolean closed;
   private volatile long sentOffset;
   private volatile boolean onlyBase;
+  private volatile boolean valkeyFormat;
   private volatile @Nullable Connection first;
 
   // The pump's own.
@@ -150,16 +151,20 @@ final class ReplicaSender implements AutoCloseable {
   }
 
   /** Sends a base, then the stream from the base's offset on. Executor. */
-  void startFromBase(BaseFile base) {
+  void startFromBase(BaseFile base, Replica to) {
+    valkeyFormat = to.readsValkeyFormat();
     sentOffset = base.offset();
-    line("$" + base.bytes() + "\r\n");
+    if (!valkeyFormat) {
+      // For Valkey only the transfer finds out the length.
+      line("$" + base.bytes() + "\r\n");
+    }
     handToTransfer(base, base.offset());
   }
 
   /** Sends a base, and nothing after it: the stream goes by another connection. Executor. */
-  void sendOnly(BaseFile base) {
+  void sendOnly(BaseFile base, Replica to) {
     onlyBase = true;
-    startFromBase(base);
+    startFromBase(base, to);
   }
 
   /**
@@ -174,6 +179,11 @@ final class ReplicaSender implements AutoCloseable {
   long bytesHeard() {
     Connection other = first;
     return connection.bytesRead() + (other == null ? 0 : other.bytesRead());
+  }
+
+  /** Whether the base goes through {@link ValkeyBase}. */
+  boolean readsValkeyFormat() {
+    return valkeyFormat;
   }
 
   /** Whether nothing follows the base. */
@@ -253,25 +263,26 @@ final class ReplicaSender implements AutoCloseable {
     var _ =
         connection
             .takeSocket()
-            .whenComplete((socket, failure) -> {
-              if (socket == null) {
-                pin.close();
-                if (base != null) {
-                  listener.baseEnded(this, false);
-                }
-                return;
-              }
-              threads.start(
-                  new Transfer(
-                      this,
-                      socket,
-                      new Transfer.Start(base, offset, pin),
-                      backlog,
-                      open,
-                      threads.terms(),
-                      counters,
-                      listener));
-            });
+            .whenComplete(
+                (socket, failure) -> {
+                  if (socket == null) {
+                    pin.close();
+                    if (base != null) {
+                      listener.baseEnded(this, false);
+                    }
+                    return;
+                  }
+                  threads.start(
+                      new Transfer(
+                          this,
+                          socket,
+                          new Transfer.Start(base, offset, pin),
+                          backlog,
+                          open,
+                          threads.terms(),
+                          counters,
+                          listener));
+                });
   }
 
   /** How far a transfer has come. Transfer thread. */

@@ -241,8 +241,9 @@ public final class ReplicationCommands implements CommandGroup {
         return;
       } else if (call.is(i, RDB_FILTER_ONLY)) {
         replica.wantedPart(wantedPart(call.text(i + 1)));
-      } else if (!call.is(i, VERSION)) {
-        // The version makes no difference: RDB version 10, which all are sent, all can read.
+      } else if (call.is(i, VERSION)) {
+        replica.valkeyVersion(call.request().text(i + 1, 32));
+      } else {
         throw new CommandError("ERR Unrecognized REPLCONF option: " + call.text(i));
       }
     }

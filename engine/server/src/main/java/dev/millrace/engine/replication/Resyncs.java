@@ -302,7 +302,7 @@ final class Resyncs {
               resync.sends(base);
             }
             feeds.feeder().add(sender);
-            sender.startFromBase(base);
+            sender.startFromBase(base, replica);
           }
 
           @Override

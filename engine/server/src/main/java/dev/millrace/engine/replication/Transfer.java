@@ -110,11 +110,22 @@ final class Transfer implements Runnable {
   private boolean sendBase(BaseFile from) throws IOException {
     boolean whole = false;
     try (SegmentFile file = log.openBase(from.info())) {
-      whole = sendWhole(file, from.bytes());
+      boolean converted =
+          sender.readsValkeyFormat()
+              && new ValkeyBase(file, this::sendFromMemory).sendIfConverted(from.bytes());
+      whole = converted || sendWhole(file, from.bytes());
     } finally {
       listener.baseEnded(sender, whole);
     }
     return whole;
+  }
+
+  private void sendFromMemory(byte[] bytes, int offset, int length) throws IOException {
+    if (await(socket.writeBytes(bytes, offset, length)) < 0) {
+      throw new IOException("the replica has disconnected");
+    }
+    counters.sentFromBase(length);
+    keepPace(length);
   }
 
   private boolean sendWhole(SegmentFile file, long bytes) throws IOException {
@@ -191,7 +202,10 @@ final class Transfer implements Runnable {
   }
 
   private long sendByLoop(SegmentFile file, long position, long bytes) throws IOException {
-    Future<Long> sending = socket.writeFile(file.channel(), position, bytes);
+    return await(socket.writeFile(file.channel(), position, bytes));
+  }
+
+  private long await(Future<Long> sending) throws IOException {
     Patience patience = new Patience();
     while (!sender.isClosed()) {
       try {

@@ -47,10 +47,14 @@ final class ServerStatistics {
             core.statistics(),
             core.dataset().keyspace,
             clients.messaging(),
-            clients.tracking());
+            clients.tracking(),
+            clients.access(),
+            config);
     List<InfoSection> sections = new ArrayList<>();
     sections.add(new ServerInfo(config, facts, core.clock()).section());
-    sections.add(new ClientsInfo(config, facts, core.clients(), clients.tracking()).section());
+    sections.add(
+        new ClientsInfo(config, facts, core.clients(), clients.tracking(), core.dataset().call)
+            .section());
     sections.add(server.limits().infoSection(facts::nodeConnectionBytes));
     sections.add(server.storage().infoSection(replication.replicas()::awaitBase));
     sections.add(stats.section());

@@ -334,7 +334,7 @@ class AdminBesideRedisTest {
             COMMAND|LIST|FOO
             """);
       }
-      int known = admin.both.runner().table().all().size();
+      int known = admin.both.runner().table().shown().size();
       assertThat(admin.both.ourReply(0, "COMMAND", "COUNT")).isEqualTo(":" + known + "\r\n");
       assertThat(Wire.list(Wire.read(admin.both.ourReply(0, "COMMAND")))).hasSize(known);
       List<String> names = names(admin.both.ourReply(0, "COMMAND", "LIST"));
@@ -345,7 +345,7 @@ class AdminBesideRedisTest {
   }
 
   private static List<Command> knownToRedis(AdminFixture admin) {
-    return admin.both.runner().table().all().stream()
+    return admin.both.runner().table().shown().stream()
         .filter(command -> !isBeyondRedis(command.name()))
         .toList();
   }
@@ -533,10 +533,11 @@ class AdminBesideRedisTest {
     try (AdminFixture admin = new AdminFixture(1, "--appendonly", "yes")) {
       List<String> ours = infoFields(admin.both.ourReply(0, "INFO", "everything"));
       List<String> theirs = infoFields(admin.both.theirReply(0, "INFO", "everything"));
-      theirs.removeIf(name ->
-          name.startsWith("cmdstat_")
-              || name.startsWith("latency_percentiles_")
-              || name.equals("errorstat_ERR"));
+      theirs.removeIf(
+          name ->
+              name.startsWith("cmdstat_")
+                  || name.startsWith("latency_percentiles_")
+                  || name.equals("errorstat_ERR"));
       // Ours stand among them; Redis's are all there, in its order.
       ours.retainAll(theirs);
       assertThat(ours).isEqualTo(theirs);

@@ -93,13 +93,14 @@ final class AdminFixture implements AutoCloseable {
         () -> access.defaultPassword(config.server.requirepass.bytes()));
     Statistics statistics = new Statistics();
     Keyspace keyspace = runner.keyspace();
-    StatsInfo stats = new StatsInfo(status, statistics, keyspace, messaging, tracking);
+    StatsInfo stats =
+        new StatsInfo(status, statistics, keyspace, messaging, tracking, access, config);
     List<InfoSection> sections =
         new ArrayList<>(new CommandsInfo(config, runner.table(), statistics, latency).sections());
     sections.addAll(
         List.of(
             new ServerInfo(config, status, runner::nowMillis).section(),
-            new ClientsInfo(config, status, clients, tracking).section(),
+            new ClientsInfo(config, status, clients, tracking, runner.call()).section(),
             new MemoryInfo(status, peak, keyspace, config.memory, () -> 0).section(),
             new PersistenceInfo(status, status::loading, keyspace, runner::nowMillis).section(),
             stats.section(),

@@ -1,7 +1,5 @@
 package dev.millrace.engine.command;
 
-import dev.millrace.engine.protocol.DoubleFormat;
-import dev.millrace.engine.config.RedisVersion;
 import com.sun.management.ThreadMXBean;
 import dev.millrace.engine.command.bitmap.BitmapCommands;
 import dev.millrace.engine.command.generic.GenericCommands;
@@ -21,6 +19,7 @@ import dev.millrace.engine.command.stream.StreamCommands;
 import dev.millrace.engine.command.string.StringCommands;
 import dev.millrace.engine.command.transaction.TransactionCommands;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.KeyspaceClock;
@@ -36,6 +35,7 @@ import dev.millrace.engine.part.SharedParts;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.LookAhead;
 import dev.millrace.engine.pipeline.Statistics;
+import dev.millrace.engine.protocol.DoubleFormat;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplySink;
@@ -122,7 +122,8 @@ public final class CommandRunner implements AutoCloseable {
   private CommandRunner(RedisVersion version, KeyHashing hashing, long seed, ServerPart... others) {
     config.server.redisVersion.value(version);
     table.reporting(version);
-    pool = new ReplyPool(version.isRedis70() ? DoubleFormat.SEVENTEEN_DIGITS : DoubleFormat.SHORTEST);
+    pool =
+        new ReplyPool(version.isRedis70() ? DoubleFormat.SEVENTEEN_DIGITS : DoubleFormat.SHORTEST);
     KeyspaceClock clock =
         new KeyspaceClock() {
           @Override
@@ -156,7 +157,7 @@ public final class CommandRunner implements AutoCloseable {
         new StringCommands(() -> valueBytesMax),
         new BitmapCommands(() -> valueBytesMax, scratch),
         new HyperLogLogCommands(() -> sparseBytesMax, scratch, keyspace),
-        new StreamCommands(types.streams(), config.encodings),
+        new StreamCommands(types.streams(), config.encodings, scratch),
         new HashCommands(types.hashes()),
         new SetCommands(types.sets()),
         new SortedSetCommands(types, keyspace.random()),
@@ -208,8 +209,9 @@ public final class CommandRunner implements AutoCloseable {
   /** What went to the stream since the last call, each as {@code db> argument argument}. */
   public List<String> takeStream() {
     return takeStreamArguments().stream()
-        .map(command ->
-            command.getFirst() + "> " + String.join(" ", command.subList(1, command.size())))
+        .map(
+            command ->
+                command.getFirst() + "> " + String.join(" ", command.subList(1, command.size())))
         .toList();
   }
 

@@ -31,6 +31,11 @@ class ConfigAgainstRedisTest {
   private static final Set<String> OURS =
       Set.of(
           "aof-segment-size",
+          "stream-idmp-duration",
+          "stream-idmp-maxsize",
+          "slowlog-entry-max-argc",
+          "slowlog-entry-max-string-len",
+          "availability-zone",
           "aof-write-before-reply",
           "aof-retention-size",
           "aof-retention-time",
@@ -294,10 +299,11 @@ class ConfigAgainstRedisTest {
 
   private Path edited(String name, int port, List<String> more) throws IOException {
     List<String> lines = new ArrayList<>(Files.readAllLines(STOCK, StandardCharsets.ISO_8859_1));
-    lines.replaceAll(line ->
-        line.startsWith("logfile ") || line.startsWith("pidfile ")
-            ? "# " + line
-            : line.startsWith("dir ") ? "dir " + directory : line);
+    lines.replaceAll(
+        line ->
+            line.startsWith("logfile ") || line.startsWith("pidfile ")
+                ? "# " + line
+                : line.startsWith("dir ") ? "dir " + directory : line);
     lines.replaceAll(line -> line.equals("daemonize yes") ? "daemonize no" : line);
     lines.replaceAll(line -> line.equals("port 6379") ? "port " + port : line);
     lines.addAll(more);

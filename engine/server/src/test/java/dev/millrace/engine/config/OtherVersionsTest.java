@@ -59,15 +59,13 @@ class OtherVersionsTest {
 
   @Test
   void shouldTakeTheNearestValueItHasAndSaySo() throws Exception {
-    loader.load("loglevel nothing\nmaxmemory-policy allkeys-lrm\nprimaryauth secret\n");
+    loader.load("repl-diskless-load flushdb\nmaxmemory-policy allkeys-lrm\nprimaryauth secret\n");
 
-    assertThat(config.server.loglevel.text()).isEqualTo("warning");
-    assertThat(config.memory.maxmemoryPolicy.text()).isEqualTo("allkeys-lru");
+    assertThat(config.replication.replDisklessLoad.text()).isEqualTo("disabled");
+    assertThat(config.memory.maxmemoryPolicy.text()).isEqualTo("allkeys-lrm");
     assertThat(config.replication.masterauth.value()).isEqualTo("secret");
     assertThat(config.remarks())
-        .containsExactly(
-            "loglevel nothing is treated as warning",
-            "maxmemory-policy allkeys-lrm is treated as allkeys-lru");
+        .containsExactly("repl-diskless-load flushdb is treated as disabled");
   }
 
   @Test

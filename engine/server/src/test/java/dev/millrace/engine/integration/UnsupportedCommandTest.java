@@ -51,13 +51,14 @@ class UnsupportedCommandTest {
   }
 
   private static ScriptedMaster sending(String commands) {
-    return ScriptedMaster.start(link -> {
-      link.shakeHands();
-      link.send("+FULLRESYNC " + ID + " " + START + "\r\n");
-      link.sendDataset(emptyRdb);
-      link.send(bytes(commands));
-      link.stay();
-    });
+    return ScriptedMaster.start(
+        link -> {
+          link.shakeHands();
+          link.send("+FULLRESYNC " + ID + " " + START + "\r\n");
+          link.sendDataset(emptyRdb);
+          link.send(bytes(commands));
+          link.stay();
+        });
   }
 
   private static void followUntilStuck(InProcessServer replica, ScriptedMaster master) {
@@ -141,7 +142,7 @@ class UnsupportedCommandTest {
     Path aof = Files.createDirectory(directory.resolve("appendonlydir"));
     Files.writeString(
         aof.resolve("appendonly.aof.manifest"), "file appendonly.aof.1.incr.aof seq 1 type i\n");
-    byte[] content = bytes(GOOD + ";MULTI;XADD s KEEPREF 1-1 a 1;SET a b;EXEC");
+    byte[] content = bytes(GOOD + ";MULTI;XADD s FUTURE 1-1 a 1;SET a b;EXEC");
     Path file = Files.write(aof.resolve("appendonly.aof.1.incr.aof"), content);
 
     assertThatThrownBy(() -> InProcessServer.start(directory).close())

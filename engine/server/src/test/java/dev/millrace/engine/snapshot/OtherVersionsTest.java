@@ -101,7 +101,7 @@ class OtherVersionsTest {
 
     Rdb fifth = stream(new Rdb(14), 27).octets(0).octets(1).id(1, 1).octets(60, 50, 0, 0, 0);
     load(fifth.octets(0).string("after").string("that"));
-    assertThat(ask("XPENDING s g")).as("pending for nobody").isEqualTo(":1 1-1 1-1  1");
+    assertThat(ask("XPENDING s g")).as("pending for nobody").isEqualTo(":1 1-1 1-1");
     assertThat(ask("XCLAIM s g d 0 1-1 JUSTID")).isEqualTo("1-1");
     assertThat(ask("XPENDING s g")).isEqualTo(":1 1-1 1-1 d 1");
     assertThat(ask("GET after")).isEqualTo("that");

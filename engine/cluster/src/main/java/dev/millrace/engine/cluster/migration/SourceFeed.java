@@ -1,9 +1,9 @@
 package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.engine.following.DamagedCopyException;
 import dev.millrace.engine.following.MasterHistory;
 import dev.millrace.engine.following.MasterLink;
+import dev.millrace.engine.following.UnloadableCopyException;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
@@ -129,7 +129,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
           filter.keys(),
           (System.nanoTime() - start) / 1_000_000);
     } catch (RdbFormatException e) {
-      throw new DamagedCopyException(String.valueOf(e.getMessage()), e);
+      throw new UnloadableCopyException(String.valueOf(e.getMessage()), e);
     } catch (TargetNode.OutOfRoomException e) {
       refusal = e;
       throw e;

@@ -173,7 +173,7 @@ final class ObjectCommands implements CommandGroup {
       return true;
     }
     return switch (keyspace.evictionPolicy()) {
-      case ALLKEYS_LRU, ALLKEYS_LFU, VOLATILE_LRU, VOLATILE_LFU -> false;
+      case ALLKEYS_LRU, ALLKEYS_LFU, VOLATILE_LRU, ALLKEYS_LRM, VOLATILE_LRM, VOLATILE_LFU -> false;
       case NOEVICTION, ALLKEYS_RANDOM, VOLATILE_RANDOM, VOLATILE_TTL -> true;
     };
   }

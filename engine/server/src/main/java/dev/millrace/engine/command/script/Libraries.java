@@ -5,6 +5,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.script.LuaApi;
+import dev.millrace.engine.script.LuaModule;
 import dev.millrace.engine.script.LuaState;
 import dev.millrace.engine.script.LuaValues;
 import dev.millrace.engine.script.Sandbox;
@@ -62,8 +63,10 @@ public final class Libraries implements AutoCloseable {
     LuaState fresh =
         engine.newState(this::look, () -> loading == null ? Scripts.KILLED : LOAD_TIMEOUT);
     RedisModule redis = new RedisModule(fresh, engine.calls());
-    Sandbox box = new Sandbox(fresh, engine.random(), List.of(redis.forFunctions()));
-    box.prepareNarrow(redis.forLoading(this::register));
+    // A Valkey master's libraries must load whatever version is reported.
+    LuaModule running = redis.forFunctions().alsoNamed(RedisModule.VALKEY_NAME);
+    Sandbox box = new Sandbox(fresh, engine.random(), redis.globals(running));
+    box.prepareNarrow(redis.forLoading(this::register).alsoNamed(RedisModule.VALKEY_NAME));
     return new ScriptState.Made(fresh, box);
   }
 

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +21,10 @@ import org.slf4j.LoggerFactory;
  */
 final class RedisModule {
   private static final Logger LOG = LoggerFactory.getLogger("script");
+
+  /** The name of the table in Valkey. */
+  static final String VALKEY_NAME = "server";
+
   private static final int LOG_WARNING = 3;
   private static final int LOG_CHARS_MAX = 1 << 20;
   private static final int REPLICATE_ALL = 3;
@@ -30,6 +35,22 @@ final class RedisModule {
   RedisModule(LuaState state, ScriptCalls calls) {
     this.state = state;
     this.calls = calls;
+  }
+
+  /** The global tables for a sandbox: {@code redis}, and {@code os} unless 7.0 is reported. */
+  List<LuaModule> globals(LuaModule redis) {
+    if (calls.version().isRedis70()) {
+      return List.of(redis);
+    }
+    long sinceNanos = System.nanoTime();
+    LuaFunction clock =
+        lua -> {
+          LuaApi.pushNumber(lua, (System.nanoTime() - sinceNanos) / 1e9);
+          return 1;
+        };
+    return List.of(
+        redis.alsoNamed(VALKEY_NAME).text("SERVER_NAME", "redis"),
+        new LuaModule("os").function("clock", clock));
   }
 
   /** What a script called by EVAL sees. */

@@ -1,10 +1,9 @@
 package dev.millrace.engine.command.script;
 
-import dev.millrace.engine.protocol.DoubleFormat;
-import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.protocol.CommandLookup;
@@ -224,7 +223,10 @@ final class ScriptCalls implements AutoCloseable {
     if (!command.accepts(request.argc()) || command.handler() == null) {
       throw refused(command, WRONG_COUNT);
     }
-    if (command.has(CommandFlag.NOSCRIPT) && !(unrestricted && answersAtOnce(command))) {
+    boolean runsWithoutBlocking = !version.isRedis70() && blocks(command);
+    if (command.has(CommandFlag.NOSCRIPT)
+        && !runsWithoutBlocking
+        && !(unrestricted && answersAtOnce(command))) {
       throw refused(command, NOT_ALLOWED);
     }
     String denial = Objects.requireNonNull(runner).denial(script.caller, request, command);
@@ -232,7 +234,7 @@ final class ScriptCalls implements AutoCloseable {
       throw refused(command, denial);
     }
     requireSlot(command, script);
-    if (mayWait(command)) {
+    if (!runsWithoutBlocking && mayWait(command)) {
       throw refused(
           "ERR " + request.text(0) + " command is not allowed with BLOCK option from scripts");
     }
@@ -268,6 +270,11 @@ final class ScriptCalls implements AutoCloseable {
       case "connection", "server" -> !command.has(CommandFlag.BLOCKING);
       default -> false;
     };
+  }
+
+  /** Since Redis 7.2 scripts may call these; they reply at once, as in a transaction. */
+  private static boolean blocks(Command command) {
+    return command.has(CommandFlag.BLOCKING) || command.name().startsWith("wait");
   }
 
   /** Whether a command that reads streams asks to wait for them. */

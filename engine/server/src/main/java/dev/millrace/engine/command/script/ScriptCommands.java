@@ -1,6 +1,7 @@
 package dev.millrace.engine.command.script;
 
 import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandHandler;
@@ -52,22 +53,27 @@ public final class ScriptCommands implements CommandGroup {
             .preparedBy(lua)
             .judgedBy(scripts::kindOfSha)
             .handledBy(lua.guarded(call -> scripts.evalSha(call, true))));
-    table.add(
+    Command.Builder script =
         ScriptDeclarations.script()
             .subcommand(ScriptDeclarations.scriptFlush().handledBy(this::flush))
             .subcommand(
                 ScriptDeclarations.scriptKill()
-                    .handledBy(call -> {
-                      engine.kill(false);
-                      call.reply().ok();
-                    }))
+                    .handledBy(
+                        call -> {
+                          engine.kill(false);
+                          call.reply().ok();
+                        }))
             .subcommand(ScriptDeclarations.scriptDebug().handledBy(ScriptCommands::debug))
             .subcommand(ScriptDeclarations.scriptExists().handledBy(this::exists))
             .subcommand(ScriptDeclarations.help("5.0.0").handledBy(help()))
             .subcommand(
                 ScriptDeclarations.scriptLoad()
                     .preparedBy(lua)
-                    .handledBy(lua.guarded(call -> call.reply().bulk(scripts.load(call))))));
+                    .handledBy(lua.guarded(call -> call.reply().bulk(scripts.load(call)))));
+    if (!table.version().isRedis70()) {
+      script.subcommand(ScriptDeclarations.scriptShow().handledBy(scripts::show));
+    }
+    table.add(script);
   }
 
   private static CommandHandler help() {

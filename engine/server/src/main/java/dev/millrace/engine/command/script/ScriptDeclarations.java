@@ -216,4 +216,15 @@ final class ScriptDeclarations {
                     Argument.token("replace", "REPLACE"))
                 .optional());
   }
+
+  static Command.Builder scriptShow() {
+    return Command.named("show")
+        .since("8.0.0")
+        .arity(3)
+        .flags(NOSCRIPT, STALE)
+        .categories("scripting")
+        .summary("Returns the source of a cached script.")
+        .complexity("O(1)")
+        .arguments(Argument.of("sha1", "string"));
+  }
 }

@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -75,11 +74,19 @@ public final class Scripts implements AutoCloseable {
 
   private ScriptState.Made newState() throws IOException {
     LuaState fresh = engine.newState(engine, () -> KILLED);
-    Sandbox box =
-        new Sandbox(
-            fresh, engine.random(), List.of(new RedisModule(fresh, engine.calls()).forScripts()));
+    RedisModule redis = new RedisModule(fresh, engine.calls());
+    Sandbox box = new Sandbox(fresh, engine.random(), redis.globals(redis.forScripts()));
     box.setGlobal("__redis__err__handler", fresh::describeError);
     return new ScriptState.Made(fresh, box);
+  }
+
+  /** SCRIPT SHOW. */
+  void show(Call call) {
+    Script script = find(call.address(2), call.length(2));
+    if (script == null) {
+      throw new CommandError("NOSCRIPT No matching script.");
+    }
+    call.reply().bulk(script.source);
   }
 
   /** EVAL and EVAL_RO. */

@@ -10,10 +10,12 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.KeySpec;
 import dev.millrace.engine.config.EncodingSettings;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.value.StreamFields;
 import dev.millrace.engine.value.StreamHead;
 import dev.millrace.engine.value.StreamId;
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AppendCommands implements CommandGroup {
   private static final int KEY = 1;
+  private static final byte[] XADD = StreamArguments.word("XADD");
 
   private static final CommandError WRONG_ARITY =
       new CommandError("ERR wrong number of arguments for 'xadd' command");
@@ -44,6 +47,8 @@ final class AppendCommands implements CommandGroup {
 
   private final StreamType type;
   private final TrimOptions options;
+  private final IdempotentAdd idempotent;
+  private final Removal removal;
   private final StreamId last = new StreamId();
   private final Fields fields = new Fields();
 
@@ -78,9 +83,11 @@ final class AppendCommands implements CommandGroup {
     }
   }
 
-  AppendCommands(StreamType type, EncodingSettings settings) {
+  AppendCommands(StreamType type, EncodingSettings settings, Scratch scratch) {
     this.type = type;
-    this.options = new TrimOptions(settings);
+    this.idempotent = new IdempotentAdd(type.producers(), scratch);
+    this.options = new TrimOptions(settings, idempotent);
+    this.removal = new Removal(type);
   }
 
   @Override
@@ -107,16 +114,29 @@ final class AppendCommands implements CommandGroup {
             .summary("Adds an entry to a stream, and optionally trims the stream.")
             .complexity("O(1) to add; O(N) to trim N entries.")
             .arguments(
-                Argument.key("key"),
-                Argument.token("nomkstream", "NOMKSTREAM").since("6.2.0").optional(),
-                trimArgument().optional(),
-                Argument.oneOf(
-                    "id_or_auto", Argument.token("auto_id", "*"), Argument.of("id", "string")),
-                Argument.block(
-                        "field_value",
-                        Argument.of("field", "string"),
-                        Argument.of("value", "string"))
-                    .multiple())
+                StreamArguments.known(
+                    table,
+                    Argument.key("key"),
+                    Argument.token("nomkstream", "NOMKSTREAM").since("6.2.0").optional(),
+                    References.argument().since("8.2.0"),
+                    Argument.oneOf(
+                            "idmp",
+                            Argument.of("pid", "string").after("IDMPAUTO"),
+                            Argument.block(
+                                    "idmp",
+                                    Argument.of("pid", "string"),
+                                    Argument.of("iid", "string"))
+                                .after("IDMP"))
+                        .since("8.6.0")
+                        .optional(),
+                    trimArgument().optional(),
+                    Argument.oneOf(
+                        "id_or_auto", Argument.token("auto_id", "*"), Argument.of("id", "string")),
+                    Argument.block(
+                            "field_value",
+                            Argument.of("field", "string"),
+                            Argument.of("value", "string"))
+                        .multiple()))
             .handledBy(this::add));
     table.add(
         Command.named("xtrim")
@@ -129,7 +149,12 @@ final class AppendCommands implements CommandGroup {
             .keys(1, 1, 1, "RW", "delete")
             .summary("Deletes the oldest entries of a stream, to a length or up to an ID.")
             .complexity("O(N) in the number of entries deleted; whole nodes are removed at once.")
-            .arguments(Argument.key("key"), trimArgument())
+            .arguments(
+                StreamArguments.known(
+                    table,
+                    Argument.key("key"),
+                    trimArgument(),
+                    References.argument().since("8.2.0")))
             .handledBy(this::trim));
   }
 
@@ -165,6 +190,14 @@ final class AppendCommands implements CommandGroup {
       return;
     }
     fields.of(call, idArgument + 1);
+    if (idempotent.isGiven()
+        && idempotent.repliesToDuplicate(
+            call,
+            entry == 0 ? 0 : type.forWriting(call.database(), entry, hash),
+            fields,
+            options.isTimeGiven())) {
+      return;
+    }
     if (entry == 0) {
       last.setMin();
     } else {
@@ -182,13 +215,45 @@ final class AppendCommands implements CommandGroup {
     call.changed();
     call.reply().bulkId(id.millis, id.sequence);
     call.notify(KeyspaceEvents.STREAM, "xadd", KEY);
-    if (options.isGiven() && options.run(type, stream) > 0) {
+    if (options.hasLaterOption()) {
+      propagatePlainAdd(call, idArgument);
+    }
+    if (idempotent.isGiven()) {
+      idempotent.added(call, stream, id);
+    }
+    if (options.isGiven() && runTrim(call, stream) > 0) {
       call.notify(KeyspaceEvents.STREAM, "xtrim", KEY);
     }
-    if (!options.isIdGiven() || options.isApproximate()) {
+    if (!options.hasLaterOption() && (!options.isIdGiven() || options.isApproximate())) {
       options.propagate(call, type, stream, options.isIdGiven() ? 0 : idArgument);
     }
     call.keyChanged(KEY);
+  }
+
+  private void propagatePlainAdd(Call call, int idArgument) {
+    Effects effect =
+        call.effect(call.argc() - idArgument + 2)
+            .argument(XADD)
+            .argument(call.address(KEY), call.length(KEY))
+            .argumentId(options.id.millis, options.id.sequence);
+    for (int i = idArgument + 1; i < call.argc(); i++) {
+      effect.argument(call.address(i), call.length(i));
+    }
+  }
+
+  /**
+   * Trims and returns the number of entries removed. With a later option it also propagates the
+   * trim.
+   */
+  private long runTrim(Call call, long stream) {
+    if (options.references() != References.KEEPREF) {
+      return removal.trim(call, stream, options);
+    }
+    long removed = options.run(type, stream);
+    if (removed > 0 && options.hasLaterOption()) {
+      StreamEffects.trimmed(call, KEY, StreamHead.length(stream));
+    }
+    return removed;
   }
 
   /** Completes the new entry's ID, which must come after {@link #last}. */
@@ -222,11 +287,11 @@ final class AppendCommands implements CommandGroup {
       return;
     }
     long stream = type.forWriting(call.database(), entry, call.keyHash(KEY));
-    long removed = options.run(type, stream);
+    long removed = runTrim(call, stream);
     if (removed > 0) {
       call.notify(KeyspaceEvents.STREAM, "xtrim", KEY);
       call.changed(removed);
-      if (options.isApproximate()) {
+      if (options.isApproximate() && !options.hasLaterOption()) {
         options.propagate(call, type, stream, 0);
       }
       call.keyReduced(KEY);

@@ -147,7 +147,7 @@ final class ClaimCommands implements CommandGroup {
     if (advanced) {
       StreamGroup.last(group, lastId.millis, lastId.sequence);
     }
-    consumer = 0;
+    begin(call, stream, group, deliveredMillis);
     ReplyWriter reply = call.reply();
     reply.begin();
     long written = 0;
@@ -172,7 +172,7 @@ final class ClaimCommands implements CommandGroup {
       if (retryCount >= 0) {
         deliveries = retryCount;
       } else if (!justId) {
-        deliveries++;
+        deliveries = StreamPending.nextDeliveries(pending);
       }
       give(call, stream, group, pending, deliveredMillis, deliveries);
       StreamEffects.claimed(call, KEY, group, pending, i);
@@ -222,7 +222,9 @@ final class ClaimCommands implements CommandGroup {
   }
 
   private static boolean isTooFresh(Call call, long pending, long minIdle) {
-    return minIdle > 0 && call.nowMillis() - StreamPending.deliveredMillis(pending) < minIdle;
+    return minIdle > 0
+        && !StreamPending.isReleased(pending)
+        && call.nowMillis() - StreamPending.deliveredMillis(pending) < minIdle;
   }
 
   /** Ends the pending of an entry that is no longer in the stream. */
@@ -235,11 +237,37 @@ final class ClaimCommands implements CommandGroup {
   private void give(
       Call call, long stream, long group, long pending, long atMillis, long deliveries) {
     if (consumer == 0) {
-      consumer = findConsumer(call, stream, group);
+      consumer =
+          isRelease(call, atMillis)
+              ? groups.holderOfReleased(stream, group)
+              : findConsumer(call, stream, group);
+    }
+    if (!isRelease(call, atMillis)) {
+      StreamConsumer.active(consumer, call.nowMillis());
     }
     StreamPending.delivered(pending, atMillis, deliveries);
     groups.assign(stream, pending, consumer);
     call.changed();
+  }
+
+  /** Since Redis 7.2 an attempt to claim creates the consumer, even if it claims nothing. */
+  private void begin(Call call, long stream, long group, long atMillis) {
+    consumer = 0;
+    if (!call.repliesAsRedis70()
+        && !call.client().isMasterOrInternal()
+        && !isRelease(call, atMillis)) {
+      long before = StreamGroup.consumers(group);
+      consumer = findConsumer(call, stream, group);
+      if (StreamGroup.consumers(group) > before) {
+        StreamEffects.consumerCreated(call, KEY, group, consumer);
+        call.changed();
+      }
+    }
+  }
+
+  /** Whether this is the propagated form of XNACK. */
+  private static boolean isRelease(Call call, long atMillis) {
+    return atMillis == 0 && call.length(CONSUMER) == 0 && call.client().isMasterOrInternal();
   }
 
   private long findConsumer(Call call, long stream, long group) {
@@ -311,7 +339,7 @@ final class ClaimCommands implements CommandGroup {
    * @return the entry to go on with the next time, or 0
    */
   private long claimFrom(Call call, long stream, long group, long count, long minIdle) {
-    consumer = 0;
+    begin(call, stream, group, call.nowMillis());
     claimed.clear();
     deleted.clear();
     long left = count;
@@ -327,7 +355,8 @@ final class ClaimCommands implements CommandGroup {
         deleted.add(millis, sequence);
         left--;
       } else if (!isTooFresh(call, pending, minIdle)) {
-        long deliveries = StreamPending.deliveries(pending) + (justId ? 0 : 1);
+        long deliveries =
+            justId ? StreamPending.deliveries(pending) : StreamPending.nextDeliveries(pending);
         give(call, stream, group, pending, call.nowMillis(), deliveries);
         StreamEffects.claimed(call, KEY, group, pending);
         claimed.add(millis, sequence);

@@ -11,6 +11,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.value.StreamConsumer;
 import dev.millrace.engine.value.StreamGroup;
@@ -251,6 +252,7 @@ final class GroupCommands implements CommandGroup {
     } else {
       stream = type.forWriting(call.database(), entry, hash);
     }
+    limitEntriesRead(call, stream);
     groups.create(
         stream, call.address(GROUP), call.length(GROUP), id.millis, id.sequence, entriesRead);
     call.changed();
@@ -261,6 +263,22 @@ final class GroupCommands implements CommandGroup {
     }
   }
 
+  /** Redis 8 lowers the count to the number of entries ever added; replicas get the lowered one. */
+  private void limitEntriesRead(Call call, long stream) {
+    if (entriesRead <= StreamHead.added(stream) || call.repliesAsRedis70()) {
+      return;
+    }
+    entriesRead = StreamHead.added(stream);
+    Effects effect = call.effect(call.argc()).argument("XGROUP");
+    for (int i = 1; i < call.argc(); i++) {
+      if (i > OPTIONS && call.is(i - 1, ENTRIESREAD)) {
+        effect.argument(entriesRead);
+      } else {
+        effect.argument(call.address(i), call.length(i));
+      }
+    }
+  }
+
   private void setId(Call call) {
     parseOptions(call, false);
     long entry = requireStream(call);
@@ -268,6 +286,7 @@ final class GroupCommands implements CommandGroup {
     readId(call, entry, true);
     type.forWriting(call.database(), entry, call.keyHash(KEY));
     StreamGroup.last(group, id.millis, id.sequence);
+    limitEntriesRead(call, StreamType.of(entry));
     StreamGroup.entriesRead(group, entriesRead);
     call.changed();
     call.reply().ok();

@@ -11,6 +11,7 @@ import dev.millrace.engine.value.StreamGroups;
 import dev.millrace.engine.value.StreamId;
 import dev.millrace.engine.value.StreamPending;
 import dev.millrace.engine.value.StreamType;
+import java.util.List;
 
 /**
  * Reads a stream as a consumer of a group: new entries, which are pending with it from then on, or
@@ -21,12 +22,14 @@ import dev.millrace.engine.value.StreamType;
 final class GroupReader {
   private final StreamGroups groups;
   private final StreamReplies replies;
+  private final IdleEntries idle;
 
   /** Whether this read made its consumer, and the replication stream is still to hear of it. */
   private boolean unknownConsumer;
 
   GroupReader(StreamType type) {
     this.groups = type.groups();
+    this.idle = new IdleEntries(type);
     this.replies = new StreamReplies(type.newCursor());
   }
 
@@ -75,6 +78,43 @@ final class GroupReader {
     }
   }
 
+  /** When a read with CLAIM next finds an idle entry; never for any other read. */
+  long claimDueMillis(Call call, ReadOptions options, long stream, long group) {
+    return options.claims()
+        ? idle.dueMillis(stream, group, options.claimIdleMillis(), call.nowMillis())
+        : Long.MAX_VALUE;
+  }
+
+  /** Since Redis 7.2 a read that finds nothing also creates its consumer, or marks it as seen. */
+  void attempted(Call call, ReadOptions options, int key, long stream, long group) {
+    long before = StreamGroup.consumers(group);
+    consumer(call, options, key, stream, group, true);
+    call.changed(StreamGroup.consumers(group) - before);
+  }
+
+  /** Claims idle entries and writes them; returns how many. */
+  private long claim(
+      Call call, ReadOptions options, int key, long stream, long group, long consumer, long count) {
+    List<Long> claimed =
+        idle.select(stream, group, options.claimIdleMillis(), call.nowMillis(), count);
+    for (long pending : claimed) {
+      replies
+          .cursor()
+          .exactly(stream, StreamPending.millis(pending), StreamPending.sequence(pending));
+      boolean found = replies.cursor().next();
+      assert found : "a claimed entry that is not there";
+      replies.entry(
+          call.reply(),
+          call.nowMillis() - StreamPending.deliveredMillis(pending),
+          StreamPending.deliveries(pending));
+      StreamPending.delivered(pending, call.nowMillis(), StreamPending.nextDeliveries(pending));
+      groups.assign(stream, pending, consumer);
+      StreamConsumer.active(consumer, call.nowMillis());
+      StreamEffects.claimed(call, key, group, pending);
+    }
+    return claimed.size();
+  }
+
   private long consumer(
       Call call, ReadOptions options, int key, long stream, long group, boolean history) {
     long address = call.address(options.consumer());
@@ -106,21 +146,28 @@ final class GroupReader {
       long count) {
     ReplyWriter reply = call.reply();
     StreamCursor cursor = replies.cursor();
-    cursor.forward(stream, from.millis, from.sequence, StreamId.MAX, StreamId.MAX);
-    long written = 0;
-    boolean advanced = false;
     reply.begin();
+    long written = options.claims() ? claim(call, options, key, stream, group, consumer, count) : 0;
+    cursor.forward(stream, from.millis, from.sequence, StreamId.MAX, StreamId.MAX);
+    boolean advanced = false;
+    boolean countsTrimmed = !call.repliesAsRedis70();
     while ((count == 0 || written < count) && cursor.next()) {
       long millis = cursor.millis();
       long sequence = cursor.sequence();
       int toLast =
           StreamId.compare(
               millis, sequence, StreamGroup.lastMillis(group), StreamGroup.lastSequence(group));
-      if (toLast > 0) {
+      if (toLast > 0 && countsTrimmed) {
+        StreamGroup.deliveredPastTrimmed(stream, group, millis, sequence);
+      } else if (toLast > 0) {
         StreamGroup.delivered(stream, group, millis, sequence);
-        advanced = true;
       }
-      replies.entry(reply);
+      advanced |= toLast > 0;
+      if (options.claims()) {
+        replies.entry(reply, 0, 0);
+      } else {
+        replies.entry(reply);
+      }
       written++;
       if (!options.noAck()) {
         // It may be pending already: the group's last ID can be set back.
@@ -129,6 +176,7 @@ final class GroupReader {
           pending = groups.createPending(stream, group, millis, sequence);
         }
         StreamPending.delivered(pending, call.nowMillis(), 1);
+        StreamConsumer.active(consumer, call.nowMillis());
         groups.assign(stream, pending, consumer);
         StreamEffects.claimed(call, key, group, pending);
       }
@@ -152,7 +200,7 @@ final class GroupReader {
       long millis = StreamPending.millis(pending);
       long sequence = StreamPending.sequence(pending);
       if (replies.exactly(reply, stream, millis, sequence)) {
-        StreamPending.delivered(pending, call.nowMillis(), StreamPending.deliveries(pending) + 1);
+        StreamPending.delivered(pending, call.nowMillis(), StreamPending.nextDeliveries(pending));
       } else {
         reply.array(2);
         reply.bulkId(millis, sequence);

@@ -23,8 +23,10 @@ final class GroupWait implements KeyAttempt {
 
   private final ReadOptions options;
   private final GroupReader reader;
+  private long dueMillis;
 
-  GroupWait(ReadOptions options, GroupReader reader) {
+  GroupWait(ReadOptions options, GroupReader reader, long dueMillis) {
+    this.dueMillis = dueMillis;
     this.options = new ReadOptions(options);
     this.reader = reader;
   }
@@ -33,6 +35,11 @@ final class GroupWait implements KeyAttempt {
   public boolean attempt(Call call, int key) {
     long hash = call.keyHash(key);
     long entry = call.database().glance(call.address(key), call.length(key), hash);
+    if (!call.repliesAsRedis70()) {
+      // The errors are those of the command itself.
+      reader.requireGroup(
+          call, options, key, StreamArguments.require(entry) == 0 ? 0 : StreamType.of(entry));
+    }
     if (entry == 0 || Entry.type(entry) != Entry.STREAM) {
       throw NO_STREAM;
     }
@@ -43,7 +50,10 @@ final class GroupWait implements KeyAttempt {
     }
     StreamId from = new StreamId();
     StreamHead.last(stream, from);
-    if (from.compareTo(StreamGroup.lastMillis(group), StreamGroup.lastSequence(group)) <= 0) {
+    long claimDue = reader.claimDueMillis(call, options, stream, group);
+    if (claimDue > call.nowMillis()
+        && from.compareTo(StreamGroup.lastMillis(group), StreamGroup.lastSequence(group)) <= 0) {
+      dueMillis = Math.min(dueMillis, claimDue);
       return false;
     }
     from.set(StreamGroup.lastMillis(group), StreamGroup.lastSequence(group));
@@ -51,8 +61,23 @@ final class GroupWait implements KeyAttempt {
     call.withoutPropagation();
     call.database().aboutToChange(hash);
     ReadWait.begin(call, key);
-    long count = options.count() == 0 ? ReadWait.COUNT : options.count();
+    long count = ReadWait.count(call, options);
     reader.read(call, options, key, stream, group, from, count, false);
+    return true;
+  }
+
+  @Override
+  public boolean isTimed() {
+    return options.claims();
+  }
+
+  @Override
+  public boolean becomesDue(long nowMillis) {
+    if (nowMillis < dueMillis) {
+      return false;
+    }
+    // The attempts that follow, one for each key, set it again.
+    dueMillis = Long.MAX_VALUE;
     return true;
   }
 }

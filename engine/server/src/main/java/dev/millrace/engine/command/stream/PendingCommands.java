@@ -89,6 +89,9 @@ final class PendingCommands implements CommandGroup {
     long group =
         entry == 0 ? 0 : groups.find(StreamType.of(entry), call.address(GROUP), call.length(GROUP));
     if (group == 0) {
+      if (entry != 0) {
+        ProducerEffects.apply(call, type, entry, start);
+      }
       call.reply().integer(0);
       return;
     }
@@ -134,7 +137,7 @@ final class PendingCommands implements CommandGroup {
     long stream = entry == 0 ? 0 : StreamType.of(entry);
     long group = requireGroup(call, groups, stream);
     if (call.argc() == RANGE) {
-      summary(call.reply(), stream, group);
+      summary(call, stream, group);
     } else {
       range(call, stream, group, consumerArgument, count, minIdle);
     }
@@ -154,7 +157,8 @@ final class PendingCommands implements CommandGroup {
     return group;
   }
 
-  private void summary(ReplyWriter reply, long stream, long group) {
+  private void summary(Call call, long stream, long group) {
+    ReplyWriter reply = call.reply();
     reply.array(4);
     reply.integer(StreamGroup.pending(group));
     long first = groups.pendingFrom(stream, group, 0, 0);
@@ -172,7 +176,7 @@ final class PendingCommands implements CommandGroup {
     for (long consumer = groups.firstConsumer(stream, group);
         consumer != 0;
         consumer = groups.consumerAfter(stream, group, consumer)) {
-      if (StreamConsumer.pending(consumer) > 0) {
+      if (StreamConsumer.pending(consumer) > 0 && !StreamConsumer.isPlaceholder(consumer)) {
         reply.array(2);
         reply.bulk(StreamConsumer.nameAddress(consumer), StreamConsumer.nameLength(consumer));
         reply.bulkInteger(StreamConsumer.pending(consumer));
@@ -205,13 +209,14 @@ final class PendingCommands implements CommandGroup {
         && written < count
         && end.compareTo(StreamPending.millis(pending), StreamPending.sequence(pending)) >= 0) {
       long idle = call.nowMillis() - StreamPending.deliveredMillis(pending);
-      if (minIdle == 0 || idle >= minIdle) {
+      boolean released = StreamPending.isReleased(pending) && !call.repliesAsRedis70();
+      if (minIdle == 0 || idle >= minIdle || released) {
         written++;
         long holder = StreamPending.consumer(pending);
         reply.array(4);
         reply.bulkId(StreamPending.millis(pending), StreamPending.sequence(pending));
         reply.bulk(StreamConsumer.nameAddress(holder), StreamConsumer.nameLength(holder));
-        reply.integer(Math.max(0, idle));
+        reply.integer(released ? -1 : Math.max(0, idle));
         reply.integer(StreamPending.deliveries(pending));
       }
       pending = groups.nextPending();

@@ -40,6 +40,9 @@ final class ReadCommands implements CommandGroup {
               + " of this consumer by specifying a proper ID, or use the > ID to get new messages."
               + " The $ ID would just return an empty result set.");
 
+  private static final CommandError NEWEST_WITH_GROUP =
+      new CommandError(LAST_WITH_GROUP.reply().replace('$', '+'));
+
   private final StreamType type;
   private final ReadOptions options = new ReadOptions();
   private final GroupReader reader;
@@ -51,6 +54,9 @@ final class ReadCommands implements CommandGroup {
   private long[] millis = new long[8];
   private long[] sequence = new long[8];
   private long[] group = new long[8];
+
+  /** When a read with CLAIM that found nothing can next claim an entry. */
+  private long claimDueMillis;
 
   ReadCommands(StreamType type) {
     this.type = type;
@@ -83,15 +89,21 @@ final class ReadCommands implements CommandGroup {
             .summary("Reads entries of streams as a consumer of a group, optionally blocking.")
             .complexity("O(N) in the number of entries returned, for each stream.")
             .arguments(
-                Argument.block(
-                        "group_consumer",
-                        Argument.of("group", "string"),
-                        Argument.of("consumer", "string"))
-                    .after("GROUP"),
-                count(),
-                block(),
-                Argument.token("noack", "NOACK").optional(),
-                streams())
+                StreamArguments.known(
+                    table,
+                    Argument.block(
+                            "group_consumer",
+                            Argument.of("group", "string"),
+                            Argument.of("consumer", "string"))
+                        .after("GROUP"),
+                    count(),
+                    block(),
+                    Argument.of("min-idle-time", "integer")
+                        .after("CLAIM")
+                        .since("8.4.0")
+                        .optional(),
+                    Argument.token("noack", "NOACK").optional(),
+                    streams()))
             .handledBy(call -> read(call, true)));
   }
 
@@ -140,7 +152,7 @@ final class ReadCommands implements CommandGroup {
             inGroup ? KeyWaiters.ANYTHING : KeyWaiters.holding(Entry.STREAM),
             options.untilMillis(),
             inGroup
-                ? new GroupWait(options, reader)
+                ? new GroupWait(options, reader, claimDueMillis)
                 : new ReadWait(
                     options,
                     type,
@@ -166,7 +178,16 @@ final class ReadCommands implements CommandGroup {
       sequence[i] = stream == 0 ? 0 : StreamHead.lastSequence(stream);
       return;
     }
-    if (StreamArguments.is(call, idArgument, '>')) {
+    if (StreamArguments.is(call, idArgument, '+') && !call.repliesAsRedis70()) {
+      if (options.inGroup()) {
+        throw NEWEST_WITH_GROUP;
+      }
+      id.setMin();
+      if (stream != 0) {
+        type.lastEntry(stream, id);
+        id.decrement();
+      }
+    } else if (StreamArguments.is(call, idArgument, '>')) {
       if (!options.inGroup()) {
         throw NEW_WITHOUT_GROUP;
       }
@@ -182,6 +203,7 @@ final class ReadCommands implements CommandGroup {
   private int readNow(Call call) {
     ReplyWriter reply = call.reply();
     int served = 0;
+    claimDueMillis = Long.MAX_VALUE;
     if (options.inGroup()) {
       // It goes to the replication stream as the claims it amounts to.
       call.withoutPropagation();
@@ -198,7 +220,11 @@ final class ReadCommands implements CommandGroup {
       if (options.inGroup() && id.isMax()) {
         id.set(StreamGroup.lastMillis(group[i]), StreamGroup.lastSequence(group[i]));
       }
-      if (!history && !hasBehind(stream)) {
+      if (!history && !hasBehind(stream) && !canClaim(call, stream, group[i])) {
+        if (options.inGroup() && !call.repliesAsRedis70()) {
+          type.forWriting(call.database(), entry, call.keyHash(key));
+          reader.attempted(call, options, key, stream, group[i]);
+        }
         continue;
       }
       if (served == 0) {
@@ -226,6 +252,12 @@ final class ReadCommands implements CommandGroup {
       }
     }
     return served;
+  }
+
+  private boolean canClaim(Call call, long stream, long ofGroup) {
+    long dueMillis = reader.claimDueMillis(call, options, stream, ofGroup);
+    claimDueMillis = Math.min(claimDueMillis, dueMillis);
+    return dueMillis <= call.nowMillis();
   }
 
   private boolean hasBehind(long stream) {

@@ -10,6 +10,8 @@ import dev.millrace.engine.command.blocking.BlockTimeout;
  * <p>Owned by: executor thread.
  */
 final class ReadOptions {
+  private static final long NO_CLAIM = -1;
+  private static final byte[] CLAIM = StreamArguments.word("claim");
   private static final byte[] BLOCK = StreamArguments.word("block");
   private static final byte[] STREAMS = StreamArguments.word("streams");
   private static final byte[] GROUP = StreamArguments.word("group");
@@ -24,6 +26,14 @@ final class ReadOptions {
   private static final CommandError MISSING_GROUP =
       new CommandError("ERR Missing GROUP option for XREADGROUP");
 
+  private static final CommandError CLAIM_WITHOUT_GROUP =
+      new CommandError(
+          "ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.");
+  private static final CommandError BAD_IDLE =
+      new CommandError("ERR min-idle-time is not an integer or out of range");
+  private static final CommandError NEGATIVE_IDLE =
+      new CommandError("ERR min-idle-time must be a positive integer");
+
   private boolean inGroup;
   private boolean waits;
   private long untilMillis;
@@ -32,6 +42,7 @@ final class ReadOptions {
   private int streams;
   private int groupArgument;
   private boolean noAck;
+  private long claimIdleMillis;
 
   ReadOptions() {}
 
@@ -45,6 +56,7 @@ final class ReadOptions {
     streams = other.streams;
     groupArgument = other.groupArgument;
     noAck = other.noAck;
+    claimIdleMillis = other.claimIdleMillis;
   }
 
   void parse(Call call, boolean ofGroup) {
@@ -56,6 +68,7 @@ final class ReadOptions {
     streams = 0;
     groupArgument = 0;
     noAck = false;
+    claimIdleMillis = NO_CLAIM;
     int last = call.argc() - 1;
     for (int i = 1; i <= last && firstKey == 0; i++) {
       if (call.is(i, BLOCK) && i < last) {
@@ -73,6 +86,15 @@ final class ReadOptions {
         }
         groupArgument = i + 1;
         i += 2;
+      } else if (call.is(i, CLAIM) && i < last && call.acceptsLaterOptions()) {
+        if (!inGroup) {
+          throw CLAIM_WITHOUT_GROUP;
+        }
+        i++;
+        claimIdleMillis = call.longArgument(i, BAD_IDLE);
+        if (claimIdleMillis < 0) {
+          throw NEGATIVE_IDLE;
+        }
       } else if (call.is(i, NOACK)) {
         if (!inGroup) {
           throw NOACK_WITHOUT_GROUP;
@@ -92,6 +114,14 @@ final class ReadOptions {
 
   private void parseStreams(Call call, int first) {
     int arguments = call.argc() - first;
+    if (arguments % 2 != 0 && !call.repliesAsRedis70()) {
+      throw new CommandError(
+          "ERR Unbalanced '"
+              + call.command().name()
+              + "' list of streams: for each stream key an "
+              + (inGroup ? "ID or '>'" : "ID, '+', or '$'")
+              + " must be specified.");
+    }
     if (arguments % 2 != 0) {
       throw new CommandError(
           "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be"
@@ -142,5 +172,15 @@ final class ReadOptions {
   /** Whether nothing is to be acknowledged (NOACK). */
   boolean noAck() {
     return noAck;
+  }
+
+  /** Whether idle pending entries are claimed first (CLAIM). */
+  boolean claims() {
+    return claimIdleMillis != NO_CLAIM;
+  }
+
+  /** For how long an entry must have been idle to be claimed. */
+  long claimIdleMillis() {
+    return claimIdleMillis;
   }
 }

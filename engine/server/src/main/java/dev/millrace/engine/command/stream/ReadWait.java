@@ -14,8 +14,8 @@ import dev.millrace.engine.value.StreamType;
  * <p>Owned by: executor thread.
  */
 final class ReadWait implements KeyAttempt {
-  /** Entries a waiting client gets at most when it gave no COUNT. */
-  static final long COUNT = 1000;
+  /** The most entries that Redis 7.0 gives a blocked client without COUNT. */
+  private static final long COUNT = 1000;
 
   private final ReadOptions options;
   private final StreamReplies replies;
@@ -49,7 +49,7 @@ final class ReadWait implements KeyAttempt {
     from.increment();
     begin(call, key);
     replies.cursor().forward(stream, from.millis, from.sequence, StreamId.MAX, StreamId.MAX);
-    replies.entries(call.reply(), options.count() == 0 ? COUNT : options.count());
+    replies.entries(call.reply(), count(call, options));
     return true;
   }
 
@@ -63,5 +63,10 @@ final class ReadWait implements KeyAttempt {
       reply.map(1);
     }
     reply.bulk(call.address(key), call.length(key));
+  }
+
+  /** The most entries for a client that was blocked, or 0 for all. */
+  static long count(Call call, ReadOptions options) {
+    return options.count() == 0 && call.repliesAsRedis70() ? COUNT : options.count();
   }
 }

@@ -1,12 +1,15 @@
 package dev.millrace.engine.command.stream;
 
+import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.value.StreamId;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 
 /**
  * Reads what commands on streams have in common: IDs ({@code ms}, {@code ms-number}, {@code -},
@@ -21,6 +24,7 @@ final class StreamArguments {
       new CommandError("ERR invalid end ID for the interval");
 
   static final byte[] COUNT = word("count");
+  static final byte[] IDS = word("ids");
 
   private static final int ID_BYTES_MAX = 127;
 
@@ -34,6 +38,20 @@ final class StreamArguments {
 
   static byte[] word(String lowerCase) {
     return lowerCase.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** {@code IDS numids id [id ...]} in COMMAND DOCS. */
+  static Argument idsArgument() {
+    return Argument.block(
+            "ids", Argument.of("numids", "integer"), Argument.of("id", "string").multiple())
+        .after("IDS");
+  }
+
+  /** The arguments for COMMAND DOCS, without those of Redis 8 if the server reports 7.0. */
+  static Argument[] known(CommandTable table, Argument... all) {
+    return Arrays.stream(all)
+        .filter(each -> !table.version().isRedis70() || !each.since().startsWith("8."))
+        .toArray(Argument[]::new);
   }
 
   /** Passes an entry on that is a stream or absent. */

@@ -3,6 +3,7 @@ package dev.millrace.engine.command.stream;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.EncodingSettings;
+import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.value.StreamType;
 
 /**
@@ -13,13 +14,15 @@ import dev.millrace.engine.value.StreamType;
 public final class StreamCommands implements CommandGroup {
   private final StreamType type;
   private final EncodingSettings settings;
+  private final Scratch scratch;
 
   /**
    * Commands on values of that type.
    *
    * @param settings of which the limits of a node decide how much an approximate trim looks at
    */
-  public StreamCommands(StreamType type, EncodingSettings settings) {
+  public StreamCommands(StreamType type, EncodingSettings settings, Scratch scratch) {
+    this.scratch = scratch;
     this.type = type;
     this.settings = settings;
   }
@@ -27,7 +30,10 @@ public final class StreamCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.addAll(
-        new AppendCommands(type, settings),
+        new AppendCommands(type, settings, scratch),
+        new DeleteCommands(type),
+        new NackCommand(type),
+        new ProducerCommands(type),
         new EntryCommands(type),
         new ReadCommands(type),
         new GroupCommands(type),

@@ -4,12 +4,17 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.value.StreamConsumer;
 import dev.millrace.engine.value.StreamGroup;
+import dev.millrace.engine.value.StreamId;
 import dev.millrace.engine.value.StreamPending;
 import java.nio.charset.StandardCharsets;
 
 /** What reading and claiming in consumer groups sends to the replication stream. */
 final class StreamEffects {
   private static final byte[] XCLAIM = bytes("XCLAIM");
+  private static final byte[] XACK = bytes("XACK");
+  private static final byte[] XDEL = bytes("XDEL");
+  private static final byte[] XTRIM = bytes("XTRIM");
+  private static final byte[] MAXLEN = bytes("MAXLEN");
   private static final byte[] XGROUP = bytes("XGROUP");
   private static final byte[] SETID = bytes("SETID");
   private static final byte[] CREATECONSUMER = bytes("CREATECONSUMER");
@@ -82,6 +87,25 @@ final class StreamEffects {
         .argument(call.address(key), call.length(key))
         .argument(StreamGroup.nameAddress(group), StreamGroup.nameLength(group))
         .argument(StreamConsumer.nameAddress(consumer), StreamConsumer.nameLength(consumer));
+  }
+
+  static void acknowledged(Call call, int key, long group, StreamId id) {
+    begin(call, 4, XACK, key, group).argumentId(id.millis, id.sequence);
+  }
+
+  static void deleted(Call call, int key, StreamId id) {
+    call.effect(3)
+        .argument(XDEL)
+        .argument(call.address(key), call.length(key))
+        .argumentId(id.millis, id.sequence);
+  }
+
+  static void trimmed(Call call, int key, long length) {
+    call.effect(4)
+        .argument(XTRIM)
+        .argument(call.address(key), call.length(key))
+        .argument(MAXLEN)
+        .argument(length);
   }
 
   private static Effects begin(Call call, int argc, byte[] name, int key, long group) {

@@ -26,6 +26,20 @@ final class StreamReplies {
   /** The entry the cursor is on: its ID, and its fields with their values. */
   void entry(ReplyWriter reply) {
     reply.array(2);
+    idAndFields(reply);
+  }
+
+  /**
+   * The same as {@code XREADGROUP CLAIM} gives it, with its idle time and its earlier deliveries.
+   */
+  void entry(ReplyWriter reply, long idleMillis, long deliveries) {
+    reply.array(4);
+    idAndFields(reply);
+    reply.integer(idleMillis);
+    reply.integer(deliveries);
+  }
+
+  private void idAndFields(ReplyWriter reply) {
     reply.bulkId(cursor.millis(), cursor.sequence());
     int fields = cursor.fields();
     reply.array(2L * fields);

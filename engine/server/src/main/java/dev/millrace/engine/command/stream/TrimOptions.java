@@ -9,6 +9,7 @@ import dev.millrace.engine.value.StreamHead;
 import dev.millrace.engine.value.StreamId;
 import dev.millrace.engine.value.StreamType;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The options of XADD and XTRIM. How much an approximate trim takes out depends on the server, so
@@ -43,11 +44,13 @@ final class TrimOptions {
   private static final long LIMIT_MAX = 1_000_000;
 
   private final EncodingSettings settings;
+  private final IdempotentAdd idempotent;
 
   /** The ID of a new entry, as far as it is given. */
   final StreamId id = new StreamId();
 
   private final StreamId minId = new StreamId();
+  private @Nullable References references;
   private boolean byLength;
   private boolean byId;
   private boolean approximate;
@@ -59,7 +62,8 @@ final class TrimOptions {
   private boolean idGiven;
   private boolean sequenceGiven;
 
-  TrimOptions(EncodingSettings settings) {
+  TrimOptions(EncodingSettings settings, IdempotentAdd idempotent) {
+    this.idempotent = idempotent;
     this.settings = settings;
   }
 
@@ -85,6 +89,8 @@ final class TrimOptions {
     limitGiven = false;
     noStream = false;
     idGiven = false;
+    references = null;
+    idempotent.reset();
     sequenceGiven = true;
     int last = call.argc() - 1;
     int i = 2;
@@ -111,8 +117,16 @@ final class TrimOptions {
         limitGiven = true;
       } else if (adds && call.is(i, NOMKSTREAM)) {
         noStream = true;
+      } else if (references == null && References.of(call, i) != null) {
+        references = References.of(call, i);
       } else if (adds) {
+        int taken = idempotent.parse(call, i);
+        if (taken > 0) {
+          i += taken - 1;
+          continue;
+        }
         sequenceGiven = StreamArguments.newId(call, i, id);
+        idempotent.checkExplicitId(call);
         idGiven = true;
         break;
       } else {
@@ -186,6 +200,25 @@ final class TrimOptions {
   /** Whether the command must go to the replication stream as an exact trim. */
   boolean isApproximate() {
     return isGiven() && approximate;
+  }
+
+  References references() {
+    return references == null ? References.KEEPREF : references;
+  }
+
+  /** Whether an option is given that Redis 7.0 does not know. */
+  boolean hasLaterOption() {
+    return references != null || idempotent.isGiven();
+  }
+
+  /** Whether the trim reaches {@code entry} while the stream has {@code length} entries. */
+  boolean reaches(long length, StreamId entry) {
+    return byLength ? length > maxLength : entry.compareTo(minId) < 0;
+  }
+
+  /** Whether LIMIT allows so many removals. */
+  boolean allowsRemoving(long entries) {
+    return limit == 0 || entries <= limit;
   }
 
   /** Trims; how many entries were taken out. */

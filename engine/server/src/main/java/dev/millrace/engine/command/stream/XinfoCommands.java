@@ -17,6 +17,7 @@ import dev.millrace.engine.value.StreamGroups;
 import dev.millrace.engine.value.StreamHead;
 import dev.millrace.engine.value.StreamId;
 import dev.millrace.engine.value.StreamPending;
+import dev.millrace.engine.value.StreamProducers;
 import dev.millrace.engine.value.StreamType;
 import java.util.List;
 
@@ -44,10 +45,12 @@ final class XinfoCommands implements CommandGroup {
           "    Prints this help.");
 
   private final StreamGroups groups;
+  private final StreamProducers producers;
   private final StreamReplies replies;
 
   XinfoCommands(StreamType type) {
     this.groups = type.groups();
+    this.producers = type.producers();
     this.replies = new StreamReplies(type.newCursor());
   }
 
@@ -128,7 +131,8 @@ final class XinfoCommands implements CommandGroup {
       }
     }
     ReplyWriter reply = call.reply();
-    reply.map(full ? 9 : 10);
+    boolean showsProducers = !call.repliesAsRedis70();
+    reply.map((full ? 9 : 10) + (showsProducers ? 6 : 0));
     reply.bulk("length");
     reply.integer(StreamHead.length(stream));
     reply.bulk("radix-tree-keys");
@@ -143,8 +147,11 @@ final class XinfoCommands implements CommandGroup {
     reply.integer(StreamHead.added(stream));
     reply.bulk("recorded-first-entry-id");
     reply.bulkId(StreamHead.firstMillis(stream), StreamHead.firstSequence(stream));
+    if (showsProducers) {
+      producers(call, stream);
+    }
     if (full) {
-      fullStream(reply, stream, count);
+      fullStream(call, stream, count);
     } else {
       reply.bulk("groups");
       reply.integer(StreamHead.groups(stream));
@@ -157,6 +164,46 @@ final class XinfoCommands implements CommandGroup {
     }
   }
 
+  private void producers(Call call, long stream) {
+    producers.expire(stream, call.nowMillis());
+    ReplyWriter reply = call.reply();
+    field(reply, "idmp-duration", producers.durationSeconds(stream));
+    field(reply, "idmp-maxsize", producers.recordsPerProducer(stream));
+    field(reply, "pids-tracked", StreamProducers.count(stream));
+    field(reply, "iids-tracked", producers.records(stream));
+    field(reply, "iids-added", StreamProducers.added(stream));
+    field(reply, "iids-duplicates", StreamProducers.duplicates(stream));
+  }
+
+  private static void field(ReplyWriter reply, String name, long value) {
+    reply.bulk(name);
+    reply.integer(value);
+  }
+
+  /** The number of consumers, without the one that only holds released entries. */
+  private long consumerCount(long stream, long group) {
+    return StreamGroup.consumers(group)
+        - (firstShown(stream, group) == groups.firstConsumer(stream, group) ? 0 : 1);
+  }
+
+  private long firstShown(long stream, long group) {
+    long first = groups.firstConsumer(stream, group);
+    return first != 0 && StreamConsumer.isPlaceholder(first)
+        ? groups.consumerAfter(stream, group, first)
+        : first;
+  }
+
+  private long releasedCount(long stream, long group) {
+    long holder = groups.findConsumer(stream, group, group, 0);
+    long released = 0;
+    for (long pending = holder == 0 ? 0 : groups.consumersPendingFrom(stream, holder, 0, 0);
+        pending != 0;
+        pending = groups.nextPending()) {
+      released += StreamPending.isReleased(pending) ? 1 : 0;
+    }
+    return released;
+  }
+
   private void entryOrNull(ReplyWriter reply) {
     if (replies.cursor().next()) {
       replies.entry(reply);
@@ -165,32 +212,38 @@ final class XinfoCommands implements CommandGroup {
     }
   }
 
-  private void fullStream(ReplyWriter reply, long stream, long count) {
+  private void fullStream(Call call, long stream, long count) {
+    ReplyWriter reply = call.reply();
+    boolean showsReleased = !call.repliesAsRedis70();
     reply.bulk("entries");
     replies.cursor().forward(stream, 0, 0, StreamId.MAX, StreamId.MAX);
     replies.entries(reply, count);
     reply.bulk("groups");
     reply.array(StreamHead.groups(stream));
     for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
-      reply.map(7);
+      reply.map(showsReleased ? 8 : 7);
       reply.bulk("name");
       reply.bulk(StreamGroup.nameAddress(group), StreamGroup.nameLength(group));
-      progress(reply, stream, group);
+      progress(call, stream, group);
       reply.bulk("pel-count");
       reply.integer(StreamGroup.pending(group));
+      if (showsReleased) {
+        field(reply, "nacked-count", releasedCount(stream, group));
+      }
       reply.bulk("pending");
       groupPending(reply, stream, group, count);
       reply.bulk("consumers");
-      reply.array(StreamGroup.consumers(group));
-      for (long consumer = groups.firstConsumer(stream, group);
+      reply.array(consumerCount(stream, group));
+      for (long consumer = firstShown(stream, group);
           consumer != 0;
           consumer = groups.consumerAfter(stream, group, consumer)) {
-        fullConsumer(reply, stream, consumer, count);
+        fullConsumer(call, stream, consumer, count);
       }
     }
   }
 
-  private static void progress(ReplyWriter reply, long stream, long group) {
+  private static void progress(Call call, long stream, long group) {
+    ReplyWriter reply = call.reply();
     reply.bulk("last-delivered-id");
     reply.bulkId(StreamGroup.lastMillis(group), StreamGroup.lastSequence(group));
     reply.bulk("entries-read");
@@ -200,7 +253,10 @@ final class XinfoCommands implements CommandGroup {
       reply.integer(StreamGroup.entriesRead(group));
     }
     reply.bulk("lag");
-    long lag = StreamGroup.lag(stream, group);
+    long lag =
+        !call.repliesAsRedis70()
+            ? StreamGroup.lagWithoutTrimmed(stream, group)
+            : StreamGroup.lag(stream, group);
     if (lag == StreamGroup.NO_LAG) {
       reply.nullBulk();
     } else {
@@ -225,12 +281,17 @@ final class XinfoCommands implements CommandGroup {
     reply.endArray(written);
   }
 
-  private void fullConsumer(ReplyWriter reply, long stream, long consumer, long count) {
-    reply.map(4);
+  private void fullConsumer(Call call, long stream, long consumer, long count) {
+    ReplyWriter reply = call.reply();
+    boolean showsActive = !call.repliesAsRedis70();
+    reply.map(showsActive ? 5 : 4);
     reply.bulk("name");
     reply.bulk(StreamConsumer.nameAddress(consumer), StreamConsumer.nameLength(consumer));
     reply.bulk("seen-time");
     reply.integer(StreamConsumer.seenMillis(consumer));
+    if (showsActive) {
+      field(reply, "active-time", StreamConsumer.activeMillis(consumer));
+    }
     reply.bulk("pel-count");
     reply.integer(StreamConsumer.pending(consumer));
     reply.bulk("pending");
@@ -257,10 +318,10 @@ final class XinfoCommands implements CommandGroup {
       reply.bulk("name");
       reply.bulk(StreamGroup.nameAddress(group), StreamGroup.nameLength(group));
       reply.bulk("consumers");
-      reply.integer(StreamGroup.consumers(group));
+      reply.integer(consumerCount(stream, group));
       reply.bulk("pending");
       reply.integer(StreamGroup.pending(group));
-      progress(reply, stream, group);
+      progress(call, stream, group);
     }
   }
 
@@ -271,17 +332,25 @@ final class XinfoCommands implements CommandGroup {
       throw GroupCommands.noGroup(call, KEY, GROUP);
     }
     ReplyWriter reply = call.reply();
-    reply.array(StreamGroup.consumers(group));
-    for (long consumer = groups.firstConsumer(stream, group);
+    reply.array(consumerCount(stream, group));
+    for (long consumer = firstShown(stream, group);
         consumer != 0;
         consumer = groups.consumerAfter(stream, group, consumer)) {
-      reply.map(3);
+      boolean showsInactive = !call.repliesAsRedis70();
+      reply.map(showsInactive ? 4 : 3);
       reply.bulk("name");
       reply.bulk(StreamConsumer.nameAddress(consumer), StreamConsumer.nameLength(consumer));
       reply.bulk("pending");
       reply.integer(StreamConsumer.pending(consumer));
       reply.bulk("idle");
       reply.integer(Math.max(0, call.nowMillis() - StreamConsumer.seenMillis(consumer)));
+      if (showsInactive) {
+        long active = StreamConsumer.activeMillis(consumer);
+        field(
+            reply,
+            "inactive",
+            active == StreamConsumer.NEVER ? -1 : Math.max(0, call.nowMillis() - active));
+      }
     }
   }
 }

@@ -1,0 +1,199 @@
+package dev.millrace.engine.snapshot;
+
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.Channels;
+import java.nio.channels.ReadableByteChannel;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Converts an RDB that Millrace wrote to the format of Valkey 9, as a stream and in constant
+ * memory. The two differ in how they store hashes with expiring fields, and so in the signature;
+ * everything else is copied.
+ *
+ * <pre>
+ * Redis 7.4  24 key  earliest time  count { time - earliest + 1, or 0   field  value }*
+ * Valkey 9   22 key                 count { field  value   time, or -1 }*
+ * </pre>
+ *
+ * <p>Owned by: one thread.
+ */
+public final class ValkeyRdb {
+  /** What {@link #convertedBytes} returns for a file that is sent as it is. */
+  public static final long UNCHANGED = -1;
+
+  private static final int BUFFER_BYTES = 128 << 10;
+  private static final int EXPIRING_HASH = 24;
+  private static final int EXPIRING_HASH_OF_VALKEY = 22;
+  private static final String WHAT = "a base";
+  private static final byte[] NOTHING = {};
+  private static final byte[] SIGNATURE = ascii("REDIS%04d".formatted(RdbFormat.VERSION_WRITTEN));
+  private static final byte[] SIGNATURE_OF_VALKEY =
+      ascii("VALKEY%03d".formatted(RdbFormat.VERSION_VALKEY));
+
+  /** Receives the differences in the order of their positions. */
+  private interface Edits {
+    void replace(long from, long to, byte[] bytes) throws IOException;
+  }
+
+  private final RdbInput in;
+  private final Edits edits;
+  private boolean hasExpiringFields;
+
+  private ValkeyRdb(RdbInput in, Edits edits) {
+    this.in = in;
+    this.edits = edits;
+  }
+
+  /**
+   * The length of the converted file, or {@link #UNCHANGED} if it needs no conversion or cannot
+   * have one.
+   */
+  public static long convertedBytes(ReadableByteChannel file) throws IOException {
+    long[] growth = {0};
+    try (RdbInput in = new RdbInput(file, BUFFER_BYTES, true)) {
+      ValkeyRdb walk =
+          new ValkeyRdb(in, (from, to, bytes) -> growth[0] += bytes.length - (to - from));
+      return walk.run() && walk.hasExpiringFields ? in.offset() + growth[0] : UNCHANGED;
+    }
+  }
+
+  /**
+   * Writes the converted file.
+   *
+   * @param file a file for which {@link #convertedBytes} has returned a length
+   * @param again the same file, read independently
+   */
+  public static void convert(ReadableByteChannel file, ReadableByteChannel again, OutputStream out)
+      throws IOException {
+    try (RdbInput in = new RdbInput(file, BUFFER_BYTES, true)) {
+      Copy copy =
+          new Copy(new BufferedInputStream(Channels.newInputStream(again), BUFFER_BYTES), out);
+      if (!new ValkeyRdb(in, copy).run()) {
+        throw new IOException("the base cannot be converted for Valkey");
+      }
+      copy.copyUpTo(in.offset() - Long.BYTES);
+      out.write(littleEndian(copy.crc));
+    }
+  }
+
+  /**
+   * Walks the file; returns false at anything that Millrace does not write or Valkey cannot hold.
+   */
+  private boolean run() throws IOException {
+    for (byte expected : SIGNATURE) {
+      if (in.readByte(WHAT) != expected) {
+        return false;
+      }
+    }
+    edits.replace(0, SIGNATURE.length, SIGNATURE_OF_VALKEY);
+    while (true) {
+      int opcode = in.readByte(WHAT);
+      switch (opcode) {
+        case RdbFormat.OPCODE_EOF -> {
+          verifyChecksum();
+          return true;
+        }
+        case RdbFormat.OPCODE_AUX -> {
+          in.skipString(WHAT);
+          in.skipString(WHAT);
+        }
+        case RdbFormat.OPCODE_RESIZE_DATABASE -> {
+          in.skipLength(WHAT);
+          in.skipLength(WHAT);
+        }
+        case RdbFormat.OPCODE_SELECT_DATABASE, RdbFormat.OPCODE_IDLE -> in.skipLength(WHAT);
+        case RdbFormat.OPCODE_EXPIRY_MILLIS -> in.skip(Long.BYTES, WHAT);
+        case RdbFormat.OPCODE_FREQUENCY -> in.skip(1, WHAT);
+        case RdbFormat.OPCODE_FUNCTION -> in.skipString(WHAT);
+        case EXPIRING_HASH -> expiringHash();
+        default -> {
+          if (RdbFormat.typeName(opcode).equals("unknown")) {
+            return false;
+          }
+          in.skipString(WHAT);
+          if (!SkippedValue.skip(opcode, in)) {
+            return false;
+          }
+        }
+      }
+    }
+  }
+
+  private void expiringHash() throws IOException {
+    hasExpiringFields = true;
+    edits.replace(in.offset() - 1, in.offset(), new byte[] {EXPIRING_HASH_OF_VALKEY});
+    in.skipString(WHAT);
+    long earliest = in.readLong(WHAT);
+    edits.replace(in.offset() - Long.BYTES, in.offset(), NOTHING);
+    for (long left = in.readLength(WHAT); left > 0; left--) {
+      long start = in.offset();
+      long distance = in.readLength(WHAT);
+      edits.replace(start, in.offset(), NOTHING);
+      in.skipString(WHAT);
+      in.skipString(WHAT);
+      edits.replace(
+          in.offset(), in.offset(), littleEndian(distance == 0 ? -1 : earliest + distance - 1));
+    }
+  }
+
+  /** The new checksum must not vouch for a corrupt file. */
+  private void verifyChecksum() throws IOException {
+    long computed = in.crc();
+    long stored = in.readLong(WHAT);
+    if (stored != 0 && stored != computed) {
+      throw new RdbFormatException("RDB CRC error", in.offset() - Long.BYTES);
+    }
+  }
+
+  private static byte[] littleEndian(long value) {
+    return ByteBuffer.allocate(Long.BYTES).order(ByteOrder.LITTLE_ENDIAN).putLong(value).array();
+  }
+
+  private static byte[] ascii(String text) {
+    return text.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Copies the file, applies the edits, and computes the checksum of the result. */
+  private static final class Copy implements Edits {
+    private final InputStream source;
+    private final OutputStream out;
+    private final byte[] piece = new byte[BUFFER_BYTES];
+    private long position;
+    private long crc = Crc64.EMPTY;
+
+    Copy(InputStream source, OutputStream out) {
+      this.source = source;
+      this.out = out;
+    }
+
+    @Override
+    public void replace(long from, long to, byte[] bytes) throws IOException {
+      copyUpTo(from);
+      source.skipNBytes(to - from);
+      position = to;
+      write(bytes, bytes.length);
+    }
+
+    void copyUpTo(long end) throws IOException {
+      while (position < end) {
+        int read = source.read(piece, 0, (int) Math.min(piece.length, end - position));
+        if (read < 0) {
+          throw new EOFException("the base ends at byte " + position);
+        }
+        write(piece, read);
+        position += read;
+      }
+    }
+
+    private void write(byte[] bytes, int length) throws IOException {
+      crc = Crc64.update(crc, bytes, 0, length);
+      out.write(bytes, 0, length);
+    }
+  }
+}

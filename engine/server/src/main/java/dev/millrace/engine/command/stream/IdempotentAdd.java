@@ -1,0 +1,158 @@
+package dev.millrace.engine.command.stream;
+
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Scratch;
+import dev.millrace.engine.value.StreamFields;
+import dev.millrace.engine.value.StreamId;
+import dev.millrace.engine.value.StreamProducers;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The options IDMP and IDMPAUTO of XADD: an entry that its producer has sent before is not added
+ * again.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class IdempotentAdd {
+  private static final int DIGEST_BYTES = 16;
+  private static final byte[] IDMP = StreamArguments.word("idmp");
+  private static final byte[] IDMPAUTO = StreamArguments.word("idmpauto");
+  private static final CommandError TWICE =
+      new CommandError("ERR syntax error, IDMP/IDMPAUTO specified multiple times");
+  private static final CommandError EXPLICIT_ID =
+      new CommandError("ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
+  private static final CommandError EMPTY_ID =
+      new CommandError("ERR syntax error, IDMP requires a non-empty idempotent ID");
+
+  private final StreamProducers producers;
+  private final Scratch scratch;
+  private @Nullable MessageDigest sha256;
+  private int producer;
+  private int idArgument;
+  private long key;
+  private int keyLength;
+
+  /** The digest of an entry is kept in {@code scratch} while a command runs. */
+  IdempotentAdd(StreamProducers producers, Scratch scratch) {
+    this.producers = producers;
+    this.scratch = scratch;
+  }
+
+  void reset() {
+    producer = 0;
+  }
+
+  boolean isGiven() {
+    return producer != 0;
+  }
+
+  /**
+   * Parses the option at {@code at}; returns the number of its arguments with its name, or 0 for
+   * any other word.
+   */
+  int parse(Call call, int at) {
+    int left = call.argc() - at - 1;
+    boolean automatic = left >= 1 && call.is(at, IDMPAUTO);
+    if (!call.acceptsLaterOptions() || !(automatic || (left >= 2 && call.is(at, IDMP)))) {
+      return 0;
+    }
+    if (isGiven()) {
+      throw TWICE;
+    }
+    if (call.length(at + 1) == 0) {
+      throw new CommandError(
+          "ERR syntax error, "
+              + (automatic ? "IDMPAUTO" : "IDMP")
+              + " requires a non-empty producer ID");
+    }
+    if (!automatic && call.length(at + 2) == 0) {
+      throw EMPTY_ID;
+    }
+    producer = at + 1;
+    idArgument = automatic ? 0 : at + 2;
+    return automatic ? 2 : 3;
+  }
+
+  /** Only a master or an AOF may combine these options with an explicit entry ID. */
+  void checkExplicitId(Call call) {
+    if (isGiven() && !call.client().isMasterOrInternal()) {
+      throw EXPLICIT_ID;
+    }
+  }
+
+  /**
+   * Replies with the ID of the earlier entry if this one is a duplicate.
+   *
+   * @param stream 0 if the key is absent
+   */
+  boolean repliesToDuplicate(Call call, long stream, StreamFields fields, boolean explicitId) {
+    key = idArgument == 0 ? digest(fields) : call.address(idArgument);
+    keyLength = idArgument == 0 ? DIGEST_BYTES : call.length(idArgument);
+    long record = 0;
+    if (stream != 0) {
+      producers.expire(stream, call.address(producer), call.length(producer), call.nowMillis());
+      record =
+          producers.find(stream, call.address(producer), call.length(producer), key, keyLength);
+    }
+    // A Redis master has decided already: it propagates a duplicate with *, any other with its ID.
+    boolean duplicate = call.client().isMasterOrInternal() ? !explicitId : record != 0;
+    if (!duplicate) {
+      return false;
+    }
+    if (stream != 0) {
+      producers.countDuplicate(stream);
+    }
+    if (record == 0) {
+      call.reply().nullBulk();
+    } else {
+      call.reply().bulkId(StreamProducers.millis(record), StreamProducers.sequence(record));
+    }
+    return true;
+  }
+
+  /** Records and propagates that the entry was added. */
+  void added(Call call, long stream, StreamId id) {
+    producers.add(stream, call.address(producer), call.length(producer), key, keyLength, id);
+    ProducerEffects.recorded(call, producer, key, keyLength, id);
+  }
+
+  /** The sum of the digests of all pairs, so that their order makes no difference. */
+  private long digest(StreamFields fields) {
+    MessageDigest digest = sha256();
+    long room = scratch.room(DIGEST_BYTES);
+    long low = 0;
+    long high = 0;
+    for (int field = 0; field < 2 * fields.fields(); field += 2) {
+      Memory.putInt(room, fields.length(field));
+      digest.update(Memory.view(room, Integer.BYTES));
+      for (int part = field; part < field + 2; part++) {
+        if (fields.length(part) > 0) {
+          digest.update(Memory.view(fields.address(part), fields.length(part)));
+        }
+      }
+      ByteBuffer pair = ByteBuffer.wrap(digest.digest());
+      low += pair.getLong();
+      high += pair.getLong();
+    }
+    Memory.putLong(room, low);
+    Memory.putLong(room + Long.BYTES, high);
+    return room;
+  }
+
+  /** Created at its first use, because loading the security providers would delay every start. */
+  private MessageDigest sha256() {
+    if (sha256 == null) {
+      try {
+        sha256 = MessageDigest.getInstance("SHA-256");
+      } catch (NoSuchAlgorithmException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+    return sha256;
+  }
+}

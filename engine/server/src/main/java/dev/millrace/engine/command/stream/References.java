@@ -1,0 +1,43 @@
+package dev.millrace.engine.command.stream;
+
+import dev.millrace.engine.command.Argument;
+import dev.millrace.engine.command.Call;
+import org.jspecify.annotations.Nullable;
+
+/** What the deletion of an entry does about the consumer groups that refer to it. */
+enum References {
+  /** The entry is deleted and stays in the lists of pending entries. */
+  KEEPREF,
+  /** The entry is deleted, also from all lists of pending entries. */
+  DELREF,
+  /** The entry is deleted only if every group has read and acknowledged it. */
+  ACKED;
+
+  private static final byte[] KEEPREF_WORD = StreamArguments.word("keepref");
+  private static final byte[] DELREF_WORD = StreamArguments.word("delref");
+  private static final byte[] ACKED_WORD = StreamArguments.word("acked");
+
+  /** The option that an argument names, or null. */
+  static @Nullable References of(Call call, int argument) {
+    if (!call.acceptsLaterOptions()) {
+      return null;
+    }
+    if (call.is(argument, KEEPREF_WORD)) {
+      return KEEPREF;
+    }
+    if (call.is(argument, DELREF_WORD)) {
+      return DELREF;
+    }
+    return call.is(argument, ACKED_WORD) ? ACKED : null;
+  }
+
+  /** The three options in COMMAND DOCS. */
+  static Argument argument() {
+    return Argument.oneOf(
+            "condition",
+            Argument.token("keepref", "KEEPREF"),
+            Argument.token("delref", "DELREF"),
+            Argument.token("acked", "ACKED"))
+        .optional();
+  }
+}

@@ -1,0 +1,157 @@
+package dev.millrace.engine.command.stream;
+
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.value.StreamCursor;
+import dev.millrace.engine.value.StreamGroup;
+import dev.millrace.engine.value.StreamGroups;
+import dev.millrace.engine.value.StreamHead;
+import dev.millrace.engine.value.StreamId;
+import dev.millrace.engine.value.StreamType;
+
+/**
+ * Removes entries with regard to the consumer groups that refer to them. Each step is propagated as
+ * XACK, XDEL or XTRIM, which Redis 7.0 knows. The stream's key is argument 1.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class Removal {
+  private static final int KEY = 1;
+
+  private final StreamType type;
+  private final StreamGroups groups;
+  private final StreamCursor cursor;
+  private final IdList candidates = new IdList();
+  private final StreamId id = new StreamId();
+  private final StreamId nodeEnd = new StreamId();
+
+  Removal(StreamType type) {
+    this.type = type;
+    this.groups = type.groups();
+    this.cursor = type.newCursor();
+  }
+
+  /** Whether some group has not read the entry yet, or has it pending. */
+  boolean isReferenced(long stream, StreamId entry) {
+    for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
+      if (isUnread(group, entry)
+          || groups.findPending(stream, group, entry.millis, entry.sequence) != 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isUnreadBySome(long stream, StreamId entry) {
+    for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
+      if (isUnread(group, entry)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean isUnread(long group, StreamId entry) {
+    return entry.compareTo(StreamGroup.lastMillis(group), StreamGroup.lastSequence(group)) > 0;
+  }
+
+  /** Acknowledges an entry in one group; returns false if it was not pending there. */
+  boolean acknowledge(Call call, long stream, long group, StreamId entry) {
+    long pending = groups.findPending(stream, group, entry.millis, entry.sequence);
+    if (pending == 0) {
+      return false;
+    }
+    StreamEffects.acknowledged(call, KEY, group, entry);
+    groups.deletePending(stream, group, pending);
+    call.changed();
+    return true;
+  }
+
+  void acknowledgeEverywhere(Call call, long stream, StreamId entry) {
+    for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
+      acknowledge(call, stream, group, entry);
+    }
+  }
+
+  /** Deletes an entry; returns false if it does not exist. */
+  boolean delete(Call call, long stream, StreamId entry) {
+    if (!type.delete(stream, entry.millis, entry.sequence)) {
+      return false;
+    }
+    StreamEffects.deleted(call, KEY, entry);
+    call.changed();
+    return true;
+  }
+
+  /**
+   * Trims with DELREF or ACKED. It stops at the same node as Redis, because a Redis master
+   * propagates the command and not its result.
+   *
+   * @return the number of entries removed
+   */
+  long trim(Call call, long stream, TrimOptions options) {
+    long before = StreamHead.length(stream);
+    long deletedMillis = StreamHead.deletedMillis(stream);
+    long deletedSequence = StreamHead.deletedSequence(stream);
+    long left = select(call, stream, options);
+    if (left == before) {
+      return 0;
+    }
+    type.trimToLength(stream, left, false, 0);
+    type.entriesDeleted(stream);
+    StreamEffects.trimmed(call, KEY, left);
+    if (call.client().isMasterOrInternal()) {
+      // Unlike the XDEL that this server propagates, Redis's trim does not record the deletions.
+      StreamHead.deleted(stream, deletedMillis, deletedSequence);
+    }
+    return before - left;
+  }
+
+  /**
+   * Deletes the removable entries after the first that must stay, and returns the length to trim
+   * to.
+   */
+  private long select(Call call, long stream, TrimOptions options) {
+    long before = StreamHead.length(stream);
+    long left = before;
+    long kept = 0;
+    id.setMin();
+    while (true) {
+      long entries = type.nodeFrom(stream, id, nodeEnd);
+      if (entries == 0 || !options.allowsRemoving(before - left + entries)) {
+        return left;
+      }
+      boolean wholeNode = options.reaches(left - entries + 1, nodeEnd);
+      listNode(stream);
+      for (int i = 0; i < candidates.size(); i++) {
+        id.set(candidates.millis(i), candidates.sequence(i));
+        if (!options.reaches(left, id)) {
+          break;
+        }
+        if (options.references() == References.DELREF) {
+          acknowledgeEverywhere(call, stream, id);
+        } else if (isUnreadBySome(stream, id)) {
+          return left;
+        } else if (isReferenced(stream, id)) {
+          kept++;
+          continue;
+        }
+        if (kept > 0) {
+          delete(call, stream, id);
+        }
+        left--;
+      }
+      id.set(nodeEnd);
+      if (!wholeNode || !id.increment()) {
+        return left;
+      }
+    }
+  }
+
+  private void listNode(long stream) {
+    candidates.clear();
+    cursor.forward(stream, id.millis, id.sequence, nodeEnd.millis, nodeEnd.sequence);
+    while (cursor.next()) {
+      candidates.add(cursor.millis(), cursor.sequence());
+    }
+  }
+}

@@ -1,0 +1,163 @@
+package dev.millrace.engine.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.RespClient;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Client, script, ACL and server commands, directives and INFO fields that came after Redis 7.0.
+ */
+@Timeout(120)
+@Tag("server")
+class LaterServerCommandsTest {
+  private InProcessServer server;
+  private RespClient client;
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws IOException {
+    Path users =
+        Files.writeString(
+            directory.resolve("users.acl"),
+            "user app on >secret ~a* alldbs +@all -set (alldbs +ping)\n");
+    server =
+        InProcessServer.start(directory, "--redis-version", "8.8", "--aclfile", users.toString());
+    client = server.client();
+  }
+
+  @AfterEach
+  void stop() {
+    server.close();
+  }
+
+  private String run(String line) {
+    return RespClient.render(client.call((Object[]) line.split(" ", -1)));
+  }
+
+  @Test
+  void aUserFromValkeysFileShouldBeNamedInDenials() {
+    assertThat(run("AUTH app secret")).isEqualTo("OK");
+
+    assertThat(run("SET a 1"))
+        .contains("NOPERM User app has no permissions to run the 'set' command");
+    assertThat(run("GET b")).contains("NOPERM No permissions to access a key");
+    assertThat(run("ACL LOG")).contains("entry-id", "timestamp-created");
+    assertThat(server.info("stats"))
+        .containsEntry("acl_access_denied_cmd", "1")
+        .containsEntry("acl_access_denied_key", "1");
+  }
+
+  @Test
+  void anAclFileErrorShouldNameTheRuleButNoPassword() throws IOException {
+    Files.writeString(server.directory().resolve("users.acl"), "user app db=1 nonsense <secret\n");
+
+    assertThat(run("ACL LOAD"))
+        .contains("'db=1': Millrace cannot restrict", "'nonsense': Syntax error")
+        .doesNotContain("secret");
+  }
+
+  @Test
+  void clientsShouldBeListedAndKilledByValkeysFilters() {
+    try (RespClient other = server.connect()) {
+      other.call("CLIENT", "SETNAME", "worker");
+      other.call("SELECT", 3);
+      String id = other.text("CLIENT", "ID");
+
+      assertThat(run("CLIENT LIST DB 3 IP 127.0.0.1")).hasLineCount(1).contains("name=worker");
+      assertThat(run("CLIENT LIST NOT-NAME worker FLAGS N"))
+          .hasLineCount(1)
+          .doesNotContain("worker");
+      assertThat(run("CLIENT LIST ID " + id + " 9999 DB 0")).isEmpty();
+      assertThat(run("CLIENT KILL MAXAGE 9000")).isEqualTo("0");
+      assertThat(run("CLIENT KILL ID 9999 " + id + " NOT-TYPE primary")).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void scriptsShouldHaveValkeysTableTheClockAndCommandsThatWouldBlock() {
+    String source =
+        "return {type(os.clock()), server.call('blpop', 'none', 0), server.call('wait', 1, 0)}";
+    client.call(
+        "FUNCTION",
+        "LOAD",
+        "#!lua name=shop\nserver.register_function('one', function() return server.call('incr', 'n') end)");
+
+    assertThat(client.wire("EVAL", source, 0)).isEqualTo("*3\r\n$6\r\nnumber\r\n$-1\r\n:0\r\n");
+    assertThat(run("SCRIPT SHOW " + client.text("SCRIPT", "LOAD", source))).isEqualTo(source);
+    assertThat(run("FCALL one 0")).isEqualTo("1");
+  }
+
+  @Test
+  void commandsOfAbsentFeaturesShouldBeRefusedByName() {
+    assertThat(run("JSON.SET k $ 1")).contains("ERR unknown command 'JSON.SET'", "JSON documents");
+    assertThat(run("vadd k")).contains("vector sets");
+    assertThat(run("ARSET k 0 v")).contains("arrays");
+  }
+
+  @Test
+  void aReadShouldNotCountAsUseUnderLeastRecentlyModified() {
+    run("SET k v");
+    assertThat(run("CONFIG SET maxmemory-policy allkeys-lrm")).isEqualTo("OK");
+    client.call(
+        "RESTORE", "old", 0, Objects.requireNonNull(client.call("DUMP", "k")), "IDLETIME", 1000);
+
+    run("GET old");
+    assertThat(Long.parseLong(run("OBJECT IDLETIME old"))).isGreaterThanOrEqualTo(1000);
+    run("APPEND old x");
+    assertThat(Long.parseLong(run("OBJECT IDLETIME old"))).isLessThan(1000);
+  }
+
+  @Test
+  void laterDirectivesShouldBeSetAtRunTime() {
+    assertThat(
+            run(
+                "CONFIG SET primaryuser u availability-zone z1 slowlog-entry-max-argc 2 commandlog-execution-slower-than 0"))
+        .isEqualTo("OK");
+    run("MGET a b c");
+
+    assertThat(run("SLOWLOG GET 1")).contains("(3 more arguments)");
+    assertThat(run("CONFIG GET masteruser"))
+        .isEqualTo(run("CONFIG GET primaryuser").replace("primary", "master"));
+    assertThat(server.info("server")).containsEntry("availability_zone", "z1");
+  }
+
+  @Test
+  void aValkeyReplicaShouldGetExpiringFieldsInItsOwnFormat() throws IOException {
+    run("HSETEX h PXAT 4000000000000 FIELDS 1 f v");
+    run("HSET h lasting v");
+    run("XADD s IDMP p i * a 1");
+    run("XGROUP CREATE s g 0");
+    run("XREADGROUP GROUP g c STREAMS s >");
+    byte[] rdb;
+    try (RespClient replica = server.connect()) {
+      replica.call("REPLCONF", "version", "9.1.0");
+      replica.send("SYNC");
+      String line = replica.nextLine();
+      while (!line.contains("$")) {
+        line = replica.nextLine();
+      }
+      rdb = replica.readBytes(Integer.parseInt(line.strip().substring(1)));
+    }
+    assertThat(new String(rdb, StandardCharsets.ISO_8859_1)).startsWith("VALKEY080");
+
+    Path other = Files.createDirectory(server.directory().resolve("other"));
+    Files.write(other.resolve("dump.rdb"), rdb);
+    try (InProcessServer loaded = InProcessServer.start(other, "--appendonly", "no")) {
+      assertThat(loaded.client().call("HPEXPIRETIME", "h", "FIELDS", 2, "f", "lasting"))
+          .isEqualTo(List.of(4_000_000_000_000L, -1L));
+      assertThat(loaded.digest()).isEqualTo(server.digest());
+    }
+  }
+}
