@@ -17,6 +17,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.part.Membership;
 import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.part.ShardRole;
 import dev.millrace.engine.pipeline.SlotCheck;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.pubsub.MessageRoute;
@@ -149,6 +150,11 @@ final class ClusterNode implements Membership, AutoCloseable {
   @Override
   public SlotCheck slots() {
     return redirects;
+  }
+
+  @Override
+  public ShardRole shardRole() {
+    return new ElectedRole(cluster, config);
   }
 
   @Override

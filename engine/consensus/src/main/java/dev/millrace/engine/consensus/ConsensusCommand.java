@@ -7,6 +7,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.member.Member;
+import dev.millrace.engine.consensus.member.Takeover;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.List;
 import java.util.Locale;
@@ -42,14 +43,33 @@ final class ConsensusCommand implements CommandHandler {
     String word = word(call, 2);
     if (word.isEmpty()) {
       show(call.reply(), member);
-    } else if (word.equals("TAKEOVER") && call.argc() == 3) {
-      member.takeOver();
-      call.reply().ok();
+    } else if (word.equals("TAKEOVER")) {
+      takeOver(call, member);
     } else if (word.equals("VOTERS")) {
       voters(call);
     } else {
       throw UNKNOWN;
     }
+  }
+
+  private void takeOver(Call call, Member member) {
+    boolean isForced = call.argc() == 4 && word(call, 3).equals("FORCE");
+    if (!isForced && call.argc() != 3) {
+      throw UNKNOWN;
+    }
+    Waiting waiting = Waiting.begin(clients.get(), call);
+    member.takeOver(
+        isForced ? Takeover.Mode.FORCE : Takeover.Mode.SAFE,
+        outcome ->
+            node.get()
+                .betweenRounds(() ->
+                    waiting.end(client -> {
+                      if (outcome.leads()) {
+                        client.reply().simple(outcome.text());
+                      } else {
+                        client.reply().error(outcome.text());
+                      }
+                    })));
   }
 
   private static String word(Call call, int at) {

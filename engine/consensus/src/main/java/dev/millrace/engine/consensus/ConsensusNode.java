@@ -4,14 +4,22 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.InfoWriter;
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.member.Member;
+import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.NodeIdentity;
+import dev.millrace.engine.consensus.member.Verdict;
+import dev.millrace.engine.following.MasterCheck;
+import dev.millrace.engine.following.MasterConnection;
 import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.part.ShardRole;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.replication.Consensus;
+import dev.millrace.engine.replication.Replica;
+import java.io.IOException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,10 +30,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: executor thread.
  */
-final class ConsensusNode implements Consensus, Gatekeeper, AutoCloseable {
+final class ConsensusNode implements Consensus, MasterCheck, Gatekeeper, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConsensusNode.class);
 
-  private static final int TICKS_BETWEEN_LOOKS_AT_CLUSTER = 3;
   private static final int TICKS_BETWEEN_TRIES = 50;
 
   private final PartContext server;
@@ -33,12 +40,12 @@ final class ConsensusNode implements Consensus, Gatekeeper, AutoCloseable {
   private final VoterLine voters;
   private final BackgroundThread files;
   private final NodeIdentityFile file;
-  private final ClusterSeat seat;
+  private final ServerHost host;
+  private @Nullable ShardRole shard;
   private @Nullable Member member;
   private long ticks;
   private long againAtTick = -1;
   private long shown = Long.MAX_VALUE;
-  private volatile String name = "";
 
   ConsensusNode(PartContext server) {
     this.server = server;
@@ -46,7 +53,7 @@ final class ConsensusNode implements Consensus, Gatekeeper, AutoCloseable {
     voters = new VoterLine(server);
     files = new BackgroundThread(server.executor());
     file = new NodeIdentityFile(config.persistence.logDirectory());
-    seat = new ClusterSeat(server.commands());
+    host = new ServerHost(server, voters::localHost, file, files, this::advance);
     server.replication().consensus(this);
     server.replies().holdUntilAgreed(this::commitOffset);
     server.executor().execute(this::begin);
@@ -56,7 +63,7 @@ final class ConsensusNode implements Consensus, Gatekeeper, AutoCloseable {
     SegmentedLog log = server.replication().log().log();
     boolean isWhole = log != null && !log.recovery().fresh() && !log.recovery().lacksEnd();
     files.run(
-        () -> file.begin(isWhole),
+        () -> file.begin(isWhole, config.consensus.timeout.value()),
         (identity, failure) -> {
           if (identity == null) {
             String why = failure == null ? "" : String.valueOf(failure.getMessage());
@@ -69,13 +76,13 @@ final class ConsensusNode implements Consensus, Gatekeeper, AutoCloseable {
   }
 
   private void begin(NodeIdentity identity) {
-    name = identity.node();
+    host.name(identity.node());
     member =
         new Member(
             config.consensus.group.value(),
             config.consensus.timeout.value(),
             identity,
-            new ServerHost(server, voters::localHost, file, files),
+            host,
             voters);
   }
 
@@ -89,11 +96,75 @@ final class ConsensusNode implements Consensus, Gatekeeper, AutoCloseable {
     if (present == null && ticks == againAtTick) {
       begin();
     }
-    if (present != null) {
-      server.executor().execute(present::tick);
-      if (config.cluster.enabled.value() && ticks % TICKS_BETWEEN_LOOKS_AT_CLUSTER == 0) {
-        server.executor().execute(() -> seat.look(present));
-      }
+    betweenRounds(this::advance);
+  }
+
+  void betweenRounds(Runnable work) {
+    server.executor().execute(work);
+  }
+
+  private void advance() {
+    Member present = member;
+    if (present == null) {
+      return;
+    }
+    present.tick();
+    // Publishes it also while no reply waits, so that stock replicas get the leader's pings.
+    long _ = commitOffset();
+    if (shard != null && present.state() == Member.State.LEADING) {
+      shard.lead();
+    } else if (shard != null && present.state() == Member.State.FOLLOWING) {
+      shard.follow(server.role().master());
+    }
+  }
+
+  void joinShard(ShardRole role) {
+    shard = role;
+  }
+
+  @Override
+  public void verify(MasterConnection master) throws IOException {
+    Message.Hello hello = host.hello();
+    Verdict verdict = hello == null ? Verdict.NOT_LEADER : PeerLine.greet(master, hello);
+    if (verdict != Verdict.OK) {
+      betweenRounds(() -> {
+        if (member != null && hello != null) {
+          member.refused(hello, verdict);
+        }
+      });
+      throw new IOException("not syncing with this server: " + verdict.reason());
+    }
+  }
+
+  @Override
+  public String receive(Replica from, String text) {
+    Message message = Message.of(text);
+    if (message == null) {
+      throw new CommandError("ERR invalid consensus message");
+    }
+    Verdict verdict = member == null ? Verdict.NOT_LEADER : member.receive(message);
+    if (verdict == Verdict.OK && message instanceof Message.Hello hello) {
+      host.greetedBy(from, hello);
+    }
+    return verdict.name();
+  }
+
+  @Override
+  public void leave() {
+    if (member != null) {
+      member.leave();
+    }
+  }
+
+  @Override
+  public boolean hasLeft() {
+    return member == null || member.hasLeft();
+  }
+
+  @Override
+  public void stay() {
+    if (member != null) {
+      member.stay();
     }
   }
 
@@ -115,7 +186,7 @@ final class ConsensusNode implements Consensus, Gatekeeper, AutoCloseable {
 
   @Override
   public String nodeName() {
-    return name;
+    return host.name();
   }
 
   /** What decides; null until it is known who this is. */
@@ -146,7 +217,7 @@ final class ConsensusNode implements Consensus, Gatekeeper, AutoCloseable {
     Member present = member;
     Group group = present == null ? null : present.group();
     out.field("consensus_group", config.consensus.group.value());
-    out.field("consensus_node", name);
+    out.field("consensus_node", nodeName());
     out.field(
         "consensus_state",
         present == null ? "starting" : present.state().name().toLowerCase(Locale.ROOT));

@@ -4,8 +4,10 @@ import dev.millrace.engine.admin.InfoSection;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.following.MasterCheck;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
+import dev.millrace.engine.part.ShardRole;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.Periodic;
 import java.util.List;
@@ -67,6 +69,18 @@ public final class ConsensusPart implements ServerPart {
   @Override
   public List<Gatekeeper> gatekeepers() {
     return isOn ? List.of((command, asked) -> node().refusal(command, asked)) : List.of();
+  }
+
+  @Override
+  public MasterCheck masterCheck() {
+    return node == null ? MasterCheck.NONE : node;
+  }
+
+  @Override
+  public void joinShard(ShardRole role) {
+    if (node != null) {
+      node.joinShard(role);
+    }
   }
 
   @Override

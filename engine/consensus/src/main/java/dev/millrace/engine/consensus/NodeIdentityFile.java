@@ -2,24 +2,29 @@ package dev.millrace.engine.consensus;
 
 import dev.millrace.aof.WholeFile;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.consensus.member.Committed;
 import dev.millrace.engine.consensus.member.NodeIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a node keeps its {@link NodeIdentity}: beside its log, for who has lost that is another
- * node. One line of four words.
+ * Stores a node's {@link NodeIdentity} next to its AOF, because a node that has lost the AOF is
+ * another node. One line: name, incarnation, group, epoch, lease in milliseconds, and the epoch and
+ * offset it had committed. Files of older releases end after the epoch.
  *
  * <p>Threads: one at a time, which may wait for a disk.
  */
 final class NodeIdentityFile {
   private static final String NAME = "consensus.node";
   private static final String NO_GROUP = "-";
+
+  private static final long INCARNATION_STEP_MAX = 1_000_000_000;
 
   private final Path path;
 
@@ -30,16 +35,20 @@ final class NodeIdentityFile {
   /**
    * The identity of the incarnation that begins; it is on disk when this returns.
    *
-   * @param isWhole whether the log has all that was ever forced to this disk
+   * @param isWhole whether the AOF has everything that was ever fsynced to this disk
+   * @param leaseMillis the lease that this incarnation will grant
    */
-  NodeIdentity begin(boolean isWhole) throws IOException {
+  NodeIdentity begin(boolean isWhole, long leaseMillis) throws IOException {
     NodeIdentity before = isWhole ? read() : null;
     NodeIdentity now =
-        before == null
-            ? new NodeIdentity(ReplicationId.random(new SplittableRandom()).toString(), 1, "", 0)
-            : before.startedAgain();
+        (before == null ? new NodeIdentity(newName(), 0, "", 0) : before)
+            .startedAgain(new SecureRandom().nextLong(1, INCARNATION_STEP_MAX), leaseMillis);
     write(now);
     return now;
+  }
+
+  static String newName() {
+    return ReplicationId.random(new SplittableRandom(new SecureRandom().nextLong())).toString();
   }
 
   private @Nullable NodeIdentity read() throws IOException {
@@ -49,18 +58,20 @@ final class NodeIdentityFile {
     } catch (NoSuchFileException none) {
       return null;
     }
-    String[] words = line.split("\\s+", -1);
-    if (words.length != 4 || !words[1].matches("\\d{1,18}") || !words[3].matches("\\d{1,18}")) {
+    if (!line.matches("\\S+ \\d{1,18} \\S+ \\d{1,18}(( \\d{1,18}){3})?")) {
       throw new IOException(
           path
               + " does not contain a valid node identity; if it is removed, the node joins its"
               + " group as a new node");
     }
+    String[] words = (line + " 0 0 0").split(" ", -1);
     return new NodeIdentity(
         words[0],
         Long.parseLong(words[1]),
         words[2].equals(NO_GROUP) ? "" : words[2],
-        Long.parseLong(words[3]));
+        Long.parseLong(words[3]),
+        Long.parseLong(words[4]),
+        new Committed(Long.parseLong(words[5]), Long.parseLong(words[6])));
   }
 
   /** Replaces the stored identity. */
@@ -72,7 +83,10 @@ final class NodeIdentityFile {
             identity.node(),
             Long.toString(identity.incarnation()),
             group,
-            Long.toString(identity.epoch()) + "\n");
+            Long.toString(identity.epoch()),
+            Long.toString(identity.leaseMillis()),
+            Long.toString(identity.committed().epoch()),
+            identity.committed().offset() + "\n");
     Path fresh = path.resolveSibling(NAME + ".tmp");
     WholeFile.write(path, fresh, line.getBytes(StandardCharsets.UTF_8));
   }

@@ -1,17 +1,26 @@
 package dev.millrace.engine.consensus;
 
 import dev.millrace.aof.JournalState;
+import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.member.Follower;
 import dev.millrace.engine.consensus.member.Host;
+import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.NodeIdentity;
+import dev.millrace.engine.consensus.member.Verdict;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.Replica;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,28 +36,75 @@ final class ServerHost implements Host {
   private static final String UNCOMMITTED =
       "UNCOMMITTED Leadership lost or unconfirmed; the command may or may not have been committed.";
 
+  private static final Executor SOON = CompletableFuture.delayedExecutor(3, TimeUnit.MILLISECONDS, Runnable::run);
+
   private final PartContext server;
   private final Supplier<String> localHost;
   private final NodeIdentityFile file;
   private final OffExecutor files;
   private final long startNanos = System.nanoTime();
-  private long toldByEarlierLinks;
+  private final PeerLine peers;
+  private final Runnable tick;
+
+  /** How each follower opened its link; an entry goes with its connection. */
+  private final Map<Replica, Message.Hello> greetings = new WeakHashMap<>();
+
+  private long heardByEarlierLinks;
+  private boolean isTickDue;
+
+  // Written by the executor, read by the link's thread.
+  private volatile String name = "";
+  private volatile Message.@Nullable Hello hello;
 
   /**
    * A host.
    *
    * @param localHost the address by which others reach this machine, where none is announced
+   * @param tick calls the member
    */
   ServerHost(
-      PartContext server, Supplier<String> localHost, NodeIdentityFile file, OffExecutor files) {
+      PartContext server, Supplier<String> localHost, NodeIdentityFile file, OffExecutor files, Runnable tick) {
     this.server = server;
     this.localHost = localHost;
     this.file = file;
     this.files = files;
+    this.tick = tick;
+    peers = new PeerLine(server);
+  }
+
+  /** This node's name; empty until its identity is read. Any thread. */
+  String name() {
+    return name;
+  }
+
+  void name(String value) {
+    name = value;
+  }
+
+  /** What opens the link to the leader; null while none is followed. Any thread. */
+  Message.@Nullable Hello hello() {
+    return hello;
+  }
+
+  void greetedBy(Replica replica, Message.Hello greeting) {
+    greetings.put(replica, greeting);
+  }
+
+  @Override
+  public void tickSoon() {
+    if (!isTickDue) {
+      isTickDue = true;
+      SOON.execute(() -> server.executor().execute(this::tickNow));
+    }
+  }
+
+  private void tickNow() {
+    isTickDue = false;
+    tick.run();
   }
 
   /** What another node has acknowledged, as the server knows it. */
-  private record Acknowledged(Replica replica) implements Follower {
+  private record Acknowledged(Replica replica, Message.@Nullable Hello hello) implements Follower {
     @Override
     public String node() {
       return replica.nodeName();
@@ -86,6 +142,27 @@ final class ServerHost implements Host {
   }
 
   @Override
+  public String replicationId() {
+    return server.replication().history().nameOfStream(end()).toString();
+  }
+
+  @Override
+  public boolean contains(String replicationId, long offset) {
+    ReplicationId id = ReplicationId.tryParse(replicationId);
+    return id != null && offset <= end() && server.replication().history().covers(id, offset);
+  }
+
+  @Override
+  public boolean isStuck() {
+    return server.role().isStuck();
+  }
+
+  @Override
+  public int copiesWanted() {
+    return server.config().replication.minReplicasToWrite.intValue();
+  }
+
+  @Override
   public boolean hasKeys() {
     return server.keyspace().size() > 0;
   }
@@ -115,6 +192,7 @@ final class ServerHost implements Host {
 
   @Override
   public void await() {
+    hello = null;
     follow(ReplicaOf.AWAITED);
   }
 
@@ -122,24 +200,25 @@ final class ServerHost implements Host {
     LinkStatus before = server.role().link();
     server.role().follow(leader);
     if (before != null) {
-      // It is closed by now: whatever it has told, it has told before.
-      toldByEarlierLinks = Math.max(toldByEarlierLinks, told(before));
+      // It is closed by now, so nothing that it receives later is acknowledged.
+      heardByEarlierLinks = Math.max(heardByEarlierLinks, heard(before));
     }
   }
 
-  private long told(LinkStatus link) {
+  private long heard(LinkStatus link) {
     long nanos = link.heardNanos();
     return nanos == 0 ? 0 : nanos - startNanos;
   }
 
   @Override
-  public long lastTold() {
+  public long lastHeard() {
     LinkStatus link = server.role().link();
-    return link == null ? toldByEarlierLinks : Math.max(toldByEarlierLinks, told(link));
+    return link == null ? heardByEarlierLinks : Math.max(heardByEarlierLinks, heard(link));
   }
 
   @Override
-  public void follow(String address) {
+  public void follow(String address, Message.Hello greeting) {
+    hello = greeting;
     ReplicaOf leader = ReplicaOf.parse(address);
     follow(leader == null ? ReplicaOf.AWAITED : leader);
   }
@@ -165,7 +244,7 @@ final class ServerHost implements Host {
     List<Follower> named = new ArrayList<>();
     for (Replica replica : server.replication().replicas().attached()) {
       if (replica.state() == Replica.State.ONLINE && !replica.nodeName().isEmpty()) {
-        named.add(new Acknowledged(replica));
+        named.add(new Acknowledged(replica, greetings.get(replica)));
       }
     }
     return named;
@@ -177,7 +256,18 @@ final class ServerHost implements Host {
   }
 
   @Override
+  public void send(String address, Message message, Consumer<Verdict> then) {
+    peers.send(address, message, then);
+  }
+
+  @Override
+  public String newName() {
+    return NodeIdentityFile.newName();
+  }
+
+  @Override
   public void keep(NodeIdentity identity) {
+    name = identity.node();
     files.run(
         () -> {
           file.write(identity);
@@ -196,5 +286,10 @@ final class ServerHost implements Host {
   @Override
   public void note(String text) {
     LOG.info(text);
+  }
+
+  @Override
+  public void warn(String text) {
+    LOG.warn(text);
   }
 }

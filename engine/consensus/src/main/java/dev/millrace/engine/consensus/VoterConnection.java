@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A connection to a voter, by the same password and layer as to a master.
+ * A connection to a voter or another node, with the same password and TLS as to a master.
  *
  * <p>Owned by: one thread, which waits for the answers.
  */
@@ -58,6 +58,11 @@ public final class VoterConnection implements AutoCloseable {
    */
   public List<String> ask(List<String> words) throws IOException {
     return connection.askForWords(words.toArray(String[]::new));
+  }
+
+  /** Sends a command whose reply is one line. */
+  String askForLine(String... words) throws IOException {
+    return connection.ask(words);
   }
 
   /** The address of this side, by which other machines may reach it. */

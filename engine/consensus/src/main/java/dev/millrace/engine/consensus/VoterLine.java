@@ -10,19 +10,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The voters by their network: a thread asks one of them, and another when that does not answer.
+ * Sends requests to the voters, one request at a time. A node's own request also goes to the next
+ * voter if the first is slow, because that one may have been lost with the leader's machine.
  *
- * <p>Owned by: the thread that asks, which is told the answers.
+ * <p>Threads: any; replies are delivered on the executor thread.
  */
 final class VoterLine implements Voters, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VoterLine.class);
   private static final int QUESTIONS_MAX = 64;
+  private static final long HEDGE_MILLIS = 150;
 
   /** Told what a voter answered, or why none did. */
   interface Told {
@@ -30,23 +36,25 @@ final class VoterLine implements Voters, AutoCloseable {
     void answered(@Nullable List<String> words, @Nullable IOException failure);
   }
 
-  private record Question(List<String> words, Told then) {}
+  private record Question(List<String> words, long hedgeMillis, Told then) {}
+
+  /** A reply, or with null words the failure. */
+  private record Result(Lane from, @Nullable List<String> words, String failure) {}
 
   private final PartContext server;
-  private final List<ReplicaOf> voters;
+  private final List<Lane> lanes;
   private final BlockingQueue<Question> questions = new ArrayBlockingQueue<>(QUESTIONS_MAX);
   private final Thread thread;
 
   // The thread's own.
-  private @Nullable VoterConnection open;
-  private int next;
+  private int preferred;
   private String lastFailure = "";
 
   private volatile String localHost = "";
 
   VoterLine(PartContext server) {
     this.server = server;
-    this.voters = server.config().consensus.voters.value();
+    lanes = server.config().consensus.voters.value().stream().map(Lane::new).toList();
     thread = Thread.ofPlatform().daemon().name("to-voters").start(this::run);
   }
 
@@ -57,23 +65,28 @@ final class VoterLine implements Voters, AutoCloseable {
 
   @Override
   public void look(String group, Consumer<@Nullable Answer> then) {
-    ask(List.of("VOTER", "ASK", group), answer(then));
+    submit(new Question(List.of("VOTER", "ASK", group), HEDGE_MILLIS, answer(then)));
   }
 
   @Override
   public void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
     List<String> words = new ArrayList<>(List.of("VOTER", "PUT"));
     words.addAll(proposal.words());
-    ask(words, answer(then));
+    submit(new Question(words, HEDGE_MILLIS, answer(then)));
   }
 
   private static Told answer(Consumer<@Nullable Answer> then) {
     return (words, _) -> then.accept(words == null ? null : Answer.of(words));
   }
 
-  /** Asks anything; refuses at once when too many questions wait. */
+  /** Sends any request, to one voter at a time; fails at once when too many are pending. */
   void ask(List<String> words, Told then) {
-    if (!questions.offer(new Question(words, then))) {
+    submit(new Question(words, Long.MAX_VALUE, then));
+  }
+
+  private void submit(Question question) {
+    if (!questions.offer(question)) {
+      Told then = question.then();
       server
           .executor()
           .execute(() ->
@@ -88,7 +101,7 @@ final class VoterLine implements Voters, AutoCloseable {
         List<String> answer = null;
         IOException failure = null;
         try {
-          answer = answered(question.words());
+          answer = answered(question);
         } catch (IOException e) {
           failure = e;
         }
@@ -97,14 +110,70 @@ final class VoterLine implements Voters, AutoCloseable {
         server.executor().execute(() -> question.then().answered(told, why));
       }
     } catch (InterruptedException e) {
-      disconnect();
+      lanes.forEach(Lane::close);
     }
   }
 
-  private List<String> answered(List<String> words) throws IOException {
-    IOException last = new IOException("no voter is configured");
-    for (int tries = 0; tries < voters.size(); tries++) {
-      ReplicaOf voter = voters.get(next % voters.size());
+  private List<String> answered(Question question) throws IOException, InterruptedException {
+    BlockingQueue<Result> results = new ArrayBlockingQueue<>(lanes.size());
+    String failure = "no voter has replied to the last request yet";
+    int tried = 0;
+    int pending = 0;
+    while (tried < lanes.size() || pending > 0) {
+      if (tried < lanes.size()) {
+        Lane lane = lanes.get((preferred + tried) % lanes.size());
+        tried++;
+        if (!lane.start(question.words(), results)) {
+          continue;
+        }
+        pending++;
+      }
+      long patience = tried < lanes.size() ? question.hedgeMillis() : Long.MAX_VALUE;
+      Result result = results.poll(patience, TimeUnit.MILLISECONDS);
+      if (result != null) {
+        List<String> words = result.words();
+        if (words != null) {
+          preferred = lanes.indexOf(result.from());
+          lastFailure = "";
+          return words;
+        }
+        pending--;
+        failure = result.failure();
+      }
+    }
+    if (!failure.equals(lastFailure)) {
+      lastFailure = failure;
+      LOG.warn("No voter is reachable: {}", failure);
+    }
+    throw new IOException(failure);
+  }
+
+  /** The connection to one voter, and the thread that waits for its replies. */
+  private final class Lane {
+    private final ReplicaOf voter;
+    private final AtomicBoolean isBusy = new AtomicBoolean();
+    private final ExecutorService worker =
+        Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("to-voter").factory());
+    private @Nullable VoterConnection open;
+
+    Lane(ReplicaOf voter) {
+      this.voter = voter;
+    }
+
+    /** Sends a request, unless the voter has not replied to the last one. */
+    boolean start(List<String> words, BlockingQueue<Result> results) {
+      if (!isBusy.compareAndSet(false, true)) {
+        return false;
+      }
+      worker.execute(() -> {
+        Result result = exchange(words);
+        isBusy.set(false);
+        results.add(result);
+      });
+      return true;
+    }
+
+    private Result exchange(List<String> words) {
       try {
         VoterConnection to = open;
         if (to == null) {
@@ -112,32 +181,28 @@ final class VoterLine implements Voters, AutoCloseable {
           open = to;
           localHost = to.localHost();
         }
-        List<String> answer = to.ask(words);
-        lastFailure = "";
-        return answer;
-      } catch (IOException e) {
-        last = new IOException("voter " + voter.text() + ": " + e.getMessage(), e);
+        return new Result(this, to.ask(words), "");
+      } catch (IOException | RuntimeException e) {
         disconnect();
-        next++;
+        return new Result(this, null, "voter " + voter.text() + ": " + e.getMessage());
       }
     }
-    String failure = String.valueOf(last.getMessage());
-    if (!failure.equals(lastFailure)) {
-      lastFailure = failure;
-      LOG.warn("No voter is reachable: {}", failure);
-    }
-    throw last;
-  }
 
-  private void disconnect() {
-    VoterConnection present = open;
-    open = null;
-    if (present != null) {
-      try {
-        present.close();
-      } catch (IOException e) {
-        LOG.debug("Error closing a connection to a voter: {}", e.toString());
+    private void disconnect() {
+      VoterConnection present = open;
+      open = null;
+      if (present != null) {
+        try {
+          present.close();
+        } catch (IOException e) {
+          LOG.debug("Error closing a connection to a voter: {}", e.toString());
+        }
       }
+    }
+
+    void close() {
+      worker.execute(this::disconnect);
+      worker.shutdown();
     }
   }
 

@@ -549,7 +549,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       if (open != null) {
         try {
           if (state == State.CONNECTED && !bySync) {
-            progress.tell(open);
+            open.send(progress.ack());
           } else if (state == State.SYNC) {
             open.keepAlive();
           }

@@ -1,13 +1,12 @@
 package dev.millrace.engine.following;
 
-import java.io.IOException;
 import java.util.function.BooleanSupplier;
 
 /**
  * How far this replica is, as it tells its master: what it has applied, and what of that is on its
  * disk.
  *
- * <p>Owned by: executor thread; {@link #tell} any.
+ * <p>Owned by: executor thread; {@link #ack} any.
  */
 final class ReplicaProgress {
   private static final long NOT_AWAITED = Long.MAX_VALUE;
@@ -60,15 +59,13 @@ final class ReplicaProgress {
     awaited = AS_APPLIED;
   }
 
-  /** Tells the master. */
-  void tell(MasterConnection master) throws IOException {
+  /** The command that reports both offsets to the master. */
+  String[] ack() {
     String applied = Long.toString(appliedOffset);
     long durable = durableOffset;
-    if (durable < 0) {
-      master.send("REPLCONF", "ACK", applied);
-    } else {
-      // Masters before Redis 7.2 do not read the second pair.
-      master.send("REPLCONF", "ACK", applied, "FACK", Long.toString(durable));
-    }
+    // Masters before Redis 7.2 do not read the second pair.
+    return durable < 0
+        ? new String[] {"REPLCONF", "ACK", applied}
+        : new String[] {"REPLCONF", "ACK", applied, "FACK", Long.toString(durable)};
   }
 }

@@ -18,6 +18,9 @@ public interface Membership {
    */
   CommandHandler handler(String command);
 
+  /** How consensus sets this node's role in its shard. */
+  ShardRole shardRole();
+
   /** How many connections there are with the other servers. */
   int connections();
 

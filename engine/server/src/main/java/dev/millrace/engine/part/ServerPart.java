@@ -53,6 +53,9 @@ public interface ServerPart {
    */
   default void settle(PartContext server) throws IOException {}
 
+  /** The server is a node of a cluster. After {@link #settle}. */
+  default void joinShard(ShardRole role) {}
+
   /** Its commands, which are found as every other's are. */
   default List<CommandGroup> commands() {
     return List.of();

@@ -89,6 +89,10 @@ public final class ServerParts implements PluginCommands {
     for (ServerPart part : all) {
       part.settle(server);
     }
+    Membership place = membership();
+    if (place != null) {
+      all.forEach(part -> part.joinShard(place.shardRole()));
+    }
   }
 
   /** Tells all that the server ends. */

@@ -152,6 +152,7 @@ public final class ReplyGate {
    * asked for was done here, and nobody knows whether it stays.
    */
   public void giveUp(String error) {
+    release();
     for (Held entry = held.poll(); entry != null; entry = held.poll()) {
       Client client = clientOf(entry);
       connectionOf(entry).held(-entry.bytes);

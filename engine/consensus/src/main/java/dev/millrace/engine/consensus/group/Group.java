@@ -6,23 +6,26 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the voters know of some nodes that share one stream.
+ * What the voters know of the nodes that share one replication stream.
  *
- * <p>Every member has on its disk whatever the group has told a client: the leader waits for all of
- * them. So any member may lead next, and nobody else may.
+ * <p>Every member has fsynced every acknowledged write, because the leader waits for all of them.
+ * So any member may lead next, and no other node may.
  *
  * @param id made with the group; nodes remember it, so that they join no other by mistake
  * @param epoch counts the leaders
- * @param version counts what leaders have changed, so that a proposal which comes late is none any
- *     more; each epoch has numbers of its own
- * @param leader who was named last
+ * @param version counts the changes of the members, so that a late proposal is refused; each epoch
+ *     has numbers of its own
+ * @param leader the node that was elected last
  * @param members their addresses by their names, the leader's among them
- * @param candidates members that would take the place of a lost leader: where their streams end
+ * @param candidates members that would replace a lost leader, and where their streams end
+ * @param committed a recent commit offset: a member that has less is on an old copy of its disk
+ * @param forcedEpoch the last epoch that began by force, and discarded what its leader lacked
  */
 public record Group(
     String id,
@@ -30,7 +33,13 @@ public record Group(
     long version,
     Leader leader,
     SortedMap<String, String> members,
-    SortedMap<String, Long> candidates) {
+    SortedMap<String, Long> candidates,
+    long committed,
+    long forcedEpoch) {
+  // Written among the candidates, under names that no node has, so that older releases parse them.
+  private static final String COMMITTED = "@committed";
+  private static final String FORCED = "@forced";
+
   public Group {
     members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
     candidates = Collections.unmodifiableSortedMap(new TreeMap<>(candidates));
@@ -38,7 +47,7 @@ public record Group(
 
   /** One that begins with its leader, in that epoch. */
   static Group foundedBy(Leader leader, String id, long epoch) {
-    return new Group(id, epoch, first(epoch), leader, aloneAmongMembers(leader), new TreeMap<>());
+    return new Group(id, epoch, first(epoch), leader, aloneAmongMembers(leader), new TreeMap<>(), 0, epoch);
   }
 
   private static long first(long epoch) {
@@ -53,21 +62,27 @@ public record Group(
   Group with(String node, String address) {
     SortedMap<String, String> more = new TreeMap<>(members);
     more.put(node, address);
-    return new Group(id, epoch, version + 1, leader, more, candidates);
+    return new Group(id, epoch, version + 1, leader, more, candidates, committed, forcedEpoch);
   }
 
   /** The same without that member. */
   Group without(String node) {
     SortedMap<String, String> fewer = new TreeMap<>(members);
     fewer.remove(node);
-    return new Group(id, epoch, version + 1, leader, fewer, candidates);
+    return new Group(id, epoch, version + 1, leader, fewer, candidates, committed, forcedEpoch);
   }
 
   /** The same with a candidate. */
   Group standing(String node, long offset) {
     SortedMap<String, Long> more = new TreeMap<>(candidates);
     more.put(node, offset);
-    return new Group(id, epoch, version, leader, members, more);
+    return new Group(id, epoch, version, leader, members, more, committed, forcedEpoch);
+  }
+
+  /** The same, committed at least up to {@code offset}. */
+  Group committedUpTo(long offset) {
+    long most = Math.max(committed, offset);
+    return new Group(id, epoch, version, leader, members, candidates, most, forcedEpoch);
   }
 
   /** The next epoch: the leader before is no member any more, unless it leads again. */
@@ -75,7 +90,7 @@ public record Group(
     SortedMap<String, String> left = new TreeMap<>(members);
     left.remove(leader.node());
     left.put(next.node(), next.address());
-    return new Group(id, epoch + 1, first(epoch + 1), next, left, new TreeMap<>());
+    return new Group(id, epoch + 1, first(epoch + 1), next, left, new TreeMap<>(), committed, forcedEpoch);
   }
 
   /** The next epoch, where nobody else has what this leader may have. */
@@ -106,6 +121,7 @@ public record Group(
       words.add(node);
       words.add(Long.toString(offset));
     });
+    words.addAll(List.of(COMMITTED, Long.toString(committed), FORCED, Long.toString(forcedEpoch)));
     return words;
   }
 
@@ -128,7 +144,9 @@ public record Group(
       while (next.hasNext()) {
         candidates.put(next.next(), Long.parseLong(next.next()));
       }
-      return new Group(id, epoch, version, leader, members, candidates);
+      long committed = Objects.requireNonNullElse(candidates.remove(COMMITTED), 0L);
+      long forcedEpoch = Objects.requireNonNullElse(candidates.remove(FORCED), 0L);
+      return new Group(id, epoch, version, leader, members, candidates, committed, forcedEpoch);
     } catch (NumberFormatException | NoSuchElementException e) {
       throw new IllegalArgumentException("invalid group state: " + words, e);
     }

@@ -4,8 +4,8 @@ package dev.millrace.engine.consensus.group;
  * A node that leads, or wants to.
  *
  * @param node its name, which it has as long as it has its log
- * @param incarnation how many times it was started: what an earlier incarnation of the same node
- *     has asked for and comes late is none of this one's
+ * @param incarnation identifies one start of the process, so that a late proposal of an earlier
+ *     start is not taken for this one's
  * @param address where clients and other nodes reach it, as {@code host:port}
  */
 public record Leader(String node, long incarnation, String address) {

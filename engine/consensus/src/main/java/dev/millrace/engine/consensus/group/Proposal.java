@@ -88,6 +88,27 @@ public sealed interface Proposal {
     }
   }
 
+  /**
+   * The leader records a commit offset.
+   *
+   * @param version of the group that it knows
+   */
+  record Checkpoint(String group, String id, long version, Leader by, long offset)
+      implements Proposal {
+    @Override
+    public List<String> words() {
+      return List.of(
+          "checkpoint",
+          group,
+          id,
+          text(version),
+          by.node(),
+          text(by.incarnation()),
+          by.address(),
+          text(offset));
+    }
+  }
+
   private static String text(long number) {
     return Long.toString(number);
   }
@@ -136,6 +157,11 @@ public sealed interface Proposal {
               ? null
               : new Dismiss(
                   words.get(1), words.get(2), number(words, 3), leader(words), words.get(7));
+      case "checkpoint" ->
+          count != 8
+              ? null
+              : new Checkpoint(
+                  words.get(1), words.get(2), number(words, 3), leader(words), number(words, 7));
       default -> null;
     };
   }

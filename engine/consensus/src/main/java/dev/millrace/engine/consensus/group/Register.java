@@ -79,6 +79,10 @@ public class Register {
           leads(present, asked.id(), asked.version(), asked.by())
               ? present.with(asked.node(), asked.address())
               : null;
+      case Proposal.Checkpoint asked ->
+          leads(present, asked.id(), asked.version(), asked.by())
+              ? present.committedUpTo(asked.offset())
+              : null;
       case Proposal.Dismiss asked ->
           leads(present, asked.id(), asked.version(), asked.by())
                   && !asked.node().equals(present.leader().node())
@@ -87,9 +91,10 @@ public class Register {
     };
   }
 
-  /** Only a member has all that clients were told. */
+  /** Only a member has every acknowledged write, and only if its disk is the current one. */
   protected boolean mayLead(Group present, Proposal.Lead asked) {
-    return present.has(asked.leader().node());
+    String node = asked.leader().node();
+    return present.has(node) && present.candidates().getOrDefault(node, 0L) >= present.committed();
   }
 
   /** Only who leads, and in the incarnation in which it was named, says who else is a member. */

@@ -1,19 +1,24 @@
 package dev.millrace.engine.consensus.member;
 
+import org.jspecify.annotations.Nullable;
+
 /**
- * A node that follows this one over a connection, and what it has acknowledged there. One whose
- * connection is gone stays as it was.
+ * One connection by which a node follows this one, and what it has acknowledged there. After the
+ * connection has closed, the values stay as they were.
  */
 public interface Follower {
-  /** The name it has as long as it has its log. */
+  /** The name it has as long as it has its AOF. */
   String node();
 
   /** Where clients and other nodes reach it. */
   String address();
 
-  /** Up to where it has our stream. */
+  /** How it opened the link; null for a node of a release that sends no such message. */
+  Message.@Nullable Hello hello();
+
+  /** Up to where it has applied our stream. */
   long applied();
 
-  /** Up to where it has that on its disk; -1 when it does not say. */
+  /** Up to where it has fsynced our stream; -1 when it does not say. */
   long durable();
 }

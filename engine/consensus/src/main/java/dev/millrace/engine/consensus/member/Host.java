@@ -1,59 +1,85 @@
 package dev.millrace.engine.consensus.member;
 
 import java.util.List;
+import java.util.function.Consumer;
 
-/** The server that a member is. Nothing here waits. */
+/** The server that a {@link Member} controls. Nothing here waits. */
 public interface Host {
-  /** A time that only goes forward, in nanoseconds from about 0. */
+  /** A monotonic time, in nanoseconds from about 0. */
   long nanos();
 
-  /** Where its stream ends. */
+  /** Calls {@link Member#tick} within a few milliseconds, besides the regular calls. */
+  void tickSoon();
+
+  /** Where its replication stream ends. */
   long end();
 
-  /** Up to where that is on its disk; -1 while a start would not find it. */
+  /** Up to where the stream is fsynced; -1 while a restart would not find it. */
   long durable();
+
+  /** The replication ID under which the end of the stream was written. */
+  String replicationId();
+
+  /** Whether a stream that ends at {@code offset} under that ID is a prefix of this one. */
+  boolean contains(String replicationId, long offset);
 
   /** Whether there are keys. */
   boolean hasKeys();
 
-  /** Whether the dataset is all that its stream makes, and none is being loaded in its place. */
+  /** Whether the dataset is complete, and no other is being loaded in its place. */
   boolean isWhole();
 
-  /** Whether its disk is known to take nothing: it is full, or has failed. */
+  /** Whether it has stopped at a command of the stream that it cannot execute. */
+  boolean isStuck();
+
+  /** Whether its disk is known to be full or to have failed. */
   boolean isDiskLost();
+
+  /** {@code min-replicas-to-write}. */
+  int copiesWanted();
 
   /** Where clients and other nodes reach it. */
   String address();
 
-  /** Follows nobody from now on, and adds nothing to the stream. */
+  /** Follows no leader from now on, and adds nothing to the stream. */
   void await();
 
-  /** When a leader was last told how far this node is, or asked to go on from there; 0: never. */
-  long lastTold();
+  /** When it last received anything of a leader's stream; 0 for never. */
+  long lastHeard();
 
-  /** Follows the node at this address. */
-  void follow(String address);
+  /**
+   * Follows the node at this address if that accepts {@code hello}; otherwise {@link
+   * Member#refused} is called, and the link tries again.
+   */
+  void follow(String address, Message.Hello hello);
 
-  /** How long the node that is followed has been silent; -1 while it is not connected. */
+  /** How long the leader has been silent; -1 while it is not connected. */
   long silence();
 
   /** Becomes a master. */
   void lead();
 
-  /** Asks those that follow how far they are; returns up to where the stream goes with that. */
+  /** Asks the followers for an ACK; returns where the stream ends with that request. */
   long askFollowers();
 
   /** The nodes that follow its stream, the newest connection last. */
   List<Follower> followers();
 
-  /**
-   * Answers an error in the place of every reply that waits, for nobody knows what becomes of it.
-   */
+  /** Sends a message to another node; {@code then} is called later, on this thread. */
+  void send(String address, Message message, Consumer<Verdict> then);
+
+  /** Sends the held replies that are committed, and fails the others with UNCOMMITTED. */
   void giveUpReplies();
 
-  /** Keeps this identity for the next start. */
+  /** A node name that was never used. */
+  String newName();
+
+  /** Uses this identity from now on, and stores it for the next start. */
   void keep(NodeIdentity identity);
 
-  /** Something that whoever looks after the server should know. */
+  /** Logs an event. */
   void note(String text);
+
+  /** Logs something that an operator may have to act on. */
+  void warn(String text);
 }

@@ -4,62 +4,55 @@ import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 import dev.millrace.engine.consensus.group.Proposal;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node of a group: looks for the leader and follows it, takes its place when it is lost, and
- * leads.
+ * One node of a group: finds the leader and follows it, replaces it when it is lost, and leads.
  *
  * <pre>
- *   SEARCHING ──► FOLLOWING ──► STANDING ──► LEADING
- *       ▲             ▲             │            │
- *       │             └─────────────┘            │ another was named
- *       └────────────────────────────────────────┘
+ *   SEARCHING ──► FOLLOWING ◄──► STANDING ──► LEADING ──► SEARCHING (deposed, or resigned)
  * </pre>
  *
- * <p>What it keeps to:
- *
  * <ol>
- *   <li>Clients are told what all members have on their disks, and nothing before ({@link
- *       InSync#agreed}).
- *   <li>A node is waited for before it is a member, and until it is none any more.
- *   <li>Only a member leads next; the one that has most goes first.
- *   <li>A new leader tells nothing before all members have what it began with.
- *   <li>Who leads no more answers that it does not know, in the place of every reply that waits.
- *   <li>A member takes no leader's place before the lease is over that it gave it.
- *   <li>A node that was started again leads only when it is named again.
- *   <li>A node that has lost its log has another name, and so is no member.
+ *   <li>A reply leaves once all members have fsynced what it shows ({@link InSync#agreed}).
+ *   <li>A node is waited for before it is a member, and until it no longer is one.
+ *   <li>Only a member that has the commit offset recorded by the voters leads next.
+ *   <li>A new leader acknowledges nothing before all members have what it began with.
+ *   <li>A deposed leader fails every held reply with UNCOMMITTED.
+ *   <li>A member replaces no leader before the lease it granted has expired or was given back.
+ *   <li>A node that has restarted or resigned leads only when it is elected again.
+ *   <li>A node that has lost its AOF, or is a copy of a running one, takes another name.
+ *   <li>A node syncs only with the elected leader, and not if that lacks what the node committed.
  * </ol>
  *
- * <p>Owned by: one thread, the executor's.
+ * <p>Owned by: executor thread. Roles change only between two rounds, never inside a command.
  */
 public class Member {
   /** What it does at the moment. */
   public enum State {
-    /** It does not know who leads. */
+    /** It does not know the leader. */
     SEARCHING,
     /** It follows the leader. */
     FOLLOWING,
-    /** The leader is lost, and it would take its place. */
+    /** The leader is lost, and it is a candidate. */
     STANDING,
     /** It leads. */
     LEADING
   }
 
-  /** Beside the lease, a clock may go wrong by a tenth. */
+  /** Clocks may differ in speed by a tenth. */
   private static final int MARGIN_DIVISOR = 10;
 
-  /** So many times in a timeout the voters are asked, and the followers. */
+  /** The voters are polled so many times per timeout. */
   private static final int LOOKS = 4;
 
-  /** No group has this ID. */
-  private static final String NO_GROUP = "-";
+  /** What a takeover allows for the voters' replies. */
+  private static final long VOTERS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private static final String NOT_ENOUGH = "NOREPLICAS Not enough good replicas to write.";
-  private static final String QUORUM_LOST =
-      "NOREPLICAS This node cannot confirm its leadership: it can reach neither its in-sync"
-          + " replicas nor the voters.";
   private static final String NO_LEADER =
       "MASTERDOWN The voters have not elected a leader yet, or cannot be reached.";
 
@@ -67,170 +60,257 @@ public class Member {
   private final long timeout;
   private final Host host;
   private final Voters voters;
+  private final Affiliation self;
+  private final DiskWatch disk;
+  private final Candidacy candidacy;
 
   private State state = State.SEARCHING;
   private @Nullable Group group;
-  private NodeIdentity identity;
-  private @Nullable InSync inSync;
-  private boolean asking;
+  private @Nullable Leadership leadership;
+  private @Nullable Takeover takeover;
+  private @Nullable Departure departure;
+  private int questions;
   private long nextQuestion;
-  private long nextMark;
   private long lastAnswer;
-  private boolean quorumLost;
-
-  /** Until then a leader may rely on us. */
-  private long mayLeadFrom;
 
   /** Since when the leader cannot be reached; -1 while it can. */
   private long lostSince = -1;
 
-  private long standingSince;
-
-  // Who was followed last.
   private String followed = "";
   private long followedEpoch;
+  private long resignedEpoch;
 
-  private String noted = "";
+  // What other nodes have announced, for the next tick.
+  private long releasedEpoch;
+  private long announcedEpoch;
 
   /**
    * A node that was just started.
    *
    * @param name of its group
-   * @param timeoutMillis how long nobody takes the place of a leader that is silent
-   * @param identity what it knows of itself, in this incarnation
+   * @param timeoutMillis the lease that it grants, and the longest that it relies on
    */
   public Member(String name, long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
     this.name = name;
     this.timeout = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-    this.identity = identity;
     this.host = host;
     this.voters = voters;
-    // What it has promised in an earlier incarnation, it does not know any more.
-    mayLeadFrom = host.nanos() + promise();
+    self = new Affiliation(name, identity, host);
+    disk = new DiskWatch(host, 2 * timeout);
+    // It may have granted a lease just before the restart, under another consensus-timeout.
+    long longest = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMillis, identity.leaseMillis()));
+    candidacy = new Candidacy(name, self, host, timeout / LOOKS, host.nanos() + promise(longest));
   }
 
-  /** For how long it takes no leader's place after it has told it how far it is. */
-  private long promise() {
-    return timeout + timeout / MARGIN_DIVISOR;
+  private static long promise(long lease) {
+    return lease + lease / MARGIN_DIVISOR;
   }
 
   public State state() {
     return state;
   }
 
-  /** What the voters said last; null before. */
+  /** What the voters reported last; null before. */
   public @Nullable Group group() {
     return group;
   }
 
-  /** How many others have what clients were told. */
+  /** How many in-sync replicas this leader has. */
   public int copies() {
-    return inSync == null ? 0 : inSync.copies();
+    return leadership == null ? 0 : leadership.copies();
   }
 
-  /**
-   * Up to where the stream may be told to clients: all of it where this node does not lead, for
-   * there it is only asked about what may be old.
-   */
+  /** Up to where the stream may be shown; all of it on a follower, whose reads may be stale. */
   public long agreed() {
-    return inSync == null ? Long.MAX_VALUE : inSync.agreed(host.nanos());
+    return leadership == null ? Long.MAX_VALUE : leadership.agreed();
   }
 
-  /**
-   * Why a command on the dataset is not run now, or null.
-   *
-   * @param copiesWanted how many others are to have what is written
-   */
+  /** Why a command on the dataset is refused now, or null. */
   public @Nullable String refusal(boolean isWrite, int copiesWanted, boolean staleReads) {
-    Group known = group;
-    if (state == State.LEADING) {
-      return quorumLost ? QUORUM_LOST : isWrite && copies() < copiesWanted ? NOT_ENOUGH : null;
+    if (leadership != null) {
+      return leadership.refusal(isWrite, copiesWanted);
     }
     if (!isWrite && staleReads) {
       return null;
     }
-    return state == State.FOLLOWING && known != null
-        ? "READONLY This node is a follower; send the command to the leader at "
-            + known.leader().address()
-            + "."
+    return state == State.FOLLOWING
+        ? "READONLY This node is a follower; send the command to the leader at " + followed + "."
         : NO_LEADER;
+  }
+
+  /** Makes this node the leader, or reports why not. */
+  public final void takeOver(Takeover.Mode mode, Takeover.Listener listener) {
+    if (departure != null || (takeover != null && !takeover.isOver())) {
+      listener.ended(new Takeover.Outcome(false, "TRYAGAIN A takeover or shutdown is under way"));
+      return;
+    }
+    long deadline = Math.max(host.nanos(), candidacy.mayLeadFrom()) + 3 * timeout + VOTERS_NANOS;
+    takeover = new Takeover(this, host, mode, deadline, listener);
+    host.tickSoon();
+  }
+
+  /** Prepares a planned stop, which takes one timeout at most. */
+  public final void leave() {
+    departure = new Departure(this, host, host.nanos() + timeout);
+    host.tickSoon();
+  }
+
+  /** Whether the node can stop without making the others wait. */
+  public final boolean hasLeft() {
+    return departure == null || departure.isOver();
+  }
+
+  /** Cancels a planned stop. */
+  public final void stay() {
+    if (departure != null) {
+      departure = null;
+      // The leader admits it again only on a new connection.
+      followed = "";
+    }
+  }
+
+  /** Decides on a message from another node. */
+  public final Verdict receive(Message message) {
+    Group known = group;
+    if (known == null || !known.id().equals(message.groupId())) {
+      return Verdict.NOT_LEADER;
+    }
+    if (message instanceof Message.Hello hello && hello.node().equals(self.node())) {
+      return isElected(known) ? Verdict.DUPLICATE : Verdict.NOT_LEADER;
+    }
+    Message.Kind kind = message instanceof Message.Notice notice ? notice.kind() : null;
+    if (kind == Message.Kind.ELECTED) {
+      announcedEpoch = message.epoch();
+    } else if (kind == Message.Kind.RESIGNED) {
+      releasedEpoch = message.epoch();
+    } else {
+      boolean isCurrent = message.epoch() == known.epoch();
+      return leadership != null && isCurrent ? leadership.receive(message) : Verdict.NOT_LEADER;
+    }
+    host.tickSoon();
+    return Verdict.OK;
+  }
+
+  /** The node at the leader's address has refused {@code hello}. */
+  public final void refused(Message.Hello hello, Verdict verdict) {
+    if (leadership != null || !hello.node().equals(self.node())) {
+      return;
+    }
+    if (verdict == Verdict.DUPLICATE) {
+      self.warn("This directory is a copy of a running node's; joining the group as a new node");
+      host.await();
+      state = State.SEARCHING;
+      self.become(self.identity().named(host.newName()));
+      lookSoon();
+    } else if (verdict == Verdict.LACKS_WRITES) {
+      self.warn(
+          "The leader lacks writes that this node has acknowledged, so this node keeps its data and"
+              + " does not follow. To restore them, run MILLRACE CONSENSUS TAKEOVER FORCE here; to"
+              + " discard them, start this node in an empty directory");
+    }
   }
 
   /** Some time has gone by. */
   public final void tick() {
     long now = host.nanos();
-    if (state == State.LEADING) {
-      lead(now);
-      return;
+    disk.check(now);
+    long leaseMillis = TimeUnit.NANOSECONDS.toMillis(timeout);
+    if (self.identity().leaseMillis() > leaseMillis && now >= candidacy.mayLeadFrom()) {
+      self.become(self.identity().withLease(leaseMillis));
     }
-    if (state == State.FOLLOWING) {
-      watch(now);
+    if (takeover != null && !takeover.isOver()) {
+      takeover.tick(now);
     }
-    if (asking) {
-      return;
+    if (departure != null) {
+      departure.tick(now);
     }
     Group known = group;
-    if (state == State.STANDING && known != null) {
-      campaign(known, now);
-    } else if (lostSince >= 0
-        && known != null
-        && known.has(identity.node())
-        && !isStanding(known)) {
-      // So that all know who has most before one of them may lead.
-      stand(known);
-    } else if (now >= nextQuestion) {
-      look(now);
+    if (known != null && known.epoch() == releasedEpoch && standAtOnce(releasedEpoch)) {
+      releasedEpoch = 0;
+      candidacy.released(now);
+    }
+    if (leadership != null) {
+      lead(leadership, now);
+    } else if (state == State.FOLLOWING) {
+      watch(now);
+    } else if (known != null && isElected(known)) {
+      begin(known, "");
+    }
+    if (questions == 0) {
+      ask(now);
     }
   }
 
-  private void look(long now) {
-    nextQuestion = now + timeout / LOOKS;
-    if (group == null) {
-      askAll();
+  private void ask(long now) {
+    Group known = group;
+    if (known != null && announcedEpoch > known.epoch()) {
+      announcedEpoch = 0;
+      askQuorum(_ -> {});
       return;
     }
-    asking = true;
-    voters.look(
-        name,
-        answer -> {
-          asking = false;
-          // One that knows nothing lags behind the others.
-          if (answer != null && answer.group() != null) {
-            heard(answer);
-          }
-        });
+    Proposal proposal = known == null ? null : proposal(known, now);
+    if (proposal != null) {
+      propose(proposal, _ -> {});
+    } else if (now >= nextQuestion) {
+      nextQuestion = now + timeout / LOOKS;
+      look();
+    }
+  }
+
+  private @Nullable Proposal proposal(Group known, long now) {
+    if (leadership != null) {
+      return leadership.proposal(now);
+    }
+    if (isElected(known) || !mayLead(known)) {
+      return null;
+    }
+    if (state != State.STANDING) {
+      // So that all know which member has the most before one of them may lead.
+      return lostSince >= 0 ? candidacy.stand(known) : null;
+    }
+    boolean isUnanswered = now - Math.max(lastAnswer, candidacy.since()) >= 2 * timeout;
+    if (isUnanswered && !known.leader().node().equals(self.node())) {
+      // No voter can be reached: the leader may be alive, and waiting for this node.
+      follow(known);
+      return null;
+    }
+    return candidacy.next(known, now);
+  }
+
+  private void look() {
+    if (group == null) {
+      askQuorum(this::bootstrapGroup);
+      return;
+    }
+    questions++;
+    // A voter that does not know the group lags behind the others.
+    voters.look(name, answer -> heard(answer == null || answer.group() == null ? null : answer));
+  }
+
+  void lookSoon() {
+    nextQuestion = 0;
   }
 
   /**
-   * Has the voters answer together, by a proposal that changes nothing. What one of them says may
-   * be old; a node that was started again and followed a leader of old would give up what clients
-   * were told since.
+   * Reads the group through the Raft log, by a proposal that changes nothing. A single voter may be
+   * out of date, and a restarted node that followed an old leader would discard committed writes.
    */
-  private void askAll() {
-    asking = true;
-    String id = identity.group().isEmpty() ? NO_GROUP : identity.group();
-    voters.propose(
-        new Proposal.Stand(name, id, 0, identity.node(), host.end()),
-        answer -> {
-          asking = false;
-          heard(answer);
-          if (answer != null && answer.group() == null) {
-            bootstrapGroup();
-          }
-        });
+  void askQuorum(Consumer<@Nullable Answer> then) {
+    propose(new Proposal.Stand(name, self.groupId(), 0, self.node(), host.end()), then);
   }
 
-  private void propose(Proposal proposal) {
-    asking = true;
+  private void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
+    questions++;
     voters.propose(
         proposal,
         answer -> {
-          asking = false;
           heard(answer);
+          then.accept(answer);
         });
   }
 
   private void heard(@Nullable Answer answer) {
+    questions--;
     if (answer == null) {
       return;
     }
@@ -239,161 +319,182 @@ public class Member {
     Group known = group;
     if (told == null) {
       group = null;
-      if (!identity.group().isEmpty()) {
-        note(
+      if (!self.identity().group().isEmpty()) {
+        self.warn(
             "The voters do not know this node's group '"
                 + name
                 + "': check consensus-voters. If the voters have lost their state, MILLRACE"
-                + " CONSENSUS TAKEOVER recreates the group from this node's data");
+                + " CONSENSUS TAKEOVER FORCE recreates the group from this node's data");
       }
-    } else if (known == null || told.version() >= known.version()) {
-      learn(told);
+    } else if (known == null || told.version() >= known.version() || !told.id().equals(known.id())) {
+      learn(told, known == null ? "" : known.leader().address());
+      boolean isProgress = lostSince >= 0 || state == State.STANDING;
+      if (announcedEpoch > told.epoch() || (isProgress && !told.equals(known))) {
+        host.tickSoon();
+      }
     }
   }
 
-  /** There is no group of this name: it begins here, unless there was one. */
-  private void bootstrapGroup() {
-    // Who has keys goes first.
-    if (identity.group().isEmpty() && (host.hasKeys() || host.nanos() >= mayLeadFrom)) {
-      propose(new Proposal.Lead(name, newGroup(), 1, self(), false));
+  /** Creates the group if it has never existed. A node that has keys goes first. */
+  private void bootstrapGroup(@Nullable Answer answer) {
+    boolean isNew = answer != null && answer.group() == null && self.identity().group().isEmpty();
+    if (isNew && (host.hasKeys() || host.nanos() >= candidacy.mayLeadFrom())) {
+      propose(new Proposal.Lead(name, self.groupId(), 1, self.asLeader(), false), _ -> {});
     }
   }
 
-  private String newGroup() {
-    return identity.node() + "." + identity.incarnation();
-  }
-
-  /** Has this node lead, whoever does; where it is no member, although it may lack something. */
-  public final void takeOver() {
-    Group known = group;
-    boolean isMember = known != null && known.has(identity.node());
-    String id = identity.group().isEmpty() ? newGroup() : identity.group();
-    propose(new Proposal.Lead(name, id, identity.epoch() + 1, self(), !isMember));
-  }
-
-  private Leader self() {
-    return new Leader(identity.node(), identity.incarnation(), host.address());
-  }
-
-  private boolean isSelf(Leader leader) {
-    return leader.node().equals(identity.node()) && leader.incarnation() == identity.incarnation();
-  }
-
-  private void learn(Group told) {
-    if (!isOurs(told)) {
+  private void learn(Group told, String formerLeader) {
+    if (!self.adopt(told)) {
       return;
     }
     group = told;
-    if (!identity.group().equals(told.id()) || identity.epoch() != told.epoch()) {
-      identity = identity.in(told.id(), told.epoch());
-      host.keep(identity);
+    if (leadership != null && isElected(told) && told.epoch() == leadership.committed().epoch()) {
+      leadership.learn(told);
+      return;
     }
-    boolean isNamed = isSelf(told.leader());
-    if (state == State.LEADING) {
-      if (isNamed) {
-        current().learn(told);
-      } else {
-        host.note("Stepping down: the leader is now " + told.leader().address());
-        stepDown();
-      }
+    if (leadership != null) {
+      host.note("Stepping down: the leader is now " + told.leader().address());
+      stepDown(leadership);
     }
-    if (state != State.LEADING) {
-      if (isNamed) {
-        begin(told);
-      } else {
-        join(told);
-      }
+    if (isElected(told)) {
+      begin(told, formerLeader);
+    } else {
+      join(told);
     }
   }
 
-  private InSync current() {
-    InSync present = inSync;
-    if (present == null) {
-      throw new IllegalStateException("this node is not the leader");
-    }
-    return present;
+  boolean isElected(Group told) {
+    return self.is(told.leader()) && told.epoch() != resignedEpoch;
   }
 
-  private boolean isOurs(Group told) {
-    if (identity.group().equals(told.id()) || told.has(identity.node())) {
-      return true;
-    }
-    if (!identity.group().isEmpty()) {
-      note("This node belongs to a different group than the one the voters know as '" + name + "'");
-      return false;
-    }
-    if (host.hasKeys()) {
-      note(
-          "This node has keys of its own, which would be lost if it followed "
-              + told.leader().address()
-              + ". To join the group, start it in an empty directory");
-      return false;
-    }
-    return true;
+  boolean isMemberOf(Group told) {
+    return told.has(self.node());
   }
 
-  private void note(String text) {
-    if (!text.equals(noted)) {
-      noted = text;
-      host.note(text);
-    }
+  boolean hasBadDisk() {
+    return disk.isBad();
   }
 
-  /** This node was named: it leads as soon as nobody relies on its not doing so. */
-  private void begin(Group named) {
-    if (state != State.STANDING) {
-      cutLink();
-    }
-    boolean isForOthers = host.isDiskLost() && named.members().size() > 1;
-    if (host.nanos() < mayLeadFrom || isForOthers) {
+  /** Whether this node has every acknowledged write, and could serve. */
+  boolean mayLead(Group told) {
+    boolean isFit = host.isWhole() && (!hasBadDisk() || told.members().size() == 1);
+    return isFit && departure == null && isMemberOf(told) && hasCommitted(told);
+  }
+
+  boolean hasCommitted(Group told) {
+    return host.end() >= told.committed();
+  }
+
+  /** This node is elected: it leads as soon as no other leader holds a lease from it. */
+  private void begin(Group elected, String formerLeader) {
+    cutLink();
+    if (host.nanos() < candidacy.mayLeadFrom() || (hasBadDisk() && elected.members().size() > 1)) {
       return;
     }
     host.lead();
-    host.note("This node is the leader for epoch " + named.epoch());
-    inSync = newInSync(host, timeout, named);
+    host.note("This node is the leader for epoch " + elected.epoch());
+    leadership = new Leadership(name, host, timeout, elected, newInSync(host, timeout, elected));
     state = State.LEADING;
-    nextMark = 0;
     lostSince = -1;
+    host.tickSoon();
+    Set<String> others = new TreeSet<>(elected.members().values());
+    others.add(formerLeader);
+    others.removeAll(Set.of("", elected.leader().address()));
+    others.forEach(address -> tell(address, Message.Kind.ELECTED, elected, _ -> {}));
   }
 
-  /** The nodes to wait for. */
   InSync newInSync(Host of, long lease, Group led) {
     return new InSync(of, lease, led);
   }
 
-  private void cutLink() {
-    host.await();
-    // It may have been told something until then.
-    mayLeadFrom = Math.max(mayLeadFrom, host.lastTold() + promise());
-    state = State.STANDING;
-    standingSince = host.nanos();
+  void tell(String address, Message.Kind kind, Group about, Consumer<Verdict> then) {
+    host.send(address, new Message.Notice(kind, about.id(), about.epoch(), self.node()), then);
   }
 
-  private void stepDown() {
+  private void cutLink() {
+    if (state != State.STANDING) {
+      host.await();
+      // A lease begins before the leader sends the request that renews it.
+      candidacy.begin(host.lastHeard() + promise(timeout));
+      state = State.STANDING;
+    }
+  }
+
+  /** Stands against the leader of that epoch without deferring to other candidates, if it may. */
+  boolean standAtOnce(long epoch) {
+    Group known = group;
+    if (known == null || known.epoch() != epoch || leadership != null || !mayLead(known)) {
+      return false;
+    }
+    cutLink();
+    candidacy.hurry();
+    host.tickSoon();
+    return true;
+  }
+
+  /** Proposes this node as the only member, whatever it lacks; {@code told} is null for no group. */
+  void force(@Nullable Group told) {
+    if (leadership != null) {
+      stepDown(leadership);
+    }
+    cutLink();
+    group = null;
+    String id = told == null ? self.groupId() : told.id();
+    long epoch = told == null ? self.identity().epoch() : told.epoch();
+    // Voters that have lost state may count an epoch twice.
+    resignedEpoch = Math.min(resignedEpoch, epoch);
+    propose(new Proposal.Lead(name, id, epoch + 1, self.asLeader(), true), _ -> {});
+  }
+
+  boolean handOver() {
+    return leadership != null && leadership.handOver(null);
+  }
+
+  private void stepDown(Leadership ended) {
     host.giveUpReplies();
     host.await();
-    inSync = null;
-    quorumLost = false;
+    self.become(self.identity().with(ended.committed()));
+    resignedEpoch = ended.committed().epoch();
+    leadership = null;
     state = State.SEARCHING;
     lostSince = -1;
   }
 
   private void join(Group told) {
     Leader leader = told.leader();
-    if (leader.node().equals(identity.node())) {
-      // An earlier incarnation of this node: nobody leads.
-      if (state != State.STANDING && host.isWhole()) {
-        cutLink();
-      }
+    if (isMemberOf(told) && host.isWhole() && !hasCommitted(told)) {
+      self.warn(
+          "This node's data is older than the group's commit offset, as after restoring a snapshot;"
+              + " it will not lead until it has caught up. If no other node has the data, run"
+              + " MILLRACE CONSENSUS TAKEOVER FORCE");
+    }
+    if (leader.node().equals(self.node())) {
+      // This node before a restart or a resignation, unless its directory was copied.
+      cutLink();
+      candidacy.ruleOutTwin(told, hello(told), this::refused);
       return;
     }
-    boolean isLost = told.epoch() <= followedEpoch;
-    if (state == State.STANDING && isLost && told.has(identity.node())) {
-      return;
-    }
-    if (state != State.FOLLOWING || !leader.address().equals(followed)) {
+    boolean isCandidate = state == State.STANDING && told.epoch() <= followedEpoch && mayLead(told);
+    boolean isFollowing =
+        state == State.FOLLOWING
+            && told.epoch() == followedEpoch
+            && leader.address().equals(followed);
+    if (!isCandidate && !isFollowing && departure == null) {
       follow(told);
     }
+  }
+
+  private Message.Hello hello(Group told) {
+    NodeIdentity identity = self.identity();
+    return new Message.Hello(
+        told.id(),
+        told.epoch(),
+        told.leader().node(),
+        identity.node(),
+        identity.incarnation(),
+        host.address(),
+        TimeUnit.NANOSECONDS.toMillis(timeout),
+        identity.committed());
   }
 
   private void follow(Group told) {
@@ -402,10 +503,10 @@ public class Member {
     state = State.FOLLOWING;
     lostSince = -1;
     host.note("Following " + followed + ", the leader for epoch " + told.epoch());
-    host.follow(followed);
+    host.follow(followed, hello(told));
   }
 
-  /** Looks whether the leader is still there. */
+  /** Checks whether the leader is still there. */
   private void watch(long now) {
     long silence = host.silence();
     if (silence >= 0 && silence < timeout) {
@@ -414,92 +515,43 @@ public class Member {
     }
     if (lostSince < 0) {
       lostSince = now;
-      nextQuestion = now;
+      lookSoon();
     }
     Group known = group;
-    boolean mayStand = known != null && known.has(identity.node()) && host.isWhole();
-    // Without voters it would leave a leader alone that waits for it.
+    // Without voters it would desert a leader that waits for it.
     boolean answered = lastAnswer > lostSince;
     boolean isOver =
-        silence >= 0 || (now - lostSince >= timeout / 2 && now >= host.lastTold() + promise());
-    if (mayStand && answered && isOver) {
+        silence >= 0
+            || (now - lostSince >= timeout / 2 && now >= host.lastHeard() + promise(timeout));
+    if (known != null && mayLead(known) && answered && isOver) {
       host.note("Lost contact with leader " + followed + ": this node is now a candidate");
       cutLink();
     }
   }
 
-  private void campaign(Group known, long now) {
-    boolean isNamed = isSelf(known.leader());
-    if (!isNamed && now - Math.max(lastAnswer, standingSince) >= 2 * timeout) {
-      // No voter can be reached: the leader may be there, and wait for this node.
-      if (!known.leader().node().equals(identity.node())) {
-        follow(known);
-      } else {
-        look(now);
-      }
-    } else if (isNamed) {
-      look(now);
-    } else if (!isStanding(known)) {
-      stand(known);
-    } else if (now >= mayLeadFrom + electionDelay(known, host.end())) {
-      propose(new Proposal.Lead(name, known.id(), known.epoch() + 1, self(), false));
-    } else if (now >= nextQuestion) {
-      look(now);
+  private void lead(Leadership present, long now) {
+    present.tick(now);
+    Follower ready = present.readySuccessor();
+    if (ready != null) {
+      host.note("Handing over to " + ready.address());
+      resign(present, ready);
+    } else if (hasBadDisk() && present.copies() > 0) {
+      host.warn("Stepping down because the disk takes no writes, so that another node can lead");
+      resign(present, present.successor(null));
     }
   }
 
-  private boolean isStanding(Group known) {
-    Long offset = known.candidates().get(identity.node());
-    return offset != null && offset == host.end();
-  }
-
-  private void stand(Group known) {
-    propose(new Proposal.Stand(name, known.id(), known.epoch(), identity.node(), host.end()));
-  }
-
-  /** Who has more goes first. */
-  private long electionDelay(Group known, long offset) {
-    long better =
-        known.candidates().entrySet().stream()
-            .filter(other ->
-                other.getValue() > offset
-                    || (other.getValue() == offset
-                        && other.getKey().compareTo(identity.node()) < 0))
-            .count();
-    return better * timeout / LOOKS;
-  }
-
-  private void lead(long now) {
-    InSync present = current();
-    if (present.copies() > 0 && host.isDiskLost()) {
-      host.note(
-          "Stepping down because the disk cannot be written, so that another node can become"
-              + " the leader");
-      stepDown();
-      return;
-    }
-    if (now >= nextMark) {
-      nextMark = now + timeout / LOOKS;
-      if (!host.followers().isEmpty()) {
-        present.asked(host.askFollowers(), now);
-      }
-    }
-    present.look(host.followers(), now);
-    boolean isQuorumLost = present.isQuorumLost(now);
-    if (isQuorumLost && !quorumLost) {
-      host.note("Cannot reach the in-sync replicas or the voters");
-      host.giveUpReplies();
-    }
-    quorumLost = isQuorumLost;
-    if (asking) {
-      return;
-    }
-    Group known = group;
-    Proposal proposal = known == null ? null : present.proposal(name, known, self(), now);
-    if (proposal != null) {
-      propose(proposal);
-    } else if (now >= nextQuestion) {
-      look(now);
+  private void resign(Leadership present, @Nullable Follower successor) {
+    stepDown(present);
+    // If the successor fails to take over, this node stands again.
+    candidacy.begin(host.nanos() + promise(timeout));
+    Departure stop = departure;
+    if (group != null && successor != null) {
+      tell(successor.address(), Message.Kind.RESIGNED, group, _ -> {
+        if (stop != null) {
+          stop.end();
+        }
+      });
     }
   }
 }

@@ -4,18 +4,55 @@ package dev.millrace.engine.consensus.member;
  * A node's identity, persisted across restarts.
  *
  * @param node its name
- * @param incarnation how many times it was started
+ * @param incarnation identifies one start of the process
  * @param group the ID of the group it belongs to; empty for none
  * @param epoch the newest that it knows of that group
+ * @param leaseMillis the longest lease that a leader may hold from it
+ * @param committed what it had committed when it last stepped down
  */
-public record NodeIdentity(String node, long incarnation, String group, long epoch) {
-  /** The same in its next incarnation. */
-  public NodeIdentity startedAgain() {
-    return new NodeIdentity(node, incarnation + 1, group, epoch);
+public record NodeIdentity(
+    String node,
+    long incarnation,
+    String group,
+    long epoch,
+    long leaseMillis,
+    Committed committed) {
+  /** Of a node that has granted no lease and committed nothing. */
+  public NodeIdentity(String node, long incarnation, String group, long epoch) {
+    this(node, incarnation, group, epoch, 0, Committed.NOTHING);
   }
 
-  /** The same of a node that belongs to a group. */
-  public NodeIdentity in(String newGroup, long newEpoch) {
-    return new NodeIdentity(node, incarnation, newGroup, newEpoch);
+  /**
+   * The same in its next incarnation.
+   *
+   * @param step positive and random, so that two starts from copies of one disk differ
+   * @param nextLeaseMillis the lease that it will grant
+   */
+  public NodeIdentity startedAgain(long step, long nextLeaseMillis) {
+    long longest = Math.max(leaseMillis, nextLeaseMillis);
+    return new NodeIdentity(node, incarnation + step, group, epoch, longest, committed);
+  }
+
+  NodeIdentity in(String newGroup, long newEpoch) {
+    boolean continues = newGroup.equals(group) && newEpoch >= epoch;
+    return new NodeIdentity(
+        node,
+        incarnation,
+        newGroup,
+        newEpoch,
+        leaseMillis,
+        continues ? committed : Committed.NOTHING);
+  }
+
+  NodeIdentity named(String name) {
+    return new NodeIdentity(name, incarnation, group, epoch, leaseMillis, committed);
+  }
+
+  NodeIdentity withLease(long millis) {
+    return new NodeIdentity(node, incarnation, group, epoch, millis, committed);
+  }
+
+  NodeIdentity with(Committed newer) {
+    return new NodeIdentity(node, incarnation, group, epoch, leaseMillis, newer);
   }
 }

@@ -132,4 +132,27 @@ class RegisterTest {
     assertThat(Proposal.of(List.of("stand", "g", "id", "x", "n", "5"))).isNull();
     assertThat(Proposal.of(List.of("stand", "g g", "id", "1", "n", "5"))).isNull();
   }
+
+  @Test
+  void shouldElectNoMemberThatLacksTheRecordedCommitOffset() {
+    Group led = Objects.requireNonNull(register.decide(new Proposal.Lead("h", "id", 1, A, false)).group());
+    Proposal checkpoint = new Proposal.Checkpoint("h", "id", led.version(), A, 100);
+    assertThat(Proposal.of(checkpoint.words())).isEqualTo(checkpoint);
+    assertThat(register.decide(checkpoint).granted()).isTrue();
+    register.restore(register.lines());
+    Proposal lead = new Proposal.Lead("h", "id", 2, new Leader(A.node(), 9, A.address()), false);
+    assertThat(register.decide(new Proposal.Stand("h", "id", 1, A.node(), 99)).granted()).isTrue();
+    assertThat(register.decide(lead).granted()).isFalse();
+    assertThat(register.decide(new Proposal.Stand("h", "id", 1, A.node(), 100)).granted()).isTrue();
+    assertThat(register.decide(lead).granted()).isTrue();
+  }
+
+  @Test
+  void shouldReadTheSnapshotOfAReleaseWithoutCommitOffsets() {
+    register.restore(List.of("old id 3 12884901889 a 2 a:1 2 a a:1 b b:1 b 77"));
+    Group group = Objects.requireNonNull(register.find("old"));
+    assertThat(group.members()).containsOnlyKeys("a", "b");
+    assertThat(group.candidates()).containsOnlyKeys("b");
+    assertThat(group.committed()).isZero();
+  }
 }

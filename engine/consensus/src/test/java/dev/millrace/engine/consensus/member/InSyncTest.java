@@ -101,6 +101,17 @@ class InSyncTest {
   }
 
   @Test
+  void shouldAdmitNoFollowerThatLacksWhatAnEarlierLeaderMayHaveCommitted() {
+    host.end = 50;
+    InSync ofNewLeader = new InSync(host, TIMEOUT, group);
+    b.applied = 50;
+    b.durable = 49;
+    assertThat(ofNewLeader.hasAll(b)).isFalse();
+    b.durable = 50;
+    assertThat(ofNewLeader.hasAll(b)).isTrue();
+  }
+
+  @Test
   void shouldPutNobodyForwardWhoLacksWhatWasTold() {
     host.end = 50;
     host.durable = 50;
@@ -111,7 +122,8 @@ class InSyncTest {
     b.durable = 49;
     inSync.look(host.followers, host.nanos);
     assertThat(inSync.proposal("g", group, SELF, host.nanos)).isNull();
-    b.durable = 50;
+    b.durable = host.end;
+    inSync.look(host.followers, host.nanos);
     assertThat(inSync.proposal("g", group, SELF, host.nanos)).isInstanceOf(Proposal.Admit.class);
   }
 }

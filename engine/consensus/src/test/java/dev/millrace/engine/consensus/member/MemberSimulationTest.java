@@ -8,15 +8,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Whatever fails, clients are told nothing that a single server could not have told; and that is so
- * by each of the rules.
- */
+/** Whatever fails, every history is linearizable; and each rule is needed for that. */
 class MemberSimulationTest {
   /** A thousand failures in both tiers together; for more, {@code -Dconsensus.simulations=…}. */
   private static final int SIMULATIONS = Integer.getInteger("consensus.simulations", 170);
 
-  private static final int LEADER_SIMULATIONS = SIMULATIONS / 8;
+  private static final int SITUATIONS = SIMULATIONS / 8;
   private static final int FAILURES = 6;
   private static final int TRIES = 1_000;
 
@@ -40,34 +37,35 @@ class MemberSimulationTest {
   }
 
   @Test
-  void shouldBeAsOneServerWhenLeadersAreCutOffOrMoreThanOneIsLost() {
-    simulateLostLeaders(0, LEADER_SIMULATIONS / 4);
+  void shouldBeAsOneServerInEachSituation() {
+    simulateSituations(0, SITUATIONS / 4);
   }
 
   @Test
   @Tag("long")
-  void shouldBeAsOneServerWhenLeadersAreLostWithTheRemainingSeeds() {
-    simulateLostLeaders(LEADER_SIMULATIONS / 4, LEADER_SIMULATIONS);
+  void shouldBeAsOneServerInEachSituationWithTheRemainingSeeds() {
+    simulateSituations(SITUATIONS / 4, SITUATIONS);
   }
 
-  private static void simulateLostLeaders(long firstSeed, long endSeed) {
+  private static void simulateSituations(long firstSeed, long endSeed) {
     for (long seed = firstSeed; seed < endSeed; seed++) {
-      requireOneServer(new Simulation(seed, Rules.ALL).runCuttingLeadersOff(6));
-      requireOneServer(new Simulation(seed, Rules.ALL).runLosingLeadersInPairs(4));
-      requireOneServer(new Simulation(seed, Rules.ALL).runCuttingPower(3));
+      requireOneServer(new Situations(new Simulation(seed, Rules.ALL)).cutLeadersOff());
+      for (Rules needed : Rules.values()) {
+        requireOneServer(needed.run(seed, Rules.ALL));
+      }
     }
   }
 
   private static void requireOneServer(Simulation simulation) {
     assertThat(simulation.operations()).isGreaterThan(100);
-    assertThat(simulation.isLinearizable()).as(() -> "one server:\n" + simulation.story()).isTrue();
+    assertThat(simulation.isCorrect()).as(() -> "one server:\n" + simulation.story()).isTrue();
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "ALL")
   @Tag("long")
   void shouldTellClientsWhatIsNotSoWithoutARule(Rules without) {
-    assertThat(LongStream.range(0, TRIES).anyMatch(seed -> !without.run(seed).isLinearizable()))
+    assertThat(LongStream.range(0, TRIES).anyMatch(seed -> !without.run(seed, without).isCorrect()))
         .as("a violation without %s", without)
         .isTrue();
   }

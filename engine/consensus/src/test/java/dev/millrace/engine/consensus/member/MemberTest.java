@@ -7,6 +7,8 @@ import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -49,6 +51,23 @@ class MemberTest {
     }
   }
 
+  private String takeOver(Member member, Takeover.Mode mode) {
+    List<String> replies = new ArrayList<>();
+    member.takeOver(mode, outcome -> replies.add(outcome.text()));
+    ticks(member, 20);
+    assertThat(replies).hasSize(1);
+    return replies.getFirst();
+  }
+
+  private Group group() {
+    return Objects.requireNonNull(register.find("g"));
+  }
+
+  private Message.Hello hello(String node, String address, long incarnation, Committed committed) {
+    return new Message.Hello(
+        group().id(), group().epoch(), "self", node, incarnation, address, 1_000, committed);
+  }
+
   private Group propose(Proposal proposal) {
     return Objects.requireNonNull(register.decide(proposal).group());
   }
@@ -89,13 +108,97 @@ class MemberTest {
   }
 
   @Test
+  void shouldJoinWithKeysThatTheLeaderHasToo() {
+    propose(new Proposal.Lead("g", "id", 1, OTHER, false));
+    host.hasKeys = true;
+    host.verdict = Verdict.OK;
+    ticks(node(""), 10);
+    assertThat(host.followed).isEqualTo("there:1");
+  }
+
+  @Test
+  void shouldLeadWithARestoredBackupOnlyByForce() {
+    propose(new Proposal.Lead("g", "id", 1, OTHER, false));
+    host.hasKeys = true;
+    Member member = node("");
+    assertThat(takeOver(member, Takeover.Mode.SAFE)).startsWith("ERR").contains("in-sync");
+    assertThat(group().leader()).isEqualTo(OTHER);
+    assertThat(takeOver(member, Takeover.Mode.FORCE)).startsWith("OK").contains("there:1");
+    assertThat(host.leads).isTrue();
+    assertThat(group().members()).containsOnlyKeys("self");
+  }
+
+  @Test
+  void shouldLeadWithAShortenedStreamOnlyByForce() {
+    followOther();
+    propose(new Proposal.Checkpoint("g", "id", group().version(), OTHER, 100));
+    host.end = 99;
+    host.durable = 99;
+    Member member = node("id");
+    ticks(member, 50);
+    assertThat(takeOver(member, Takeover.Mode.SAFE)).startsWith("ERR").contains("older");
+    assertThat(group().leader()).isEqualTo(OTHER);
+    assertThat(takeOver(member, Takeover.Mode.FORCE)).contains("offset 99", "offset 100");
+    assertThat(host.leads).isTrue();
+  }
+
+  @Test
+  void shouldRecreateTheGroupWhileLeadingWhenAllVotersHaveLostIt() {
+    Member member = node("");
+    ticks(member, 15);
+    String id = group().id();
+    register.restore(List.of());
+    assertThat(takeOver(member, Takeover.Mode.FORCE)).startsWith("OK");
+    assertThat(group().id()).isEqualTo(id);
+    assertThat(group().epoch()).isEqualTo(2);
+  }
+
+  @Test
+  void shouldNotFollowVotersThatAreBehindItsOwnEpoch() {
+    followOther();
+    ticks(new Member("g", 1_000, new NodeIdentity("self", 1, "id", 5), host, voters), 30);
+    assertThat(host.followed).isEmpty();
+    assertThat(host.notes).singleElement().asString().contains("earlier epoch");
+  }
+
+  @Test
+  void shouldHonourALongerLeaseFromBeforeARestart() {
+    followOther();
+    NodeIdentity before = new NodeIdentity("self", 1, "id", 1, 20_000, Committed.NOTHING);
+    Member member = new Member("g", 1_000, before.startedAgain(1, 1_000), host, voters);
+    ticks(member, 200);
+    assertThat(host.leads).isFalse();
+    ticks(member, 30);
+    assertThat(host.leads).isTrue();
+  }
+
+  @Test
+  void shouldRefuseStrangersTwinsAndNodesThatHaveCommittedMore() {
+    host.end = 50;
+    host.durable = 50;
+    Member member = node("");
+    ticks(member, 15);
+    Message.Hello first = hello("b", "b:1", 1, new Committed(1, 50));
+    assertThat(member.receive(first)).isEqualTo(Verdict.OK);
+    Said b = new Said("b", "b:1");
+    b.hello = first;
+    host.followers.add(b);
+    assertThat(member.receive(hello("b", "b:1", 2, Committed.NOTHING))).isEqualTo(Verdict.OK);
+    assertThat(member.receive(hello("b", "c:1", 2, Committed.NOTHING))).isEqualTo(Verdict.DUPLICATE);
+    assertThat(member.receive(hello("c", "c:1", 1, new Committed(1, 51)))).isEqualTo(Verdict.LACKS_WRITES);
+    assertThat(member.receive(new Message.Join("other", 1, "history", 1))).isEqualTo(Verdict.NOT_LEADER);
+    assertThat(member.receive(new Message.Join(group().id(), 2, "history", 1))).isEqualTo(Verdict.NOT_LEADER);
+    assertThat(member.receive(new Message.Join(group().id(), 1, "history", 51))).isEqualTo(Verdict.UNRELATED);
+  }
+
+  @Test
   void shouldBeginNoGroupAnewThatVotersHaveForgotten() {
     Member member = node("id");
     ticks(member, 30);
     assertThat(register.find("g")).isNull();
     assertThat(host.notes).singleElement().asString().contains("MILLRACE CONSENSUS TAKEOVER");
-    member.takeOver();
-    ticks(member, 2);
+    assertThat(takeOver(member, Takeover.Mode.SAFE)).startsWith("ERR").contains("FORCE");
+    assertThat(takeOver(member, Takeover.Mode.FORCE)).startsWith("OK").contains("discarded");
     assertThat(member.state()).isEqualTo(Member.State.LEADING);
   }
 
@@ -109,12 +212,12 @@ class MemberTest {
     host.silence = 0;
     ticks(member, 20);
     host.silence = -1;
-    host.lastTold = host.nanos;
+    host.lastHeard = host.nanos;
     ticks(member, 10);
     assertThat(register.find("g")).extracting(Group::leader).isEqualTo(OTHER);
     ticks(member, 5);
     assertThat(member.state()).isEqualTo(Member.State.LEADING);
-    assertThat(host.nanos - host.lastTold).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(1_100));
+    assertThat(host.nanos - host.lastHeard).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(1_100));
   }
 
   @Test
@@ -164,6 +267,7 @@ class MemberTest {
     assertThat(host.leads).isFalse();
     assertThat(member.refusal(false, 0, false)).startsWith("MASTERDOWN");
     host.isDiskLost = false;
+    host.durable = host.end;
     ticks(member, 15);
     assertThat(host.leads).isTrue();
   }

@@ -3,30 +3,44 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of {@link Member} that a simulation can do without, to show what each is for. Two are
- * for what is too rare here, and have tests of their own: what a leader's earlier incarnation has
- * proposed ({@code RegisterTest}), and the lease ({@code InSyncTest}, {@code MemberTest}).
+ * The rules of {@link Member} that a simulation can leave out, each with the situation that needs
+ * it. The commit offset recorded by the voters is a second defence behind many of them, so it is
+ * left out together with any rule.
  */
 enum Rules {
   /** None is left out. */
-  ALL,
-  TOLD_WHAT_ALL_HAVE,
-  WAITED_FOR_BEFORE_IT_IS_A_MEMBER,
-  ONLY_MEMBERS_LEAD,
-  NOTHING_TOLD_BEFORE_ALL_HAVE_THE_BEGINNING,
-  WHO_LEADS_NO_MORE_DOES_NOT_KNOW,
-  ANOTHER_LOG_IS_ANOTHER_NODE;
+  ALL(run -> run.run(6)),
+  TOLD_WHAT_ALL_HAVE(run -> run.run(6)),
+  WAITED_FOR_BEFORE_IT_IS_A_MEMBER(run -> new Situations(run).cutPower()),
+  ONLY_MEMBERS_LEAD(run -> run.run(6)),
+  NOTHING_TOLD_BEFORE_ALL_HAVE_THE_BEGINNING(run -> new Situations(run).loseLeadersInPairs()),
+  WHO_LEADS_NO_MORE_DOES_NOT_KNOW(run -> run.run(6)),
+  ANOTHER_LOG_IS_ANOTHER_NODE(run -> run.run(6)),
+  A_NEW_MEMBER_HAS_WHAT_EARLIER_LEADERS_COMMITTED(run -> new Situations(run).admitSlowDisk()),
+  A_TAKEOVER_IS_NOT_FORCED(run -> new Situations(run).takeOverWhileBehind()),
+  THE_LINK_CHECKS_THE_LEADER(run -> new Situations(run).reuseLeadersAddress()),
+  AN_OLD_DISK_DOES_NOT_LEAD(run -> new Situations(run).restoreSnapshot()),
+  A_CLONE_TAKES_ANOTHER_NAME(run -> new Situations(run).cloneLeader()),
+  WAITING_WRITES_NEED_THEIR_COPIES(run -> new Situations(run).loseFollowers()),
+  A_LEASE_HAS_THE_FOLLOWERS_LENGTH(run -> new Situations(run).mixTimeouts()),
+  A_LEASE_NEEDS_AN_FSYNC(run -> new Situations(run).stallDisk(1)),
+  A_LEADER_WITH_A_STALLED_DISK_RESIGNS(run -> new Situations(run).stallDisk(0)),
+  A_PLANNED_STOP_HANDS_OVER(run -> new Situations(run).restartInTurn());
 
-  /** A run whose failures show best what this rule is for. */
-  Simulation run(long seed) {
-    Simulation simulation = new Simulation(seed, this);
-    return switch (this) {
-      case NOTHING_TOLD_BEFORE_ALL_HAVE_THE_BEGINNING -> simulation.runLosingLeadersInPairs(4);
-      case WAITED_FOR_BEFORE_IT_IS_A_MEMBER -> simulation.runCuttingPower(3);
-      default -> simulation.run(6);
-    };
+  @SuppressWarnings("ImmutableEnumChecker") // The lambdas above have no state.
+  private final Function<Simulation, Simulation> situation;
+
+  Rules(Function<Simulation, Simulation> situation) {
+    this.situation = situation;
+  }
+
+  /** Runs this rule's situation without the rule {@code without}. */
+  Simulation run(long seed, Rules without) {
+    return situation.apply(new Simulation(seed, without));
   }
 
   /** The voters, without this rule. */
@@ -34,7 +48,9 @@ enum Rules {
     return new Register() {
       @Override
       protected boolean mayLead(Group present, Proposal.Lead asked) {
-        return Rules.this == ONLY_MEMBERS_LEAD || super.mayLead(present, asked);
+        return Rules.this == ALL
+            ? super.mayLead(present, asked)
+            : Rules.this == ONLY_MEMBERS_LEAD || present.has(asked.leader().node());
       }
     };
   }
@@ -43,23 +59,58 @@ enum Rules {
   Member member(long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
     return new Member("main", timeoutMillis, identity, host, voters) {
       @Override
-      InSync newInSync(Host of, long lease, Group led) {
-        long beginning = of.end();
-        return new InSync(of, lease, led) {
-          @Override
-          long agreed(long now) {
-            return switch (Rules.this) {
-              case TOLD_WHAT_ALL_HAVE -> super.agreed(now) == NOTHING ? NOTHING : of.durable();
-              case NOTHING_TOLD_BEFORE_ALL_HAVE_THE_BEGINNING ->
-                  Math.max(beginning, super.agreed(now));
-              default -> super.agreed(now);
-            };
-          }
+      boolean hasCommitted(Group told) {
+        return Rules.this != ALL || super.hasCommitted(told);
+      }
 
-          @Override
-          boolean hasAll(Follower follower) {
-            return Rules.this == WAITED_FOR_BEFORE_IT_IS_A_MEMBER || super.hasAll(follower);
-          }
+      @Override
+      boolean hasBadDisk() {
+        return Rules.this != A_LEADER_WITH_A_STALLED_DISK_RESIGNS && super.hasBadDisk();
+      }
+
+      @Override
+      InSync newInSync(Host of, long timeout, Group led) {
+        return inSync(of, timeout, led);
+      }
+    };
+  }
+
+  private InSync inSync(Host host, long timeout, Group led) {
+    long beginning = host.end();
+    return new InSync(host, timeout, led) {
+      @Override
+      long agreed(long now) {
+        return switch (Rules.this) {
+          case TOLD_WHAT_ALL_HAVE -> super.agreed(now) == NOTHING ? NOTHING : host.durable();
+          case NOTHING_TOLD_BEFORE_ALL_HAVE_THE_BEGINNING -> Math.max(beginning, super.agreed(now));
+          default -> super.agreed(now);
+        };
+      }
+
+      @Override
+      long lease(@Nullable Follower follower) {
+        return Rules.this == A_LEASE_HAS_THE_FOLLOWERS_LENGTH ? timeout : super.lease(follower);
+      }
+
+      @Override
+      long confirmed(Follower follower) {
+        // A lease that needs an fsync also keeps a slow disk from being admitted.
+        return switch (Rules.this) {
+          case A_LEASE_NEEDS_AN_FSYNC,
+              WAITED_FOR_BEFORE_IT_IS_A_MEMBER,
+              A_NEW_MEMBER_HAS_WHAT_EARLIER_LEADERS_COMMITTED ->
+              follower.applied();
+          default -> super.confirmed(follower);
+        };
+      }
+
+      @Override
+      boolean hasAll(Follower follower) {
+        return switch (Rules.this) {
+          case WAITED_FOR_BEFORE_IT_IS_A_MEMBER -> true;
+          case A_NEW_MEMBER_HAS_WHAT_EARLIER_LEADERS_COMMITTED ->
+              super.hasAll(follower) || follower.durable() < beginning;
+          default -> super.hasAll(follower);
         };
       }
     };

@@ -1,9 +1,12 @@
 package dev.millrace.engine.consensus.member;
 
+import org.jspecify.annotations.Nullable;
+
 /** A follower that has said what a test says. */
 class Said implements Follower {
   private final String node;
   private final String address;
+  Message.@Nullable Hello hello;
   long applied;
   long durable = -1;
 
@@ -20,6 +23,11 @@ class Said implements Follower {
   @Override
   public String address() {
     return address;
+  }
+
+  @Override
+  public Message.@Nullable Hello hello() {
+    return hello;
   }
 
   @Override

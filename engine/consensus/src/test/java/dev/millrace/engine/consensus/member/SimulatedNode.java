@@ -1,17 +1,19 @@
 package dev.millrace.engine.consensus.member;
 
+import dev.millrace.engine.following.AckSender;
+import dev.millrace.engine.pipeline.GatedReplies;
+import dev.millrace.engine.replication.AckReceiver;
 import dev.millrace.engine.simulation.Timeline;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server with a log, a disk that forces it in its own time, and links to others: what {@link
- * Member} steers, without a byte of it being real.
+ * A server with a stream, a disk that fsyncs it in its own time, and links to other nodes. Replies
+ * pass through the real reply gate, and ACKs are timed, built and accounted for by the real code.
  */
 final class SimulatedNode implements Host {
   static final long MILLI = 1_000_000;
@@ -20,22 +22,59 @@ final class SimulatedNode implements Host {
   /** A write, or a question to followers; no other has its number. */
   private record Entry(long number, @Nullable String key, @Nullable String value) {}
 
-  /** A reply that waits until what it tells of is agreed on. */
-  private record Reply(long offset, Consumer<Boolean> sent) {}
+  /** What a snapshot of its volume holds. */
+  static final class Disk {
+    private final NodeIdentity identity;
+    private final List<Entry> log;
 
-  /** A connection by which one node follows another, as the other sees it. */
-  private static final class Attached extends Said {
+    private Disk(NodeIdentity identity, List<Entry> log) {
+      this.identity = identity;
+      this.log = List.copyOf(log);
+    }
+  }
+
+  /** A connection by which one node follows another. */
+  private static final class Attached implements Follower {
     final SimulatedNode from;
+    final Message.Hello hello;
+    final AckSender sender = new AckSender();
+    final AckReceiver receiver = new AckReceiver();
     long sent;
     boolean closed;
 
-    Attached(SimulatedNode from, long offset) {
-      super(from.identity.node(), from.address());
+    Attached(SimulatedNode from, Message.Hello hello, long offset) {
       this.from = from;
+      this.hello = hello;
       this.sent = offset;
-      this.applied = offset;
+    }
+
+    @Override
+    public String node() {
+      return hello.node();
+    }
+
+    @Override
+    public String address() {
+      return hello.address();
+    }
+
+    @Override
+    public Message.Hello hello() {
+      return hello;
+    }
+
+    @Override
+    public long applied() {
+      return receiver.replica().ackOffset();
+    }
+
+    @Override
+    public long durable() {
+      return receiver.replica().durableOffset();
     }
   }
+
+  long timeoutMillis = Simulation.TIMEOUT_MILLIS;
 
   private final int number;
   private final Simulation world;
@@ -53,11 +92,15 @@ final class SimulatedNode implements Host {
   private long startedAt;
   private double clockRate = 1;
   private final List<Attached> attached = new ArrayList<>();
-  private final List<Reply> held = new ArrayList<>();
+  private GatedReplies replies = new GatedReplies(() -> -1);
+  private Message.@Nullable Hello hello;
+  private boolean isFirstAttempt;
+  private boolean isTickDue;
   private boolean isMaster;
   private @Nullable SimulatedNode followed;
   private @Nullable Attached link;
   private long heard;
+  private boolean heardOnLink;
   private long told;
   private long pausedUntil;
   private long slowDiskUntil;
@@ -72,7 +115,8 @@ final class SimulatedNode implements Host {
     identity = new NodeIdentity(newName(), 0, "", 0);
   }
 
-  private String newName() {
+  @Override
+  public String newName() {
     disks++;
     return "node" + number + "disk" + disks;
   }
@@ -80,14 +124,17 @@ final class SimulatedNode implements Host {
   // What befalls it.
 
   void start() {
-    identity = identity.startedAgain();
+    identity = identity.startedAgain(random.nextLong(1, 1_000_000), timeoutMillis);
     startedAt = time.nanos();
     clockRate = 0.97 + random.nextDouble() * 0.06;
     forced = log.size();
     told = 0;
+    heard = 0;
+    isTickDue = false;
     Member begun =
-        world.rules.member(Simulation.TIMEOUT_MILLIS, identity, this, world.voters.from(this));
+        world.rules.member(timeoutMillis, identity, this, world.voters.from(this));
     member = begun;
+    replies = new GatedReplies(begun::agreed);
     incarnations++;
     every(TICK, begun::tick);
     every(5 * MILLI, this::pump);
@@ -107,9 +154,8 @@ final class SimulatedNode implements Host {
     member = null;
     incarnations++;
     log = new ArrayList<>(log.subList(0, forced));
-    List<Reply> unanswered = List.copyOf(held);
-    held.clear();
-    unanswered.forEach(reply -> reply.sent().accept(false));
+    // Its clients time out.
+    replies = new GatedReplies(() -> -1);
     attached.forEach(one -> one.closed = true);
     attached.clear();
     cut();
@@ -123,6 +169,48 @@ final class SimulatedNode implements Host {
     identity = isAnother ? new NodeIdentity(newName(), 0, "", 0) : identity;
     log = new ArrayList<>();
     forced = 0;
+  }
+
+  Disk snapshot() {
+    return new Disk(identity, log.subList(0, forced));
+  }
+
+  void restore(Disk disk) {
+    identity = disk.identity;
+    log = new ArrayList<>(disk.log);
+    forced = log.size();
+  }
+
+  /** An empty master that knows nothing of the group runs at this address. */
+  void startAsStranger() {
+    isMaster = true;
+  }
+
+  /** SIGTERM. */
+  void stop() {
+    Member alive = member;
+    if (alive == null || world.rules == Rules.A_PLANNED_STOP_HANDS_OVER) {
+      kill();
+      return;
+    }
+    alive.leave();
+    every(
+        MILLI,
+        () -> {
+          if (alive.hasLeft()) {
+            kill();
+          }
+        });
+  }
+
+  /** MILLRACE CONSENSUS TAKEOVER. */
+  void takeOver() {
+    boolean isForced = world.rules == Rules.A_TAKEOVER_IS_NOT_FORCED;
+    if (member != null) {
+      member.takeOver(
+          isForced ? Takeover.Mode.FORCE : Takeover.Mode.SAFE,
+          outcome -> note("takeover: " + outcome.text()));
+    }
   }
 
   void pause(long nanos) {
@@ -147,7 +235,7 @@ final class SimulatedNode implements Host {
   }
 
   boolean isRunning() {
-    return member != null;
+    return member != null || isMaster;
   }
 
   String name() {
@@ -172,7 +260,7 @@ final class SimulatedNode implements Host {
           return;
         }
         work.accept(value);
-        release();
+        replies.release();
       }
     };
   }
@@ -191,7 +279,7 @@ final class SimulatedNode implements Host {
     if (asked == null) {
       return "connection refused";
     }
-    String refusal = asked.refusal(value != null, 0, false);
+    String refusal = asked.refusal(value != null, world.copiesWanted, false);
     if (refusal != null) {
       return refusal;
     }
@@ -199,7 +287,16 @@ final class SimulatedNode implements Host {
       log.add(new Entry(world.nextNumber(), key, value));
     }
     String read = value == null ? valueOf(key) : null;
-    held.add(new Reply(log.size(), known -> answer.told(known, read)));
+    int end = log.size();
+    replies.reply(
+        end,
+        known -> {
+          if (known && value != null && world.copiesWanted > 0) {
+            long copies = world.nodes().stream().filter(node -> node.forced >= end).count();
+            world.require(copies > world.copiesWanted, "an acknowledged write has its copies");
+          }
+          answer.told(known, read);
+        });
     return null;
   }
 
@@ -209,24 +306,12 @@ final class SimulatedNode implements Host {
   }
 
   private @Nullable String valueOf(String key) {
-    Map<String, String> values = new HashMap<>();
-    for (Entry entry : log) {
-      if (entry.key() != null) {
-        values.put(entry.key(), entry.value());
+    for (Entry entry : log.reversed()) {
+      if (key.equals(entry.key())) {
+        return entry.value();
       }
     }
-    return values.get(key);
-  }
-
-  private void release() {
-    Member alive = member;
-    if (alive == null || held.isEmpty()) {
-      return;
-    }
-    long agreed = alive.agreed();
-    while (!held.isEmpty() && held.getFirst().offset() <= agreed) {
-      held.removeFirst().sent().accept(true);
-    }
+    return null;
   }
 
   // The stream, from node to node.
@@ -237,7 +322,7 @@ final class SimulatedNode implements Host {
       Consumer<@Nullable Void> done =
           inThisIncarnation(_ -> {
             forced = Math.max(forced, (int) Math.min(size, log.size()));
-            acknowledge();
+            advance();
           });
       time.afterNanos(random.nextLong(3 * MILLI), () -> done.accept(null));
     }
@@ -281,10 +366,20 @@ final class SimulatedNode implements Host {
           if (link == by && !by.closed && from == log.size()) {
             log.addAll(entries);
             heard = time.nanos();
-            acknowledge();
+            heardOnLink = true;
+            if (entries.stream().anyMatch(entry -> entry.key() == null)) {
+              by.sender.asked();
+            }
+            advance();
           }
         });
     taken.accept(null);
+  }
+
+  private void advance() {
+    if (link != null && link.sender.advance(log.size(), forced)) {
+      acknowledge();
+    }
   }
 
   private void acknowledge() {
@@ -294,27 +389,25 @@ final class SimulatedNode implements Host {
       return;
     }
     told = time.nanos();
-    long applied = log.size();
-    long durable = forced;
-    deliver(
-        by,
-        () ->
-            to.inThisIncarnation(
-                    _ -> {
-                      by.applied = Math.max(by.applied, applied);
-                      by.durable = Math.max(by.durable, durable);
-                    })
-                .accept(null));
+    List<String> ack = by.sender.ack();
+    deliver(by, () -> to.inThisIncarnation(_ -> by.receiver.receive(ack)).accept(null));
   }
 
   private void reconnect() {
     SimulatedNode to = followed;
     Attached present = link;
-    if (to == null || (present != null && !present.closed) || random.nextInt(8) != 0) {
+    if (to == null || (present != null && !present.closed) || !(isFirstAttempt || random.nextInt(8) == 0)) {
       return;
     }
+    isFirstAttempt = false;
     link = null;
     if (!to.isMaster || !world.reaches(number, to.number) || time.nanos() < to.pausedUntil) {
+      return;
+    }
+    Message.Hello greeting = Objects.requireNonNull(hello);
+    Verdict verdict = to.answer(greeting);
+    if (verdict != Verdict.OK && world.rules != Rules.THE_LINK_CHECKS_THE_LEADER) {
+      refused(greeting, verdict);
       return;
     }
     // Back to where the two streams part, and on from there.
@@ -327,10 +420,22 @@ final class SimulatedNode implements Host {
     log = new ArrayList<>(log.subList(0, common));
     forced = Math.min(forced, common);
     told = time.nanos();
-    heard = time.nanos();
-    Attached begun = new Attached(this, common);
+    Attached begun = new Attached(this, greeting, common);
     link = begun;
+    heardOnLink = false;
     to.attached.add(begun);
+    advance();
+  }
+
+  private Verdict answer(Message message) {
+    Message received = Objects.requireNonNull(Message.of(message.text()));
+    Verdict verdict = member == null ? Verdict.UNREACHABLE : member.receive(received);
+    boolean isHidden = world.rules == Rules.A_CLONE_TAKES_ANOTHER_NAME;
+    return verdict == Verdict.DUPLICATE && isHidden ? Verdict.NOT_LEADER : verdict;
+  }
+
+  private void refused(Message.Hello greeting, Verdict verdict) {
+    Objects.requireNonNull(member).refused(greeting, verdict);
   }
 
   private void cut() {
@@ -392,20 +497,22 @@ final class SimulatedNode implements Host {
   }
 
   @Override
-  public long lastTold() {
-    return byOwnClock(told);
+  public long lastHeard() {
+    return byOwnClock(heard);
   }
 
   @Override
-  public void follow(String address) {
+  public void follow(String address, Message.Hello greeting) {
     await();
     followed = world.node(address);
+    hello = greeting;
+    isFirstAttempt = true;
   }
 
   @Override
   public long silence() {
     Attached present = link;
-    return present == null || present.closed ? -1 : (long) ((time.nanos() - heard) * clockRate);
+    return present == null || present.closed || !heardOnLink ? -1 : (long) ((time.nanos() - heard) * clockRate);
   }
 
   @Override
@@ -427,12 +534,73 @@ final class SimulatedNode implements Host {
 
   @Override
   public void giveUpReplies() {
-    if (world.rules == Rules.WHO_LEADS_NO_MORE_DOES_NOT_KNOW) {
-      return;
+    if (world.rules != Rules.WHO_LEADS_NO_MORE_DOES_NOT_KNOW) {
+      replies.giveUp();
     }
-    List<Reply> unanswered = List.copyOf(held);
-    held.clear();
-    unanswered.forEach(reply -> reply.sent().accept(false));
+  }
+
+  @Override
+  public void tickSoon() {
+    if (!isTickDue) {
+      isTickDue = true;
+      Consumer<@Nullable Void> tick =
+          inThisIncarnation(_ -> {
+            isTickDue = false;
+            Objects.requireNonNull(member).tick();
+          });
+      time.afterNanos(3 * MILLI, () -> tick.accept(null));
+    }
+  }
+
+  @Override
+  public String replicationId() {
+    return log.isEmpty() ? "0" : Long.toString(log.getLast().number());
+  }
+
+  @Override
+  public boolean contains(String replicationId, long offset) {
+    return offset <= log.size() && log.get((int) offset - 1).number() == Long.parseLong(replicationId);
+  }
+
+  @Override
+  public boolean isStuck() {
+    return false;
+  }
+
+  @Override
+  public int copiesWanted() {
+    return world.rules == Rules.WAITING_WRITES_NEED_THEIR_COPIES ? 0 : world.copiesWanted;
+  }
+
+  @Override
+  public void send(String address, Message message, Consumer<Verdict> then) {
+    SimulatedNode to = world.node(address);
+    Consumer<@Nullable Verdict> once = once(verdict -> then.accept(Objects.requireNonNullElse(verdict, Verdict.UNREACHABLE)));
+    time.afterNanos(1_000 * MILLI, () -> once.accept(null));
+    if (world.reaches(number, to.number)) {
+      Consumer<@Nullable Void> delivery =
+          to.inThisIncarnation(_ -> {
+            Verdict verdict = to.answer(message);
+            time.afterNanos(MILLI, () -> once.accept(verdict));
+          });
+      time.afterNanos(MILLI + random.nextLong(4 * MILLI), () -> delivery.accept(null));
+    }
+  }
+
+  /** The first of two replies counts, and only for the incarnation that has asked. */
+  <T> Consumer<@Nullable T> once(Consumer<@Nullable T> then) {
+    boolean[] answered = {false};
+    return inThisIncarnation(answer -> {
+      if (!answered[0]) {
+        answered[0] = true;
+        then.accept(answer);
+      }
+    });
+  }
+
+  @Override
+  public void warn(String text) {
+    note(text);
   }
 
   @Override

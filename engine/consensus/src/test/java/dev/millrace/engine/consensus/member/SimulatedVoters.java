@@ -18,6 +18,10 @@ final class SimulatedVoters {
   private static final long PATIENCE = 1_500 * MILLI;
 
   final Register register;
+
+  /** Whether no request is lost or late. */
+  boolean isReliable;
+
   private final Timeline time;
   private final SplittableRandom random;
   private @Nullable Answer old;
@@ -53,7 +57,7 @@ final class SimulatedVoters {
   }
 
   private void ask(SimulatedNode node, Supplier<Answer> decision, Consumer<@Nullable Answer> then) {
-    Consumer<@Nullable Answer> once = once(node, then);
+    Consumer<@Nullable Answer> once = node.once(then);
     time.afterNanos(PATIENCE, () -> once.accept(null));
     if (node.isCutOffFromVoters()) {
       return;
@@ -62,7 +66,7 @@ final class SimulatedVoters {
         delay(),
         () -> {
           Answer answer = decision.get();
-          if (random.nextInt(20) != 0 && !node.isCutOffFromVoters()) {
+          if ((isReliable || random.nextInt(20) != 0) && !node.isCutOffFromVoters()) {
             time.afterNanos(delay(), () -> once.accept(answer));
           }
         });
@@ -70,18 +74,6 @@ final class SimulatedVoters {
 
   private long delay() {
     long usual = MILLI + random.nextLong(4 * MILLI);
-    return random.nextInt(25) == 0 ? usual + random.nextLong(4_000 * MILLI) : usual;
-  }
-
-  /** The first of two answers counts, and only for the incarnation that has asked. */
-  private static Consumer<@Nullable Answer> once(
-      SimulatedNode node, Consumer<@Nullable Answer> then) {
-    boolean[] answered = {false};
-    return node.inThisIncarnation(answer -> {
-      if (!answered[0]) {
-        answered[0] = true;
-        then.accept(answer);
-      }
-    });
+    return !isReliable && random.nextInt(25) == 0 ? usual + random.nextLong(4_000 * MILLI) : usual;
   }
 }

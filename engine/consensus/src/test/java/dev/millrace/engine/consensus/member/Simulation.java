@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class Simulation {
   static final long TIMEOUT_MILLIS = 500;
   static final int VOTERS = -1;
-  private static final int NODES = 3;
+  static final int NODES = 3;
   private static final int CLIENTS = 4;
   private static final int KEYS = 2;
   private static final long MILLI = 1_000_000;
@@ -26,6 +26,10 @@ final class Simulation {
   final Rules rules;
   final Timeline time = new Timeline();
   final SimulatedVoters voters;
+
+  /** {@code min-replicas-to-write}. */
+  int copiesWanted;
+
   private final SplittableRandom random;
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final Map<String, List<Operation>> history = new HashMap<>();
@@ -38,6 +42,9 @@ final class Simulation {
   private int thinkMillis = 120;
   private boolean calm;
   private int answeredInCalm;
+  private int violations;
+  private long lastAcknowledged;
+  private long longestPause;
 
   Simulation(long seed, Rules without) {
     rules = without;
@@ -63,66 +70,48 @@ final class Simulation {
     return this;
   }
 
-  /** Some times the leader is cut off from all but its clients, and knows it as late as can be. */
-  Simulation runCuttingLeadersOff(int times) {
-    thinkMillis = 8;
-    begin();
-    nodes.get(random.nextInt(NODES)).kill();
-    time.passNanos(2_000 * MILLI);
-    for (int i = 0; i < times; i++) {
-      part(List.of(leader()));
-      nodes.forEach(SimulatedNode::breakConnections);
-      time.passNanos(1_200 * MILLI);
-      apart = List.of();
-      time.passNanos(1_500 * MILLI);
+  void think(int millis) {
+    thinkMillis = millis;
+  }
+
+  void pass(long millis) {
+    time.passNanos(millis * MILLI);
+  }
+
+  List<SimulatedNode> nodes() {
+    return nodes;
+  }
+
+  int anyOf(int count) {
+    return random.nextInt(count);
+  }
+
+  void require(boolean holds, String expectation) {
+    if (!holds) {
+      note("VIOLATED: " + expectation);
+      violations++;
     }
+  }
+
+  /** Requires that clients are served within the next seconds. */
+  Simulation requireService() {
+    calm = true;
+    pass(3_000);
+    require(answeredInCalm > 0, "the group serves");
     return this;
   }
 
-  /** Some times two leaders are lost, and then leads who was apart from the first one's end on. */
-  Simulation runLosingLeadersInPairs(int times) {
-    thinkMillis = 8;
-    begin();
-    for (int i = 0; i < times; i++) {
-      int first = leader();
-      int last = (first + 1 + random.nextInt(NODES - 1)) % NODES;
-      part(List.of(last));
-      time.passNanos(150 * MILLI);
-      nodes.get(first).kill();
-      time.passNanos(900 * MILLI);
-      int second = leader();
-      if (second != first && second != last) {
-        nodes.get(second).kill();
-      }
-      apart = List.of();
-      time.passNanos(2_500 * MILLI);
-      restartAll();
-      time.passNanos(3_000 * MILLI);
-    }
-    return this;
+  void measurePauses() {
+    lastAcknowledged = time.nanos();
+    longestPause = 0;
   }
 
-  /** Some times all lose their power, and the first to return came back with a slow disk before. */
-  Simulation runCuttingPower(int times) {
-    thinkMillis = 8;
-    begin();
-    for (int i = 0; i < times; i++) {
-      SimulatedNode late = nodes.get((leader() + 1) % NODES);
-      late.kill();
-      time.passNanos(1_000 * MILLI);
-      late.start();
-      late.slowDisk(1_500 * MILLI, false);
-      time.passNanos(700 * MILLI);
-      nodes.forEach(SimulatedNode::kill);
-      late.start();
-      time.passNanos(2_500 * MILLI);
-      restartAll();
-      time.passNanos(3_000 * MILLI);
-    }
-    return this;
+  /** The longest time without an acknowledged command since {@link #measurePauses}. */
+  long longestPauseMillis() {
+    return Math.max(longestPause, time.nanos() - lastAcknowledged) / MILLI;
   }
 
-  private void begin() {
+  void begin() {
     nodes.forEach(SimulatedNode::start);
     for (int i = 0; i < CLIENTS; i++) {
       ask(random.nextInt(NODES));
@@ -130,11 +119,11 @@ final class Simulation {
     time.passNanos(3_000 * MILLI);
   }
 
-  private void restartAll() {
+  void restartAll() {
     nodes.stream().filter(node -> !node.isRunning()).forEach(SimulatedNode::start);
   }
 
-  private int leader() {
+  int leader() {
     for (int i = 0; i < NODES; i++) {
       if (nodes.get(i).leads()) {
         return i;
@@ -143,14 +132,14 @@ final class Simulation {
     return random.nextInt(NODES);
   }
 
-  private void part(List<Integer> some) {
+  void part(List<Integer> some) {
     note("parted " + some);
     apart = some;
   }
 
   private void fail() {
     SimulatedNode node = nodes.get(random.nextInt(NODES));
-    switch (random.nextInt(8)) {
+    switch (random.nextInt(10)) {
       case 0, 1, 2 -> {
         boolean losesDisk = random.nextInt(4) == 0 && isSpare(node);
         note("killed " + node.name() + (losesDisk ? ", whose disk is lost" : ""));
@@ -182,6 +171,11 @@ final class Simulation {
         }
         time.afterNanos(random.nextLong(4_000 * MILLI), () -> apart = List.of());
       }
+      case 7 -> node.takeOver();
+      case 8 -> {
+        note("stopped " + node.name());
+        node.stop();
+      }
       default -> {
         note("slow disk of " + node.name());
         node.slowDisk(random.nextLong(2_000 * MILLI), random.nextBoolean());
@@ -206,7 +200,7 @@ final class Simulation {
     return apart.contains(one) == apart.contains(other);
   }
 
-  @Nullable SimulatedNode node(String address) {
+  SimulatedNode node(String address) {
     return nodes.get(Integer.parseInt(address));
   }
 
@@ -274,14 +268,18 @@ final class Simulation {
             .computeIfAbsent(key, _ -> new ArrayList<>())
             .add(new Operation(invoked, returned, value, read));
       }
+      if (known) {
+        longestPause = Math.max(longestPause, time.nanos() - lastAcknowledged);
+        lastAcknowledged = time.nanos();
+      }
       answeredInCalm += known && calm ? 1 : 0;
       again(known ? target : random.nextInt(NODES), thinkMillis);
     }
   }
 
-  /** Whether clients were told nothing that one server could not have told. */
-  boolean isLinearizable() {
-    return history.values().stream().allMatch(Linearizability::holds);
+  /** Whether the history is linearizable, and every requirement was met. */
+  boolean isCorrect() {
+    return violations == 0 && history.values().stream().allMatch(Linearizability::holds);
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus.member;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** A server in which nothing happens but what a test says. */
 class StillHost implements Host {
@@ -12,10 +13,11 @@ class StillHost implements Host {
   boolean hasKeys;
   boolean isWhole = true;
   boolean isDiskLost;
-  long lastTold;
+  long lastHeard;
   long silence = -1;
   String followed = "";
   boolean leads;
+  Verdict verdict = Verdict.UNRELATED;
   final List<Follower> followers = new ArrayList<>();
   final List<String> notes = new ArrayList<>();
 
@@ -66,12 +68,12 @@ class StillHost implements Host {
   }
 
   @Override
-  public long lastTold() {
-    return lastTold;
+  public long lastHeard() {
+    return lastHeard;
   }
 
   @Override
-  public void follow(String address) {
+  public void follow(String address, Message.Hello hello) {
     followed = address;
   }
 
@@ -98,6 +100,44 @@ class StillHost implements Host {
 
   @Override
   public void giveUpReplies() {}
+
+  @Override
+  public void tickSoon() {}
+
+  @Override
+  public String replicationId() {
+    return "history";
+  }
+
+  @Override
+  public boolean contains(String replicationId, long offset) {
+    return replicationId.equals(replicationId()) && offset <= end;
+  }
+
+  @Override
+  public boolean isStuck() {
+    return false;
+  }
+
+  @Override
+  public int copiesWanted() {
+    return 0;
+  }
+
+  @Override
+  public void send(String address, Message message, Consumer<Verdict> then) {
+    then.accept(verdict);
+  }
+
+  @Override
+  public String newName() {
+    return "renamed";
+  }
+
+  @Override
+  public void warn(String text) {
+    notes.add(text);
+  }
 
   @Override
   public void keep(NodeIdentity identity) {}

@@ -1,0 +1,124 @@
+package dev.millrace.engine.consensus.member;
+
+import dev.millrace.engine.consensus.group.Group;
+import dev.millrace.engine.consensus.group.Leader;
+
+/**
+ * Who this node is, and whether a group that the voters report is its own. Following a leader
+ * replaces the node's data, so it joins a group only if it loses nothing by that.
+ */
+final class Affiliation {
+  private final String name;
+  private final Host host;
+  private NodeIdentity identity;
+
+  /** The group whose leader has confirmed that it has this node's data. */
+  private String confirmedBy = "";
+
+  private boolean isAsking;
+  private String warned = "";
+
+  Affiliation(String name, NodeIdentity identity, Host host) {
+    this.name = name;
+    this.identity = identity;
+    this.host = host;
+  }
+
+  NodeIdentity identity() {
+    return identity;
+  }
+
+  String node() {
+    return identity.node();
+  }
+
+  Leader asLeader() {
+    return new Leader(identity.node(), identity.incarnation(), host.address());
+  }
+
+  boolean is(Leader leader) {
+    return leader.node().equals(identity.node()) && leader.incarnation() == identity.incarnation();
+  }
+
+  /** The ID for a group that this node creates, or recreates after the voters have lost it. */
+  String groupId() {
+    return identity.group().isEmpty() ? node() + "." + identity.incarnation() : identity.group();
+  }
+
+  void become(NodeIdentity next) {
+    if (!next.equals(identity)) {
+      identity = next;
+      host.keep(next);
+    }
+  }
+
+  /** Joins that group or moves on to its epoch, unless that could lose data. */
+  boolean adopt(Group told) {
+    boolean isOurs = is(told.leader()) || mayJoin(told);
+    if (isOurs) {
+      become(identity.in(told.id(), told.epoch()));
+    }
+    return isOurs;
+  }
+
+  private boolean mayJoin(Group told) {
+    if (identity.group().equals(told.id())) {
+      if (told.epoch() < identity.epoch()) {
+        warn(
+            "The voters are at an earlier epoch than this node, so they have lost state and their"
+                + " leader may lack acknowledged writes. Run MILLRACE CONSENSUS TAKEOVER FORCE on"
+                + " the node with the most data");
+      }
+      return told.epoch() >= identity.epoch();
+    }
+    if (told.has(node())) {
+      return true;
+    }
+    if (!identity.group().isEmpty()) {
+      warn(
+          "This node belongs to a different group than the one the voters know as '"
+              + name
+              + "': check consensus-group. To replace that group's data with this node's, run"
+              + " MILLRACE CONSENSUS TAKEOVER FORCE");
+      return false;
+    }
+    if (!host.hasKeys() || confirmedBy.equals(told.id())) {
+      return true;
+    }
+    askToJoin(told);
+    return false;
+  }
+
+  private void askToJoin(Group told) {
+    if (isAsking) {
+      return;
+    }
+    isAsking = true;
+    String leader = told.leader().address();
+    host.send(
+        leader,
+        new Message.Join(told.id(), told.epoch(), host.replicationId(), host.end()),
+        verdict -> {
+          isAsking = false;
+          if (verdict == Verdict.OK) {
+            confirmedBy = told.id();
+            return;
+          }
+          warn(
+              "This node has keys of its own and does not follow "
+                  + leader
+                  + ": "
+                  + verdict.reason()
+                  + ". To discard them, start it in an empty directory; to replace the group's"
+                  + " data with them, run MILLRACE CONSENSUS TAKEOVER FORCE");
+        });
+  }
+
+  /** Logs a condition once, however often it is found in a row. */
+  void warn(String text) {
+    if (!text.equals(warned)) {
+      warned = text;
+      host.warn(text);
+    }
+  }
+}

@@ -1,0 +1,103 @@
+package dev.millrace.engine.consensus.member;
+
+import dev.millrace.engine.consensus.group.Group;
+import dev.millrace.engine.consensus.group.Proposal;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** When a candidate may ask the voters to elect it: after its leases, and after better ones. */
+final class Candidacy {
+  private final String name;
+  private final Affiliation self;
+  private final Host host;
+  private final long turnNanos;
+
+  /** Until then a leader may hold a lease from this node. */
+  private long mayLeadFrom;
+
+  private long since;
+  private boolean isHurried;
+  private boolean isAskingTwin;
+  private long askedTwinInEpoch;
+
+  /** A candidacy that waits {@code turnNanos} for each better candidate. */
+  Candidacy(String name, Affiliation self, Host host, long turnNanos, long mayLeadFrom) {
+    this.name = name;
+    this.self = self;
+    this.host = host;
+    this.turnNanos = turnNanos;
+    this.mayLeadFrom = mayLeadFrom;
+  }
+
+  long mayLeadFrom() {
+    return mayLeadFrom;
+  }
+
+  long since() {
+    return since;
+  }
+
+  /** The node follows no leader any more, and will not lead before {@code notBefore}. */
+  void begin(long notBefore) {
+    mayLeadFrom = Math.max(mayLeadFrom, notBefore);
+    since = host.nanos();
+    isHurried = false;
+  }
+
+  /** Asks for the election at once; leading still waits for the lease to expire. */
+  void hurry() {
+    isHurried = true;
+  }
+
+  /** The leader has resigned. Earlier leaders lost their leases before it began to serve. */
+  void released(long now) {
+    mayLeadFrom = now;
+  }
+
+  /** The leader has this node's name at another address: asks whether it is running there. */
+  void ruleOutTwin(Group told, Message.Hello hello, BiConsumer<Message.Hello, Verdict> then) {
+    String address = told.leader().address();
+    if (!isAskingTwin && !address.equals(host.address())) {
+      isAskingTwin = true;
+      host.send(
+          address,
+          hello,
+          verdict -> {
+            then.accept(hello, verdict);
+            askedTwinInEpoch = told.epoch();
+            isAskingTwin = false;
+          });
+    }
+  }
+
+  /** Tells the voters where this node's stream ends; null if they know. */
+  @Nullable Proposal stand(Group known) {
+    Long offset = known.candidates().get(self.node());
+    return offset != null && offset == host.end()
+        ? null
+        : new Proposal.Stand(name, known.id(), known.epoch(), self.node(), host.end());
+  }
+
+  /** What a candidate proposes now; null while it waits. */
+  @Nullable Proposal next(Group known, long now) {
+    if (isAskingTwin && askedTwinInEpoch != known.epoch()) {
+      return null;
+    }
+    Proposal stand = stand(known);
+    if (stand != null) {
+      return stand;
+    }
+    return isHurried || now >= mayLeadFrom + betterCandidates(known) * turnNanos
+        ? new Proposal.Lead(name, known.id(), known.epoch() + 1, self.asLeader(), false)
+        : null;
+  }
+
+  private long betterCandidates(Group known) {
+    long offset = host.end();
+    return known.candidates().entrySet().stream()
+        .filter(other ->
+            other.getValue() > offset
+                || (other.getValue() == offset && other.getKey().compareTo(self.node()) < 0))
+        .count();
+  }
+}

@@ -1,0 +1,66 @@
+package dev.millrace.engine.consensus.member;
+
+import dev.millrace.engine.consensus.group.Group;
+
+/**
+ * A planned stop. A leader hands over, and a follower has itself dismissed while it still
+ * acknowledges, so that the other nodes need not wait for a timeout.
+ */
+final class Departure {
+  private enum Step {
+    NEW,
+    WAITING,
+    OVER
+  }
+
+  private final Member member;
+  private final Host host;
+  private final long deadline;
+  private Step step = Step.NEW;
+
+  Departure(Member member, Host host, long deadline) {
+    this.member = member;
+    this.host = host;
+    this.deadline = deadline;
+  }
+
+  boolean isOver() {
+    return step == Step.OVER;
+  }
+
+  /** The successor has replied, or there is none. */
+  void end() {
+    step = Step.OVER;
+  }
+
+  void tick(long now) {
+    Group known = member.group();
+    if (isOver() || known == null || !member.isMemberOf(known) || now >= deadline) {
+      end();
+      return;
+    }
+    host.tickSoon();
+    if (step == Step.NEW) {
+      step = Step.WAITING;
+      begin(known);
+    } else if (member.state() == Member.State.FOLLOWING) {
+      member.lookSoon();
+    }
+  }
+
+  private void begin(Group known) {
+    if (member.state() == Member.State.FOLLOWING) {
+      member.tell(
+          known.leader().address(),
+          Message.Kind.LEAVING,
+          known,
+          verdict -> {
+            if (verdict != Verdict.OK) {
+              end();
+            }
+          });
+    } else if (!member.handOver()) {
+      end();
+    }
+  }
+}

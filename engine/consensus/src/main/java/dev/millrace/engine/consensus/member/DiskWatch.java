@@ -1,0 +1,33 @@
+package dev.millrace.engine.consensus.member;
+
+import java.util.concurrent.TimeUnit;
+
+/** Detects a disk that takes no writes: it is full, has failed, or an fsync does not return. */
+class DiskWatch {
+  /** A longer gap between two checks is a pause of the process, which says nothing of the disk. */
+  private static final long GAP_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+  private final Host host;
+  private final long limitNanos;
+  private long checkedAt;
+  private long durable;
+  private long stalledNanos;
+
+  /** A watch that tolerates an fsync of up to {@code limitNanos}. */
+  DiskWatch(Host host, long limitNanos) {
+    this.host = host;
+    this.limitNanos = limitNanos;
+  }
+
+  void check(long now) {
+    long before = durable;
+    durable = host.durable();
+    boolean isStalled = durable >= 0 && durable == before && durable < host.end();
+    stalledNanos = isStalled ? stalledNanos + Math.min(now - checkedAt, GAP_MAX_NANOS) : 0;
+    checkedAt = now;
+  }
+
+  boolean isBad() {
+    return host.isDiskLost() || stalledNanos >= limitNanos;
+  }
+}

@@ -1,0 +1,223 @@
+package dev.millrace.engine.consensus.member;
+
+import dev.millrace.engine.consensus.group.Group;
+import dev.millrace.engine.consensus.group.Leader;
+import dev.millrace.engine.consensus.group.Proposal;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One epoch as its leader sees it: renews the leases, accepts followers, records the commit offset
+ * with the voters, and drains the held replies before a handover.
+ */
+final class Leadership {
+  /** So often, at most, the voters record the commit offset. */
+  private static final long CHECKPOINT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private static final String NOT_ENOUGH = "NOREPLICAS Not enough good replicas to write.";
+  private static final String QUORUM_LOST =
+      "NOREPLICAS This node cannot confirm its leadership: it can reach neither its in-sync"
+          + " replicas nor the voters.";
+
+  /** A handover under way: commands are refused until those before it are committed. */
+  private static final class Handover {
+    final Follower successor;
+    final long deadline;
+
+    /** The end of the stream at the first tick; a request arrives in the middle of a round. */
+    long drainTo = Long.MAX_VALUE;
+
+    Handover(Follower successor, long deadline) {
+      this.successor = successor;
+      this.deadline = deadline;
+    }
+  }
+
+  private final String name;
+  private final Host host;
+  private final long timeout;
+  private final InSync inSync;
+  private final Leader self;
+  private final long since;
+  private final long beginning;
+  private Group group;
+  private @Nullable Handover handover;
+  private boolean quorumLost;
+  private long nextCheckpoint;
+
+  // An fsync may end inside a transaction, which a restart drops. So the offsets that other disks
+  // are measured against are ends of the stream as seen between two rounds.
+  private long seenEnd;
+  private long lastWrite;
+  private long awaited;
+  private long committed;
+
+  Leadership(String name, Host host, long timeout, Group group, InSync inSync) {
+    this.name = name;
+    this.host = host;
+    this.timeout = timeout;
+    this.group = group;
+    this.inSync = inSync;
+    self = group.leader();
+    since = host.nanos();
+    beginning = host.end();
+    seenEnd = beginning;
+    lastWrite = beginning;
+    awaited = beginning;
+  }
+
+  long agreed() {
+    return inSync.agreed(host.nanos());
+  }
+
+  int copies() {
+    return inSync.copies();
+  }
+
+  Committed committed() {
+    return new Committed(group.epoch(), committed);
+  }
+
+  @Nullable String refusal(boolean isWrite, int copiesWanted) {
+    Handover under = handover;
+    if (under != null) {
+      return "READONLY This node is handing over; send the command to "
+          + under.successor.address()
+          + ".";
+    }
+    return quorumLost ? QUORUM_LOST : isWrite && copies() < copiesWanted ? NOT_ENOUGH : null;
+  }
+
+  void tick(long now) {
+    List<Follower> followers = followers();
+    if (host.end() != seenEnd) {
+      lastWrite = host.end();
+    }
+    if (inSync.isTimeToAsk(followers, now)) {
+      inSync.asked(host.askFollowers(), now);
+    }
+    seenEnd = host.end();
+    inSync.look(followers, now);
+    long agreed = inSync.agreed(now);
+    if (agreed >= awaited) {
+      committed = agreed >= lastWrite ? lastWrite : awaited;
+      awaited = lastWrite;
+    }
+    boolean isQuorumLost = inSync.isQuorumLost(now);
+    if (isQuorumLost && !quorumLost) {
+      host.warn("Cannot reach the in-sync replicas or the voters");
+      host.giveUpReplies();
+    }
+    quorumLost = isQuorumLost;
+    advanceHandover(now);
+    boolean isStarting = agreed == InSync.NOTHING || copies() < host.copiesWanted();
+    if (handover != null || (isStarting && now - since < timeout)) {
+      host.tickSoon();
+    }
+  }
+
+  private void advanceHandover(long now) {
+    Handover under = handover;
+    if (under == null) {
+      return;
+    }
+    under.drainTo = Math.min(under.drainTo, host.end());
+    if (now >= under.deadline) {
+      host.warn("Handover to " + under.successor.address() + " cancelled: writes do not commit");
+      handover = null;
+    }
+  }
+
+  /** Those that follow this node as the leader of this epoch. */
+  private List<Follower> followers() {
+    return host.followers().stream()
+        .filter(follower -> {
+          Message.Hello hello = follower.hello();
+          return hello == null || hello.epoch() == group.epoch();
+        })
+        .toList();
+  }
+
+  /** What to propose to the voters now; null for nothing. */
+  @Nullable Proposal proposal(long now) {
+    boolean isDue = committed > group.committed() && now >= nextCheckpoint;
+    if (isDue && !inSync.hasLostPeer(now)) {
+      nextCheckpoint = now + CHECKPOINT_NANOS;
+      return new Proposal.Checkpoint(name, group.id(), group.version(), self, committed);
+    }
+    return inSync.proposal(name, group, self, now);
+  }
+
+  void learn(Group told) {
+    int copies = told.members().size() - 1;
+    if (copies < copies() && copies < host.copiesWanted()) {
+      // Without the dismissed node, the writes that wait for it would count as committed.
+      host.giveUpReplies();
+    }
+    if (told.version() != group.version()) {
+      host.tickSoon();
+    }
+    group = told;
+    inSync.learn(told);
+  }
+
+  /** Decides on a message about this group and epoch. */
+  Verdict receive(Message message) {
+    return switch (message) {
+      case Message.Hello hello -> greet(hello);
+      case Message.Join join ->
+          host.contains(join.replicationId(), join.offset()) ? Verdict.OK : Verdict.UNRELATED;
+      case Message.Notice notice -> {
+        host.tickSoon();
+        boolean isDone =
+            notice.kind() == Message.Kind.LEAVING
+                ? inSync.release(notice.node())
+                : handOver(notice.node());
+        yield isDone ? Verdict.OK : Verdict.DECLINED;
+      }
+    };
+  }
+
+  private Verdict greet(Message.Hello hello) {
+    if (!hello.leader().equals(self.node())) {
+      return Verdict.NOT_LEADER;
+    }
+    for (Follower follower : followers()) {
+      Message.Hello other = follower.hello();
+      if (other != null
+          && other.node().equals(hello.node())
+          && other.incarnation() != hello.incarnation()
+          && !other.address().equals(hello.address())) {
+        return Verdict.DUPLICATE;
+      }
+    }
+    Committed theirs = hello.committed();
+    boolean lacksWrites = theirs.epoch() >= group.forcedEpoch() && theirs.offset() > beginning;
+    return lacksWrites ? Verdict.LACKS_WRITES : Verdict.OK;
+  }
+
+  /** The in-sync replica of that name, or with null the one that is furthest; null for none. */
+  @Nullable Follower successor(@Nullable String node) {
+    return inSync.successor(node, host.nanos());
+  }
+
+  /** Begins a handover to {@link #successor}; returns whether it is under way. */
+  boolean handOver(@Nullable String node) {
+    Handover under = handover;
+    if (under != null) {
+      return node == null || under.successor.node().equals(node);
+    }
+    Follower successor = successor(node);
+    if (successor != null) {
+      handover = new Handover(successor, host.nanos() + timeout);
+    }
+    return successor != null;
+  }
+
+  /** The successor, once everything before the handover is committed; until then null. */
+  @Nullable Follower readySuccessor() {
+    Handover under = handover;
+    return under != null && agreed() >= under.drainTo ? under.successor : null;
+  }
+}

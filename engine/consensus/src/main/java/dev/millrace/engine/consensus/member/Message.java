@@ -1,0 +1,106 @@
+package dev.millrace.engine.consensus.member;
+
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What one node sends directly to another, which replies with a {@link Verdict}. */
+public sealed interface Message {
+  /** The ID of the sender's group. */
+  String groupId();
+
+  /** The epoch that the message is about. */
+  long epoch();
+
+  /** The line that {@link #of} reads. */
+  String text();
+
+  /**
+   * Opens every replication link: whom the follower expects, and who it is.
+   *
+   * @param leader the name of the node that it expects
+   * @param leaseMillis for how long it will not replace the leader after hearing from it
+   * @param committed the most that it knows to have been acknowledged
+   */
+  record Hello(
+      String groupId,
+      long epoch,
+      String leader,
+      String node,
+      long incarnation,
+      String address,
+      long leaseMillis,
+      Committed committed)
+      implements Message {
+    @Override
+    public String text() {
+      return line(
+          "hello",
+          groupId,
+          epoch,
+          leader,
+          node,
+          incarnation,
+          address,
+          leaseMillis,
+          committed.epoch(),
+          committed.offset());
+    }
+  }
+
+  /** A node with keys and without a group asks whether the leader's stream contains its own. */
+  record Join(String groupId, long epoch, String replicationId, long offset) implements Message {
+    @Override
+    public String text() {
+      return line("join", groupId, epoch, replicationId, offset);
+    }
+  }
+
+  /** A step of a planned change, from the node of that name. */
+  record Notice(Kind kind, String groupId, long epoch, String node) implements Message {
+    @Override
+    public String text() {
+      return line(kind, groupId, epoch, node);
+    }
+  }
+
+  /** What a {@link Notice} says. The names are sent over the network. */
+  enum Kind {
+    /** To the leader: hand over to the sender. */
+    HAND_OVER,
+    /** To the leader: the sender is about to stop. */
+    LEAVING,
+    /** To the successor: the sender never serves this epoch again, so its lease is void. */
+    RESIGNED,
+    /** From a new leader: ask the voters now. */
+    ELECTED
+  }
+
+  private static String line(Object... words) {
+    return Stream.of(words).map(String::valueOf).collect(Collectors.joining(" "));
+  }
+
+  /** The message in this line, or null. Further words, of a later version, are ignored. */
+  static @Nullable Message of(String text) {
+    String[] words = text.split(" ", -1);
+    try {
+      long epoch = Long.parseLong(words[2]);
+      return switch (words[0]) {
+        case "hello" ->
+            new Hello(
+                words[1],
+                epoch,
+                words[3],
+                words[4],
+                Long.parseLong(words[5]),
+                words[6],
+                Long.parseLong(words[7]),
+                new Committed(Long.parseLong(words[8]), Long.parseLong(words[9])));
+        case "join" -> new Join(words[1], epoch, words[3], Long.parseLong(words[4]));
+        default -> new Notice(Kind.valueOf(words[0]), words[1], epoch, words[3]);
+      };
+    } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
+      return null;
+    }
+  }
+}

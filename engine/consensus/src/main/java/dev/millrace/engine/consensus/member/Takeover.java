@@ -1,0 +1,147 @@
+package dev.millrace.engine.consensus.member;
+
+import dev.millrace.engine.consensus.group.Answer;
+import dev.millrace.engine.consensus.group.Group;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An operator's request that this node lead. An in-sync replica asks the leader to hand over, or
+ * stands for election if the leader does not reply; neither loses a write. Any other node leads
+ * only by force.
+ */
+public final class Takeover {
+  /** What the operator accepts. */
+  public enum Mode {
+    /** No acknowledged write may be lost. */
+    SAFE,
+    /** Acknowledged writes that this node lacks may be lost. */
+    FORCE
+  }
+
+  /**
+   * How a takeover has ended.
+   *
+   * @param text the status reply if this node leads, otherwise the error
+   */
+  public record Outcome(boolean leads, String text) {}
+
+  /** Is called once, with the outcome. */
+  @FunctionalInterface
+  public interface Listener {
+    /** The takeover has ended. */
+    void ended(Outcome outcome);
+  }
+
+  private enum Step {
+    NEW,
+    ASKING,
+    WAITING,
+    OVER
+  }
+
+  private final Member member;
+  private final Host host;
+  private final Mode mode;
+  private final long deadline;
+  private final Listener listener;
+  private Step step = Step.NEW;
+  private String success = "OK";
+
+  Takeover(Member member, Host host, Mode mode, long deadline, Listener listener) {
+    this.member = member;
+    this.host = host;
+    this.mode = mode;
+    this.deadline = deadline;
+    this.listener = listener;
+  }
+
+  boolean isOver() {
+    return step == Step.OVER;
+  }
+
+  void tick(long now) {
+    if (step == Step.NEW) {
+      step = Step.ASKING;
+      member.askQuorum(this::decide);
+    } else if (step == Step.WAITING && member.state() == Member.State.LEADING) {
+      end(true, success);
+    } else if (now >= deadline) {
+      end(false, "TRYAGAIN This node has not become the leader in time; see MILLRACE CONSENSUS");
+    }
+  }
+
+  private void decide(@Nullable Answer answer) {
+    if (isOver()) {
+      return;
+    }
+    step = Step.WAITING;
+    host.tickSoon();
+    Group told = answer == null ? null : answer.group();
+    if (answer == null) {
+      end(false, "TRYAGAIN No quorum of voters is reachable; nothing was changed");
+    } else if (told != null && member.isElected(told)) {
+      // It leads already, or as soon as the last lease has expired.
+      return;
+    } else if (member.hasBadDisk()) {
+      end(false, "ERR This node cannot lead because its disk takes no writes");
+    } else if (told != null && told.equals(member.group()) && member.mayLead(told)) {
+      askLeader(told);
+    } else if (mode == Mode.SAFE) {
+      end(
+          false,
+          "ERR "
+              + obstacle(told)
+              + ", so a takeover could lose acknowledged writes. TAKEOVER FORCE accepts that");
+    } else if (!host.isWhole() && !host.isStuck()) {
+      end(false, "TRYAGAIN This node is replacing its dataset and has no complete one");
+    } else {
+      success = "OK " + loss(told);
+      host.warn("Forced takeover: " + loss(told));
+      member.force(told);
+    }
+  }
+
+  private void askLeader(Group told) {
+    member.tell(
+        told.leader().address(),
+        Message.Kind.HAND_OVER,
+        told,
+        verdict -> {
+          if (verdict == Verdict.DECLINED) {
+            end(false, "TRYAGAIN The leader declined: " + verdict.reason());
+          } else if (verdict != Verdict.OK && !isOver()) {
+            member.standAtOnce(told.epoch());
+          }
+        });
+  }
+
+  private String obstacle(@Nullable Group told) {
+    if (told == null) {
+      return "The voters do not know this group and cannot tell which node has the most data";
+    }
+    if (member.isMemberOf(told) && host.end() < told.committed()) {
+      return "This node's data is older than the commit offset that the voters have recorded";
+    }
+    return "This node is not an in-sync replica of " + told.leader().address() + " (yet)";
+  }
+
+  private String loss(@Nullable Group told) {
+    String kept = "leading from offset " + host.end() + "; ";
+    if (told == null) {
+      return kept + "any later writes that other nodes have are discarded";
+    }
+    String recorded = " (committed up to offset " + told.committed() + " at least)";
+    return kept
+        + "all writes of "
+        + String.join(", ", told.members().values())
+        + recorded
+        + " that this node lacks are discarded";
+  }
+
+  private void end(boolean leads, String text) {
+    if (!isOver()) {
+      step = Step.OVER;
+      listener.ended(new Outcome(leads, text));
+    }
+  }
+}

@@ -1,0 +1,34 @@
+package dev.millrace.engine.consensus.member;
+
+/** A node's reply to a {@link Message}. The names are sent over the network. */
+public enum Verdict {
+  OK("accepted"),
+  NOT_LEADER("it is not the leader of this group and epoch"),
+  DUPLICATE("another running node has this node's name"),
+  LACKS_WRITES("it lacks writes that this node has acknowledged"),
+  UNRELATED("its replication stream does not contain this node's data"),
+  DECLINED("the successor is not in sync, or another handover is under way"),
+  /** There was no reply, or none that this version understands. */
+  UNREACHABLE("it does not reply");
+
+  private final String reason;
+
+  Verdict(String reason) {
+    this.reason = reason;
+  }
+
+  /** The verdict as part of a sentence about the node that gave it. */
+  public String reason() {
+    return reason;
+  }
+
+  /** The verdict in a line of RESP. */
+  public static Verdict of(String reply) {
+    for (Verdict each : values()) {
+      if (reply.equals("+" + each.name())) {
+        return each;
+      }
+    }
+    return UNREACHABLE;
+  }
+}

@@ -1,0 +1,203 @@
+package dev.millrace.engine.consensus.member;
+
+import java.util.List;
+
+/** Sequences of failures and of operators' actions that random ones would rarely produce. */
+final class Situations {
+  private static final int NODES = Simulation.NODES;
+
+  private final Simulation world;
+
+  Situations(Simulation world) {
+    this.world = world;
+    world.think(20);
+  }
+
+  /** The leader with 0, its followers with 1 and 2. */
+  private SimulatedNode node(int afterLeader) {
+    return world.nodes().get((world.leader() + afterLeader) % NODES);
+  }
+
+  private void killAll() {
+    world.nodes().forEach(SimulatedNode::kill);
+  }
+
+  private Simulation recover() {
+    world.part(List.of());
+    world.restartAll();
+    world.pass(3_000);
+    return world;
+  }
+
+  /** The leader is partitioned from all but its clients, and learns it as late as can be. */
+  Simulation cutLeadersOff() {
+    world.begin();
+    node(1).kill();
+    world.pass(2_000);
+    for (int i = 0; i < 6; i++) {
+      world.part(List.of(world.leader()));
+      world.nodes().forEach(SimulatedNode::breakConnections);
+      world.pass(1_200);
+      world.part(List.of());
+      world.pass(1_500);
+    }
+    return world;
+  }
+
+  /** Two leaders are lost; then a node leads that was partitioned since before the first loss. */
+  Simulation loseLeadersInPairs() {
+    world.think(8);
+    world.begin();
+    for (int i = 0; i < 4; i++) {
+      int first = world.leader();
+      int last = (first + 1 + i % (NODES - 1)) % NODES;
+      world.part(List.of(last));
+      world.pass(150);
+      world.nodes().get(first).kill();
+      world.pass(900);
+      int second = world.leader();
+      if (second != first && second != last) {
+        world.nodes().get(second).kill();
+      }
+      world.part(List.of());
+      world.pass(2_500);
+      recover();
+    }
+    return world;
+  }
+
+  /** The power fails, and the first node to return had rejoined with a slow disk just before. */
+  Simulation cutPower() {
+    world.begin();
+    for (int i = 0; i < 3; i++) {
+      SimulatedNode late = node(1);
+      late.kill();
+      world.pass(1_000);
+      late.start();
+      late.slowDisk(1_500 * SimulatedNode.MILLI, false);
+      world.pass(700);
+      killAll();
+      late.start();
+      world.pass(2_500);
+      recover();
+    }
+    return world;
+  }
+
+  /** A restarted leader meets a follower that has the stream in memory only; the power fails. */
+  Simulation admitSlowDisk() {
+    world.begin();
+    SimulatedNode leader = node(0);
+    SimulatedNode late = node(1);
+    node(2).kill();
+    late.kill();
+    world.pass(2_000);
+    leader.kill();
+    late.start();
+    late.slowDisk(3_000 * SimulatedNode.MILLI, false);
+    leader.start();
+    world.pass(2_000);
+    killAll();
+    late.start();
+    world.pass(2_500);
+    return recover();
+  }
+
+  /** TAKEOVER is sent to a node that has just returned, and later to one that is in sync. */
+  Simulation takeOverWhileBehind() {
+    world.begin();
+    SimulatedNode behind = node(1);
+    behind.kill();
+    world.pass(2_000);
+    behind.start();
+    behind.takeOver();
+    world.pass(3_000);
+    node(2).takeOver();
+    return recover();
+  }
+
+  /** After a power failure an unrelated master has the leader's address. */
+  Simulation reuseLeadersAddress() {
+    world.begin();
+    SimulatedNode leader = node(0);
+    killAll();
+    leader.loseDisk();
+    leader.startAsStranger();
+    world.restartAll();
+    world.pass(2_000);
+    leader.kill();
+    return recover();
+  }
+
+  /** After a power failure the first node to return is on a snapshot of its volume. */
+  Simulation restoreSnapshot() {
+    world.begin();
+    SimulatedNode restored = node(world.anyOf(NODES));
+    SimulatedNode.Disk snapshot = restored.snapshot();
+    world.pass(6_000);
+    killAll();
+    restored.restore(snapshot);
+    restored.start();
+    world.pass(2_500);
+    recover();
+    return world.requireService();
+  }
+
+  /** A follower's machine is replaced by a copy of the running leader's. */
+  Simulation cloneLeader() {
+    world.begin();
+    SimulatedNode leader = node(0);
+    SimulatedNode clone = node(1);
+    clone.kill();
+    clone.restore(leader.snapshot());
+    clone.start();
+    world.pass(6_000);
+    world.require(!clone.name().equals(leader.name()), "the clone has a name of its own");
+    return world.requireService();
+  }
+
+  /** With {@code min-replicas-to-write 1} both followers are lost while writes wait for them. */
+  Simulation loseFollowers() {
+    world.copiesWanted = 1;
+    world.begin();
+    node(1).kill();
+    node(2).kill();
+    world.pass(2_000);
+    return recover();
+  }
+
+  /** The leader has a long timeout, and is partitioned from followers that have a short one. */
+  Simulation mixTimeouts() {
+    SimulatedNode patient = world.nodes().getFirst();
+    patient.timeoutMillis = 8 * Simulation.TIMEOUT_MILLIS;
+    world.begin();
+    world.pass(2_000);
+    patient.takeOver();
+    world.pass(300);
+    world.part(List.of(0));
+    world.pass(4_000);
+    return recover();
+  }
+
+  /** One node's fsync hangs, and the server reports no error. */
+  Simulation stallDisk(int afterLeader) {
+    world.begin();
+    node(afterLeader).slowDisk(60_000 * SimulatedNode.MILLI, false);
+    world.pass(6_000);
+    return world.requireService();
+  }
+
+  /** A rolling restart over a sound network: no stop pauses the writes for long. */
+  Simulation restartInTurn() {
+    world.voters.isReliable = true;
+    world.begin();
+    for (SimulatedNode node : world.nodes()) {
+      world.measurePauses();
+      node.stop();
+      world.pass(1_000);
+      world.require(world.longestPauseMillis() < 200, "writes pause for less than 200 ms");
+      recover();
+    }
+    return world;
+  }
+}

@@ -1,0 +1,77 @@
+package dev.millrace.engine.pipeline;
+
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.net.DetachedConnection;
+import dev.millrace.engine.protocol.ReplyBuffer;
+import dev.millrace.engine.protocol.ReplyPool;
+import dev.millrace.engine.protocol.ReplySink;
+import dev.millrace.engine.protocol.ReplyWriter;
+import dev.millrace.engine.protocol.RequestBuffer;
+import java.util.ArrayDeque;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** The real {@link ReplyGate} for a simulation, with a client of its own for each reply. */
+public final class GatedReplies {
+  private static final ReplyPool POOL = new ReplyPool();
+
+  private static final ReplySink DISCARD =
+      new ReplySink() {
+        @Override
+        public void send(
+            @Nullable ReplyBuffer first, @Nullable RequestBuffer completes, boolean closeAfter) {
+          if (first != null) {
+            first.discardChain();
+          }
+        }
+
+        @Override
+        public void released(int bytes) {}
+      };
+
+  private record Reply(Client client, Consumer<Boolean> sent) {}
+
+  private final ReplyGate gate = new ReplyGate(() -> 0, () -> 0);
+  private final ArrayDeque<Reply> held = new ArrayDeque<>();
+
+  /** A gate that holds replies until this offset covers them. */
+  public GatedReplies(LongSupplier commitOffset) {
+    gate.holdUntilAgreed(commitOffset);
+  }
+
+  /**
+   * A reply that shows the dataset at {@code offset}.
+   *
+   * @param sent called with true when it leaves, with false when an error replaces it
+   */
+  public void reply(long offset, Consumer<Boolean> sent) {
+    Client client = new Client(0, DetachedConnection.create(), new ReplyWriter(POOL, DISCARD), 0);
+    client.sawData(true);
+    gate.send(client, null, offset);
+    if (client.repliesHeld() == 0) {
+      sent.accept(true);
+    } else {
+      held.add(new Reply(client, sent));
+    }
+  }
+
+  /** The end of a round of the executor. */
+  public void release() {
+    gate.release();
+    report();
+  }
+
+  /** See {@link ReplyGate#giveUp}. */
+  public void giveUp() {
+    gate.giveUp("UNCOMMITTED");
+    report();
+  }
+
+  private void report() {
+    while (!held.isEmpty() && held.getFirst().client().repliesHeld() == 0) {
+      Reply reply = held.removeFirst();
+      reply.sent().accept(!reply.client().isClosing());
+    }
+  }
+}
