@@ -36,7 +36,8 @@ final class ServerHost implements Host {
   private static final String UNCOMMITTED =
       "UNCOMMITTED Leadership lost or unconfirmed; the command may or may not have been committed.";
 
-  private static final Executor SOON = CompletableFuture.delayedExecutor(3, TimeUnit.MILLISECONDS, Runnable::run);
+  private static final Executor SOON =
+      CompletableFuture.delayedExecutor(3, TimeUnit.MILLISECONDS, Runnable::run);
 
   private final PartContext server;
   private final Supplier<String> localHost;
@@ -63,7 +64,11 @@ final class ServerHost implements Host {
    * @param tick calls the member
    */
   ServerHost(
-      PartContext server, Supplier<String> localHost, NodeIdentityFile file, OffExecutor files, Runnable tick) {
+      PartContext server,
+      Supplier<String> localHost,
+      NodeIdentityFile file,
+      OffExecutor files,
+      Runnable tick) {
     this.server = server;
     this.localHost = localHost;
     this.file = file;

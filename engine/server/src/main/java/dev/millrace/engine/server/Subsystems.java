@@ -64,7 +64,8 @@ record Subsystems(
             storage,
             master,
             link,
-            new LinkSettings(config, entrances, master.replication()::consensus, plugins.masterCheck()),
+            new LinkSettings(
+                config, entrances, master.replication()::consensus, plugins.masterCheck()),
             plugins,
             new Following.Listeners(clients.tracking(), roleChanged, fatal));
     return new Subsystems(

@@ -1,9 +1,9 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.engine.command.Client;
+import dev.millrace.engine.net.DetachedConnection;
 import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplyWriter;
-import dev.millrace.engine.net.DetachedConnection;
 import java.util.List;
 
 /** The real {@link Replica}, as it accounts for a follower's ACKs, for a simulation. */

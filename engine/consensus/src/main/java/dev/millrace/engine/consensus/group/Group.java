@@ -47,7 +47,8 @@ public record Group(
 
   /** One that begins with its leader, in that epoch. */
   static Group foundedBy(Leader leader, String id, long epoch) {
-    return new Group(id, epoch, first(epoch), leader, aloneAmongMembers(leader), new TreeMap<>(), 0, epoch);
+    return new Group(
+        id, epoch, first(epoch), leader, aloneAmongMembers(leader), new TreeMap<>(), 0, epoch);
   }
 
   private static long first(long epoch) {
@@ -90,7 +91,8 @@ public record Group(
     SortedMap<String, String> left = new TreeMap<>(members);
     left.remove(leader.node());
     left.put(next.node(), next.address());
-    return new Group(id, epoch + 1, first(epoch + 1), next, left, new TreeMap<>(), committed, forcedEpoch);
+    return new Group(
+        id, epoch + 1, first(epoch + 1), next, left, new TreeMap<>(), committed, forcedEpoch);
   }
 
   /** The next epoch, where nobody else has what this leader may have. */

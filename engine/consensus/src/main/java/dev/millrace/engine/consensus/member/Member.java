@@ -326,7 +326,9 @@ public class Member {
                 + "': check consensus-voters. If the voters have lost their state, MILLRACE"
                 + " CONSENSUS TAKEOVER FORCE recreates the group from this node's data");
       }
-    } else if (known == null || told.version() >= known.version() || !told.id().equals(known.id())) {
+    } else if (known == null
+        || told.version() >= known.version()
+        || !told.id().equals(known.id())) {
       learn(told, known == null ? "" : known.leader().address());
       boolean isProgress = lostSince >= 0 || state == State.STANDING;
       if (announcedEpoch > told.epoch() || (isProgress && !told.equals(known))) {
@@ -432,7 +434,9 @@ public class Member {
     return true;
   }
 
-  /** Proposes this node as the only member, whatever it lacks; {@code told} is null for no group. */
+  /**
+   * Proposes this node as the only member, whatever it lacks; {@code told} is null for no group.
+   */
   void force(@Nullable Group told) {
     if (leadership != null) {
       stepDown(leadership);
@@ -547,11 +551,15 @@ public class Member {
     candidacy.begin(host.nanos() + promise(timeout));
     Departure stop = departure;
     if (group != null && successor != null) {
-      tell(successor.address(), Message.Kind.RESIGNED, group, _ -> {
-        if (stop != null) {
-          stop.end();
-        }
-      });
+      tell(
+          successor.address(),
+          Message.Kind.RESIGNED,
+          group,
+          _ -> {
+            if (stop != null) {
+              stop.end();
+            }
+          });
     }
   }
 }

@@ -135,7 +135,8 @@ class RegisterTest {
 
   @Test
   void shouldElectNoMemberThatLacksTheRecordedCommitOffset() {
-    Group led = Objects.requireNonNull(register.decide(new Proposal.Lead("h", "id", 1, A, false)).group());
+    Group led =
+        Objects.requireNonNull(register.decide(new Proposal.Lead("h", "id", 1, A, false)).group());
     Proposal checkpoint = new Proposal.Checkpoint("h", "id", led.version(), A, 100);
     assertThat(Proposal.of(checkpoint.words())).isEqualTo(checkpoint);
     assertThat(register.decide(checkpoint).granted()).isTrue();

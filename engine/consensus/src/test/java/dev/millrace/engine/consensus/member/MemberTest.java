@@ -184,11 +184,16 @@ class MemberTest {
     b.hello = first;
     host.followers.add(b);
     assertThat(member.receive(hello("b", "b:1", 2, Committed.NOTHING))).isEqualTo(Verdict.OK);
-    assertThat(member.receive(hello("b", "c:1", 2, Committed.NOTHING))).isEqualTo(Verdict.DUPLICATE);
-    assertThat(member.receive(hello("c", "c:1", 1, new Committed(1, 51)))).isEqualTo(Verdict.LACKS_WRITES);
-    assertThat(member.receive(new Message.Join("other", 1, "history", 1))).isEqualTo(Verdict.NOT_LEADER);
-    assertThat(member.receive(new Message.Join(group().id(), 2, "history", 1))).isEqualTo(Verdict.NOT_LEADER);
-    assertThat(member.receive(new Message.Join(group().id(), 1, "history", 51))).isEqualTo(Verdict.UNRELATED);
+    assertThat(member.receive(hello("b", "c:1", 2, Committed.NOTHING)))
+        .isEqualTo(Verdict.DUPLICATE);
+    assertThat(member.receive(hello("c", "c:1", 1, new Committed(1, 51))))
+        .isEqualTo(Verdict.LACKS_WRITES);
+    assertThat(member.receive(new Message.Join("other", 1, "history", 1)))
+        .isEqualTo(Verdict.NOT_LEADER);
+    assertThat(member.receive(new Message.Join(group().id(), 2, "history", 1)))
+        .isEqualTo(Verdict.NOT_LEADER);
+    assertThat(member.receive(new Message.Join(group().id(), 1, "history", 51)))
+        .isEqualTo(Verdict.UNRELATED);
   }
 
   @Test

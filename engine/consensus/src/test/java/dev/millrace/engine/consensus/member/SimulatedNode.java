@@ -1,8 +1,6 @@
 package dev.millrace.engine.consensus.member;
 
-import dev.millrace.engine.following.AckSender;
 import dev.millrace.engine.pipeline.GatedReplies;
-import dev.millrace.engine.replication.AckReceiver;
 import dev.millrace.engine.simulation.Timeline;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,47 +31,6 @@ final class SimulatedNode implements Host {
     }
   }
 
-  /** A connection by which one node follows another. */
-  private static final class Attached implements Follower {
-    final SimulatedNode from;
-    final Message.Hello hello;
-    final AckSender sender = new AckSender();
-    final AckReceiver receiver = new AckReceiver();
-    long sent;
-    boolean closed;
-
-    Attached(SimulatedNode from, Message.Hello hello, long offset) {
-      this.from = from;
-      this.hello = hello;
-      this.sent = offset;
-    }
-
-    @Override
-    public String node() {
-      return hello.node();
-    }
-
-    @Override
-    public String address() {
-      return hello.address();
-    }
-
-    @Override
-    public Message.Hello hello() {
-      return hello;
-    }
-
-    @Override
-    public long applied() {
-      return receiver.replica().ackOffset();
-    }
-
-    @Override
-    public long durable() {
-      return receiver.replica().durableOffset();
-    }
-  }
-
   long timeoutMillis = Simulation.TIMEOUT_MILLIS;
 
   private final int number;
@@ -91,14 +48,14 @@ final class SimulatedNode implements Host {
   private long incarnations;
   private long startedAt;
   private double clockRate = 1;
-  private final List<Attached> attached = new ArrayList<>();
+  private final List<SimulatedLink> attached = new ArrayList<>();
   private GatedReplies replies = new GatedReplies(() -> -1);
   private Message.@Nullable Hello hello;
   private boolean isFirstAttempt;
   private boolean isTickDue;
   private boolean isMaster;
   private @Nullable SimulatedNode followed;
-  private @Nullable Attached link;
+  private @Nullable SimulatedLink link;
   private long heard;
   private boolean heardOnLink;
   private long told;
@@ -131,8 +88,7 @@ final class SimulatedNode implements Host {
     told = 0;
     heard = 0;
     isTickDue = false;
-    Member begun =
-        world.rules.member(timeoutMillis, identity, this, world.voters.from(this));
+    Member begun = world.rules.member(timeoutMillis, identity, this, world.voters.from(this));
     member = begun;
     replies = new GatedReplies(begun::agreed);
     incarnations++;
@@ -225,7 +181,7 @@ final class SimulatedNode implements Host {
 
   /** Those who cannot reach each other know it. */
   void breakConnections() {
-    for (Attached one : attached) {
+    for (SimulatedLink one : attached) {
       one.closed |= !world.reaches(number, one.from.number);
     }
   }
@@ -327,7 +283,7 @@ final class SimulatedNode implements Host {
       time.afterNanos(random.nextLong(3 * MILLI), () -> done.accept(null));
     }
     attached.removeIf(one -> one.closed);
-    for (Attached one : attached) {
+    for (SimulatedLink one : attached) {
       send(one);
     }
     if (time.nanos() - told > 1_000 * MILLI) {
@@ -336,7 +292,7 @@ final class SimulatedNode implements Host {
     reconnect();
   }
 
-  private void send(Attached to) {
+  private void send(SimulatedLink to) {
     if (!world.reaches(number, to.from.number)) {
       return;
     }
@@ -350,7 +306,7 @@ final class SimulatedNode implements Host {
   }
 
   /** Brings something over a connection in order, or breaks it. */
-  private void deliver(Attached by, Runnable message) {
+  private void deliver(SimulatedLink by, Runnable message) {
     time.afterNanos(
         MILLI,
         () -> {
@@ -360,7 +316,7 @@ final class SimulatedNode implements Host {
         });
   }
 
-  private void receive(Attached by, int from, List<Entry> entries) {
+  private void receive(SimulatedLink by, int from, List<Entry> entries) {
     Consumer<@Nullable Void> taken =
         inThisIncarnation(_ -> {
           if (link == by && !by.closed && from == log.size()) {
@@ -383,7 +339,7 @@ final class SimulatedNode implements Host {
   }
 
   private void acknowledge() {
-    Attached by = link;
+    SimulatedLink by = link;
     SimulatedNode to = followed;
     if (by == null || to == null || by.closed || !world.reaches(number, to.number)) {
       return;
@@ -395,8 +351,10 @@ final class SimulatedNode implements Host {
 
   private void reconnect() {
     SimulatedNode to = followed;
-    Attached present = link;
-    if (to == null || (present != null && !present.closed) || !(isFirstAttempt || random.nextInt(8) == 0)) {
+    SimulatedLink present = link;
+    if (to == null
+        || (present != null && !present.closed)
+        || !(isFirstAttempt || random.nextInt(8) == 0)) {
       return;
     }
     isFirstAttempt = false;
@@ -420,7 +378,7 @@ final class SimulatedNode implements Host {
     log = new ArrayList<>(log.subList(0, common));
     forced = Math.min(forced, common);
     told = time.nanos();
-    Attached begun = new Attached(this, greeting, common);
+    SimulatedLink begun = new SimulatedLink(this, greeting, common);
     link = begun;
     heardOnLink = false;
     to.attached.add(begun);
@@ -439,7 +397,7 @@ final class SimulatedNode implements Host {
   }
 
   private void cut() {
-    Attached present = link;
+    SimulatedLink present = link;
     if (present != null) {
       present.closed = true;
     }
@@ -511,8 +469,10 @@ final class SimulatedNode implements Host {
 
   @Override
   public long silence() {
-    Attached present = link;
-    return present == null || present.closed || !heardOnLink ? -1 : (long) ((time.nanos() - heard) * clockRate);
+    SimulatedLink present = link;
+    return present == null || present.closed || !heardOnLink
+        ? -1
+        : (long) ((time.nanos() - heard) * clockRate);
   }
 
   @Override
@@ -559,7 +519,8 @@ final class SimulatedNode implements Host {
 
   @Override
   public boolean contains(String replicationId, long offset) {
-    return offset <= log.size() && log.get((int) offset - 1).number() == Long.parseLong(replicationId);
+    return offset <= log.size()
+        && log.get((int) offset - 1).number() == Long.parseLong(replicationId);
   }
 
   @Override
@@ -575,7 +536,8 @@ final class SimulatedNode implements Host {
   @Override
   public void send(String address, Message message, Consumer<Verdict> then) {
     SimulatedNode to = world.node(address);
-    Consumer<@Nullable Verdict> once = once(verdict -> then.accept(Objects.requireNonNullElse(verdict, Verdict.UNREACHABLE)));
+    Consumer<@Nullable Verdict> once =
+        once(verdict -> then.accept(Objects.requireNonNullElse(verdict, Verdict.UNREACHABLE)));
     time.afterNanos(1_000 * MILLI, () -> once.accept(null));
     if (world.reaches(number, to.number)) {
       Consumer<@Nullable Void> delivery =
