@@ -6,7 +6,6 @@ import dev.millrace.engine.cluster.state.Link;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.SlotRange;
 import dev.millrace.engine.cluster.state.SlotTable;
-import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.cluster.wire.PacketType;
 import dev.millrace.engine.command.Call;
@@ -57,8 +56,11 @@ final class Answers {
   @Nullable CommandHandler to(String question) {
     return switch (question) {
       case "info" -> call -> text(call, info());
-      case "nodes" -> call -> text(call, cluster.text().all(endpoints.speaksTls(call.client())));
+      case "nodes" ->
+          call -> text(call, cluster.text().all(node -> endpoints.ipAndPort(node, call.client())));
       case "myid" -> call -> call.reply().bulk(cluster.nodes().self().id());
+      case "myshardid" -> call -> call.reply().bulk(cluster.nodes().self().shardId());
+      case "slot-stats" -> new SlotStats(cluster, host);
       case "slots" -> this::slots;
       case "shards" -> this::shards;
       case "links" -> this::links;
@@ -171,7 +173,7 @@ final class Answers {
     if (preferred == EndpointType.UNKNOWN_ENDPOINT) {
       reply.nullBulk();
     } else {
-      reply.bulk(endpoints.host(node));
+      reply.bulk(endpoints.host(node, call.client()));
     }
     reply.integer(endpoints.port(node, call.client()));
     reply.bulk(node.id());
@@ -180,7 +182,7 @@ final class Answers {
     reply.map((ip ? 1 : 0) + (hostname ? 1 : 0));
     if (ip) {
       reply.bulk("ip");
-      reply.bulk(node.address().ip());
+      reply.bulk(endpoints.ip(node, call.client()));
     }
     if (hostname) {
       reply.bulk("hostname");
@@ -203,15 +205,16 @@ final class Answers {
       }
       reply.bulk("nodes");
       reply.array(1 + master.replicas().size());
-      shardNode(reply, master);
-      master.replicas().forEach(replica -> shardNode(reply, replica));
+      shardNode(call, master);
+      master.replicas().forEach(replica -> shardNode(call, replica));
     }
   }
 
-  private void shardNode(ReplyWriter reply, Node node) {
-    Address address = node.address();
-    boolean tls = config.tls.cluster.value();
-    int plainPort = tls ? address.plainPort() : address.port();
+  private void shardNode(Call call, Node node) {
+    ReplyWriter reply = call.reply();
+    int plainPort = endpoints.port(node, false);
+    int tlsPort = endpoints.port(node, true);
+    boolean tls = tlsPort != 0;
     int fields = 6 + (plainPort != 0 ? 1 : 0) + (tls ? 1 : 0) + (node.hostname().isEmpty() ? 0 : 1);
     reply.map(fields);
     reply.bulk("id");
@@ -222,12 +225,12 @@ final class Answers {
     }
     if (tls) {
       reply.bulk("tls-port");
-      reply.integer(address.port());
+      reply.integer(tlsPort);
     }
     reply.bulk("ip");
-    reply.bulk(address.ip());
+    reply.bulk(endpoints.ip(node, call.client()));
     reply.bulk("endpoint");
-    reply.bulk(endpoints.host(node));
+    reply.bulk(endpoints.host(node, call.client()));
     if (!node.hostname().isEmpty()) {
       reply.bulk("hostname");
       reply.bulk(node.hostname());
@@ -280,7 +283,7 @@ final class Answers {
     }
     call.reply().array(master.replicas().size());
     for (Node replica : master.replicas()) {
-      call.reply().bulk(cluster.text().line(replica, endpoints.speaksTls(client)));
+      call.reply().bulk(cluster.text().line(replica, endpoints.ipAndPort(replica, client)));
     }
   }
 
@@ -342,6 +345,8 @@ final class Answers {
         "    Join a node, and the nodes it knows, into this cluster.",
         "MYID",
         "    Return this node's ID.",
+        "MYSHARDID",
+        "    Return the ID of this node's shard.",
         "NODES",
         "    Return all nodes, one per line: ID, address, flags, master, ping, pong, epoch,"
             + " link, slots.",
@@ -359,6 +364,8 @@ final class Answers {
         "    Set a slot's owner or migration state.",
         "SHARDS",
         "    Return the shards: masters with their replicas and slots.",
+        "SLOT-STATS (SLOTSRANGE <first slot> <last slot>|ORDERBY KEY-COUNT [LIMIT <n>] [ASC|DESC])",
+        "    Return the number of keys in the slots of this shard.",
         "SLOTS",
         "    Return which nodes serve which slots.");
   }

@@ -35,7 +35,7 @@ final class Bus implements AutoCloseable {
 
   private final Config config;
   private final NodeLayers layers;
-  private final Executor executor;
+  private final BusInbox inbox;
   private final Cluster cluster;
   private final List<ServerSocket> entrances = new ArrayList<>();
   private final Set<BusConnection> open = ConcurrentHashMap.newKeySet();
@@ -43,7 +43,7 @@ final class Bus implements AutoCloseable {
   Bus(Config config, NodeLayers layers, Executor executor, Cluster cluster) {
     this.config = config;
     this.layers = layers;
-    this.executor = executor;
+    this.inbox = new BusInbox(executor);
     this.cluster = cluster;
   }
 
@@ -100,12 +100,18 @@ final class Bus implements AutoCloseable {
     int timeout = Math.clamp(config.cluster.nodeTimeout.value(), 1, Integer.MAX_VALUE);
     Endpoint node =
         new Endpoint(
-            new InetSocketAddress(ip, port), config.network.bindSourceAddr.value(), timeout);
+            InetSocketAddress.createUnresolved(ip, port),
+            config.network.bindSourceAddr.value(),
+            timeout);
     BusConnection connection = BusConnection.to(node, layers.to(), ends);
     ends.connection = connection;
     open.add(connection);
     connection.start();
     return connection;
+  }
+
+  BusInbox inbox() {
+    return inbox;
   }
 
   /** How many connections there are. */
@@ -132,23 +138,38 @@ final class Bus implements AutoCloseable {
 
     @Override
     public void opened() {
-      executor.execute(() -> {
-        if (link != null) {
-          cluster.opened(link);
-        } else if (connection != null) {
-          link = cluster.accepted(connection);
-        }
-      });
+      inbox.add(
+          this::open,
+          () -> {
+            open();
+            return true;
+          });
+    }
+
+    private void open() {
+      if (link != null) {
+        cluster.opened(link);
+      } else if (connection != null) {
+        link = cluster.accepted(connection);
+      }
     }
 
     @Override
     public void received(Packet packet, Runnable taken) {
-      executor.execute(() -> {
-        taken.run();
-        if (link != null) {
-          cluster.received(link, packet);
-        }
-      });
+      inbox.add(
+          () -> {
+            taken.run();
+            if (link != null) {
+              cluster.received(link, packet);
+            }
+          },
+          () -> {
+            boolean isDone = link == null || cluster.receivedDuringScript(link, packet);
+            if (isDone) {
+              taken.run();
+            }
+            return isDone;
+          });
     }
 
     @Override
@@ -156,12 +177,14 @@ final class Bus implements AutoCloseable {
       if (connection != null) {
         open.remove(connection);
       }
-      executor.execute(() -> {
-        if (link != null) {
-          LOG.debug("Cluster bus connection closed: {}", why);
-          cluster.lost(link);
-        }
-      });
+      inbox.add(
+          () -> {
+            if (link != null) {
+              LOG.debug("Cluster bus connection closed: {}", why);
+              cluster.lost(link);
+            }
+          },
+          () -> link == null);
     }
   }
 

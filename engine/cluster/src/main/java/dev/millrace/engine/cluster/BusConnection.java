@@ -44,6 +44,9 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
   private static final int BUFFER_BYTES = 16 << 10;
   private static final int WAITING_MAX = 64;
 
+  /** A large packet counts as several, so that the waiting bytes are bounded too. */
+  private static final int BYTES_PER_PERMIT = 64 << 10;
+
   private final DuplexSocket socket;
   private final Listener listener;
   private final Semaphore room = new Semaphore(WAITING_MAX);
@@ -108,8 +111,9 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
         LOG.debug("Dropping an invalid cluster bus packet from {}", peerIp());
         continue;
       }
-      room.acquire();
-      listener.received(packet, room::release);
+      int permits = Math.min(WAITING_MAX, 1 + bytes.length / BYTES_PER_PERMIT);
+      room.acquire(permits);
+      listener.received(packet, () -> room.release(permits));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.aof.FileTrouble;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.migration.HeldSlots;
@@ -9,12 +10,13 @@ import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.NodesFileException;
 import dev.millrace.engine.cluster.wire.Body;
+import dev.millrace.engine.cluster.wire.NodeText;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.following.MasterCheck;
 import dev.millrace.engine.part.Membership;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ShardRole;
@@ -26,6 +28,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One server as a node of a cluster: the parts, wired.
@@ -33,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the starting thread, then the executor thread.
  */
 final class ClusterNode implements Membership, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
   private static final int TICKS_PER_LOOK = 10;
 
   private final Config config;
@@ -71,7 +76,15 @@ final class ClusterNode implements Membership, AutoCloseable {
     world = new SystemWorld(file);
     cluster = new Cluster(world, host, settings);
     try {
-      cluster.begin(file.read());
+      String text = file.read();
+      cluster.begin(text);
+      // A node that cannot save its state could never vote, so it must not start.
+      file.write(text);
+    } catch (IOException unusable) {
+      file.close();
+      throw new IOException(
+          "Cannot read and write the cluster config file " + path + ": " + FileTrouble.of(unusable),
+          unusable);
     } catch (NodesFileException damaged) {
       file.close();
       throw new IOException(path + " cannot be used: " + damaged.getMessage(), damaged);
@@ -83,8 +96,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     held = new HeldSlots(redirects, () -> server().clients().resumePaused());
     Node master = cluster.nodes().self().master();
     if (master != null && master.address().port() != 0 && !config.consensus.isOn()) {
-      int port = master.address().portFor(config.tls.replication.value());
-      config.replication.replicaof.value(new ReplicaOf(master.address().ip(), port));
+      config.replication.replicaof.value(settings.replicationAddress(master.address()));
     }
   }
 
@@ -114,8 +126,8 @@ final class ClusterNode implements Membership, AutoCloseable {
     redirects.settle(server.keyspace().database(0));
     world.settle(bus, writer);
     bus.listen(settings.busPort());
-    config.cluster.announced().forEach(directive -> directive.onChange(cluster::settingsChanged));
-    cluster.settingsChanged();
+    config.cluster.announced().forEach(directive -> directive.onChange(this::settingsChanged));
+    settingsChanged();
   }
 
   /** Ten times a second, from when the dataset is loaded. */
@@ -127,6 +139,8 @@ final class ClusterNode implements Membership, AutoCloseable {
       joined().bus.open();
     }
     ticks++;
+    // After a long script, PONGs that have waited must count before timeouts do.
+    joined().bus.inbox().drain();
     cluster.tick();
     held.tick();
     if (ticks % TICKS_PER_LOOK == 0 && server().clients().blockedCount() > 0) {
@@ -145,6 +159,33 @@ final class ClusterNode implements Membership, AutoCloseable {
         }
       }
     }
+  }
+
+  @Override
+  public void serveDuringScript() {
+    joined().bus.inbox().drainDuringScript();
+  }
+
+  @Override
+  public void failOverBeforeShutdown() throws InterruptedException {
+    if (!config.consensus.isOn()) {
+      new ShutdownFailover(cluster, server()).run();
+    }
+  }
+
+  /** With voters, the consensus plugin chooses and verifies the master. */
+  MasterCheck masterCheck() {
+    return config.consensus.isOn() ? MasterCheck.NONE : new MasterGuard(cluster, server());
+  }
+
+  private void settingsChanged() {
+    String announced = config.cluster.announceIp.value();
+    if (!NodeText.isHost(announced)) {
+      LOG.warn(
+          "Ignoring cluster-announce-ip {}: it is not an address or a host name of at most 45 characters. Use cluster-announce-hostname",
+          announced);
+    }
+    cluster.settingsChanged();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.millrace.engine.cluster;
 
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.following.MasterCheck;
 import dev.millrace.engine.part.Membership;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
@@ -33,6 +34,11 @@ public final class ClusterPart implements ServerPart {
     if (node != null) {
       node.settle(server);
     }
+  }
+
+  @Override
+  public MasterCheck masterCheck() {
+    return node == null ? MasterCheck.NONE : node.masterCheck();
   }
 
   @Override

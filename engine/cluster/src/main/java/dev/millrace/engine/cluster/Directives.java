@@ -2,9 +2,12 @@ package dev.millrace.engine.cluster;
 
 import dev.millrace.engine.cluster.state.Settings;
 import dev.millrace.engine.cluster.wire.Address;
+import dev.millrace.engine.cluster.wire.NodeText;
+import dev.millrace.engine.cluster.wire.Profile;
 import dev.millrace.engine.config.ClusterSettings;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.NumberDirective;
+import dev.millrace.engine.config.ReplicaOf;
 
 /** The settings of the server's configuration. */
 record Directives(Config config) implements Settings {
@@ -53,8 +56,30 @@ record Directives(Config config) implements Settings {
   }
 
   @Override
-  public String announceHostname() {
-    return cluster().announceHostname.value();
+  public Profile profile() {
+    return new Profile(
+        cluster().announceHostname.value(),
+        cluster().announceHumanNodename.value(),
+        cluster().announceClientIpv4.value(),
+        cluster().announceClientIpv6.value(),
+        cluster().announceClientPort.intValue(),
+        cluster().announceClientTlsPort.intValue());
+  }
+
+  @Override
+  public boolean busUsesTls() {
+    return config.tls.cluster.value();
+  }
+
+  /** Links share the packets of PUBLISH, so the longest queue is about what all of them hold. */
+  @Override
+  public long queuedBytesMax() {
+    return Runtime.getRuntime().maxMemory() / 8;
+  }
+
+  /** Where a replica connects to a node. */
+  ReplicaOf replicationAddress(Address node) {
+    return new ReplicaOf(node.ip(), node.portFor(config.tls.replication.value(), busUsesTls()));
   }
 
   /** The port for clients by which the node is known: with TLS where the bus has it. */
@@ -80,11 +105,12 @@ record Directives(Config config) implements Settings {
   public Address announced() {
     boolean tls = config.tls.cluster.value();
     int plain = set(cluster().announcePort, config.network.port.value());
-    int port = tls ? set(cluster().announceTlsPort, config.tls.port.value()) : plain;
+    int secure = set(cluster().announceTlsPort, config.tls.port.value());
+    String host = cluster().announceIp.value();
     return new Address(
-        cluster().announceIp.value(),
-        port,
-        tls ? plain : 0,
+        NodeText.isHost(host) ? host : "",
+        tls ? secure : plain,
+        tls ? plain : secure,
         set(cluster().announceBusPort, busPort()));
   }
 }

@@ -37,7 +37,7 @@ final class ElectedRole implements ShardRole {
   public void follow(ReplicaOf leader) {
     Node self = cluster.nodes().self();
     for (Node node : cluster.nodes().all()) {
-      int port = node.address().portFor(config.tls.replication.value());
+      int port = node.address().portFor(config.tls.replication.value(), config.tls.cluster.value());
       boolean isLeader = leader.equals(new ReplicaOf(node.address().ip(), port));
       if (isLeader && !node.equals(self) && !node.equals(self.master())) {
         change(() -> cluster.changes().replicate(node.id()));

@@ -9,20 +9,44 @@ import dev.millrace.engine.net.Connection;
 record Endpoints(Config config) {
   /** Host and port, for a client that is sent there. */
   String of(Node node, Client client) {
-    return host(node) + ":" + port(node, client);
+    return host(node, client) + ":" + port(node, client);
   }
 
   /** The host; a question mark for a name that is not known, empty for the client's own host. */
-  String host(Node node) {
+  String host(Node node, Client client) {
     return switch (config.cluster.preferredEndpointType.value()) {
-      case IP -> node.address().ip();
+      case IP -> ip(node, client);
       case HOSTNAME -> node.hostname().isEmpty() ? "?" : node.hostname();
       case UNKNOWN_ENDPOINT -> "";
     };
   }
 
+  /** The address that a node announces to clients of this one's address family. */
+  String ip(Node node, Client client) {
+    Connection connection = client.connection();
+    boolean isIpv6 = connection != null && connection.remoteAddress().startsWith("[");
+    String announced = isIpv6 ? node.profile().clientIpv6() : node.profile().clientIpv4();
+    return announced.isEmpty() ? node.address().ip() : announced;
+  }
+
+  /** As CLUSTER NODES shows it. */
+  String ipAndPort(Node node, Client client) {
+    return ip(node, client) + ":" + port(node, client);
+  }
+
   int port(Node node, Client client) {
-    return node.address().portFor(speaksTls(client));
+    boolean tls = speaksTls(client);
+    int port = port(node, tls);
+    return port != 0 ? port : port(node, !tls);
+  }
+
+  /** The TLS or the plain port that a node announces to clients; 0 if it has none. */
+  int port(Node node, boolean tls) {
+    int announced = tls ? node.profile().clientTlsPort() : node.profile().clientPort();
+    if (announced != 0) {
+      return announced;
+    }
+    return tls == config.tls.cluster.value() ? node.address().port() : node.address().otherPort();
   }
 
   /** Whether a client came by the port for TLS. */

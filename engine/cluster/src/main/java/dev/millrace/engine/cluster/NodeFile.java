@@ -2,7 +2,7 @@ package dev.millrace.engine.cluster;
 
 import dev.millrace.aof.DirectoryInUseException;
 import dev.millrace.aof.DirectoryLock;
-import dev.millrace.aof.WholeFile;
+import dev.millrace.engine.config.RewrittenFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -55,10 +55,10 @@ final class NodeFile implements AutoCloseable {
     }
   }
 
-  /** Writes it anew, as {@link WholeFile} does. */
+  /** Rewrites it, as {@link RewrittenFile} does. */
   Path write(String content) throws IOException {
     Path fresh = path.resolveSibling(path.getFileName() + ".tmp");
-    WholeFile.write(path, fresh, content.getBytes(StandardCharsets.UTF_8));
+    RewrittenFile.write(path, fresh, content.getBytes(StandardCharsets.UTF_8));
     return path;
   }
 

@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.memory.Decimal;
+import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.protocol.Request;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * first, another master than the cluster names, and keys that only a pattern tells of.
  */
 final class OneDatabase {
+  private static final String OTHER_SLOTS =
+      " when keys formed by the pattern may be in different slots.";
   private static final byte[] DB = ascii("db");
   private static final byte[] BY = ascii("by");
   private static final byte[] GET = ascii("get");
@@ -81,14 +84,31 @@ final class OneDatabase {
       } else if (request.is(i, STORE)) {
         i++;
       } else if (request.is(i, GET)) {
-        return "ERR GET option of SORT denied in Cluster mode.";
+        i++;
+        if (!staysInSlot(request, i)) {
+          return "ERR GET option of SORT denied in Cluster mode" + OTHER_SLOTS;
+        }
       } else if (request.is(i, BY)) {
         i++;
-        if (request.text(i).indexOf('*') >= 0) {
-          return "ERR BY option of SORT denied in Cluster mode.";
+        if (!staysInSlot(request, i)) {
+          return "ERR BY option of SORT denied in Cluster mode" + OTHER_SLOTS;
         }
       }
     }
     return null;
+  }
+
+  /** Whether a pattern forms no keys, or has the sorted key's hash tag before its wildcard. */
+  private static boolean staysInSlot(Request request, int argument) {
+    String pattern = request.text(argument);
+    int star = pattern.indexOf('*');
+    int open = pattern.indexOf('{');
+    int close = pattern.indexOf('}', open + 1);
+    return star < 0
+        || (open >= 0
+            && close > open + 1
+            && close < star
+            && SlotHashing.slot(request.address(argument), request.length(argument))
+                == SlotHashing.slot(request.address(1), request.length(1)));
   }
 }

@@ -1,13 +1,12 @@
 package dev.millrace.engine.cluster;
 
-import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.state.Host;
 import dev.millrace.engine.cluster.state.SlotRange;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
 import dev.millrace.engine.command.Clients;
-import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
@@ -79,17 +78,17 @@ final class ServerHost implements Host {
   @Override
   public boolean isStuck() {
     // A Valkey master may have keys in other databases, which this node could not serve.
-Keyspace keyspace = server().keyspace();
-return server().role().isStuck() || keyspace.size() != keyspace.database(0).size();
+    Keyspace keyspace = server().keyspace();
+    return server().role().isStuck() || keyspace.size() != keyspace.database(0).size();
   }
 
   @Override
-public boolean isLinkUp() {
-LinkStatus link = server().role().link();
-return link != null && link.isConnected();
-}
+  public boolean isLinkUp() {
+    LinkStatus link = server().role().link();
+    return link != null && link.isConnected();
+  }
 
-@Override
+  @Override
   public boolean isFollowing() {
     return isLedByVoters() || server().role().link() != null;
   }
@@ -102,8 +101,7 @@ return link != null && link.isConnected();
   @Override
   public void follow(Address master) {
     if (!isLedByVoters()) {
-      boolean tls = server().config().tls.replication.value();
-      server().role().follow(new ReplicaOf(master.ip(), master.portFor(tls)));
+      server().role().follow(new Directives(server().config()).replicationAddress(master));
     }
   }
 

@@ -64,8 +64,18 @@ final class SentinelDeclarations {
       all("debug", -2, "7.0.0", "Reads or changes Sentinel's internal timing parameters.")
           .arguments(
               Argument.block("parameter_value", text("parameter"), text("value")).multiple()),
-      one("failover", 3, "2.8.4", "Forces a failover of a master to one of its replicas.")
+      one("failover", -3, "2.8.4", "Forces a failover of a master to one of its replicas.")
+          .arguments(MASTER, Argument.token("coordinated", "COORDINATED").optional()),
+      one("get-primary-addr-by-name", 3, "8.0.0", "Valkey's name for GET-MASTER-ADDR-BY-NAME.")
           .arguments(MASTER),
+      one("is-primary-down-by-addr", 6, "8.0.0", "Valkey's name for IS-MASTER-DOWN-BY-ADDR.")
+          .arguments(
+              text("ip"),
+              Argument.of("port", "integer"),
+              Argument.of("current-epoch", "integer"),
+              text("runid")),
+      one("primary", 3, "8.0.0", "Valkey's name for MASTER.").arguments(MASTER),
+      all("primaries", 2, "8.0.0", "Valkey's name for MASTERS."),
       one("flushconfig", 2, "2.8.4", "Writes the configuration file."),
       one("get-master-addr-by-name", 3, "2.8.4", "Returns the current address of a master.")
           .arguments(MASTER),

@@ -2,8 +2,11 @@ package dev.millrace.engine.sentinel;
 
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.OffExecutor;
+import dev.millrace.engine.config.ChoiceDirective;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.config.ConfigRewriter;
+import dev.millrace.engine.config.ServerSettings.LogLevel;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.sentinel.watch.Connection;
@@ -159,5 +162,21 @@ final class SystemWorld implements World {
   public void crash() {
     LOG.warn("Sentinel CRASH because of SENTINEL simulate-failure");
     Runtime.getRuntime().halt(CRASHED);
+  }
+
+  @Override
+  public Level logLevel() {
+    return Level.valueOf(server().config().server.loglevel.value().name());
+  }
+
+  @Override
+  public void logLevel(Level level) {
+    ChoiceDirective<LogLevel> directive = server().config().server.loglevel;
+    directive.value(LogLevel.valueOf(level.name()));
+    try {
+      directive.applyChange();
+    } catch (ConfigException e) {
+      LOG.warn("Cannot apply loglevel {}: {}", directive.text(), e.getMessage());
+    }
   }
 }

@@ -1,12 +1,10 @@
 package dev.millrace.engine.acl;
 
 import dev.millrace.aof.FileTrouble;
-import dev.millrace.aof.TemporaryFile;
-import dev.millrace.aof.WholeFile;
+import dev.millrace.engine.config.RewrittenFile;
 import dev.millrace.engine.config.WrittenText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
@@ -30,14 +28,8 @@ public final class AclFile {
     }
   }
 
-  /** Writes the file anew, as {@link WholeFile} does. */
+  /** Rewrites the file, as {@link RewrittenFile} does. */
   public static void write(Path file, String content) throws IOException {
-    Path fresh =
-        Files.createTempFile(WholeFile.directoryOf(file), file.getFileName() + ".", ".tmp");
-    try (TemporaryFile _ = TemporaryFile.hold(fresh)) {
-      WholeFile.write(file, fresh, content.getBytes(StandardCharsets.ISO_8859_1));
-    } finally {
-      Files.deleteIfExists(fresh);
-    }
+    RewrittenFile.write(file, content.getBytes(StandardCharsets.ISO_8859_1));
   }
 }

@@ -94,6 +94,32 @@ public final class ClusterCommands implements CommandGroup {
             .summary("Lists the cluster bus links."));
     to.subcommand(question("myid", "3.0.0", 2).summary("Returns this node's ID."));
     to.subcommand(
+        question("myshardid", "7.2.0", 2)
+            .tips(NONDETERMINISTIC)
+            .summary("Returns the ID of this node's shard."));
+    to.subcommand(
+        question("slot-stats", "8.2.0", -4)
+            .tips(NONDETERMINISTIC)
+            .summary("Counts the keys in the slots of this shard.")
+            .arguments(
+                Argument.oneOf(
+                    "filter",
+                    Argument.block(
+                            "slotsrange",
+                            Argument.of("start-slot", "integer"),
+                            Argument.of("end-slot", "integer"))
+                        .after("SLOTSRANGE"),
+                    Argument.block(
+                            "orderby",
+                            Argument.of("metric", "string"),
+                            Argument.of("limit", "integer").after("LIMIT").optional(),
+                            Argument.oneOf(
+                                    "order",
+                                    Argument.token("asc", "ASC"),
+                                    Argument.token("desc", "DESC"))
+                                .optional())
+                        .after("ORDERBY"))));
+    to.subcommand(
         question("keyslot", "3.0.0", 3)
             .summary("Returns the slot of a key.")
             .arguments(Argument.of("key", "string")));

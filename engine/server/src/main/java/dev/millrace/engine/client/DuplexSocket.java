@@ -1,5 +1,6 @@
 package dev.millrace.engine.client;
 
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -98,8 +99,8 @@ public final class DuplexSocket {
         endpoint.connect(socket);
       }
       Transport.Streams streams = transport.open(socket);
-      peerIp = socket.getInetAddress().getHostAddress();
-      localIp = socket.getLocalAddress().getHostAddress();
+      peerIp = NetUtil.toAddressString(socket.getInetAddress());
+      localIp = NetUtil.toAddressString(socket.getLocalAddress());
       writer = Thread.ofVirtual().name(threadName + " writer").start(() -> write(streams.out()));
       why = receiver.receive(streams.in());
     } catch (IOException | RuntimeException e) {

@@ -20,6 +20,11 @@ public record Endpoint(InetSocketAddress address, String sourceAddress, int conn
     if (!sourceAddress.isEmpty()) {
       socket.bind(new InetSocketAddress(sourceAddress, 0));
     }
-    socket.connect(address, connectMillis);
+    // The executor passes host names unresolved, because it must not wait for DNS.
+    socket.connect(
+        address.isUnresolved()
+            ? new InetSocketAddress(address.getHostString(), address.getPort())
+            : address,
+        connectMillis);
   }
 }

@@ -4,6 +4,7 @@ import static dev.millrace.engine.config.Declarations.INT_MAX;
 import static dev.millrace.engine.config.Declarations.LONG_MAX;
 import static dev.millrace.engine.config.Declarations.Trait.IMMUTABLE;
 
+import io.netty.util.NetUtil;
 import java.util.List;
 
 /** Directives about a cluster and this server's place in it. */
@@ -31,6 +32,11 @@ public final class ClusterSettings {
   public final NumberDirective linkSendbufLimit;
   public final TextDirective announceIp;
   public final TextDirective announceHostname;
+  public final TextDirective announceHumanNodename;
+  public final TextDirective announceClientIpv4;
+  public final TextDirective announceClientIpv6;
+  public final NumberDirective announceClientPort;
+  public final NumberDirective announceClientTlsPort;
   public final NumberDirective announcePort;
   public final NumberDirective announceTlsPort;
   public final NumberDirective announceBusPort;
@@ -56,6 +62,12 @@ public final class ClusterSettings {
             "cluster-link-sendbuf-limit", NumberDirective.Form.UNSIGNED_MEMORY, 0, 0, -1L);
     announceIp = declare.text("cluster-announce-ip", "");
     announceHostname = declare.text("cluster-announce-hostname", "", ClusterSettings::hostname);
+    announceHumanNodename =
+        declare.text("cluster-announce-human-nodename", "", ClusterSettings::nodename);
+    announceClientIpv4 = declare.text("cluster-announce-client-ipv4", "", ClusterSettings::ipv4);
+    announceClientIpv6 = declare.text("cluster-announce-client-ipv6", "", ClusterSettings::ipv6);
+    announceClientPort = declare.integer("cluster-announce-client-port", 0, 0, 65535);
+    announceClientTlsPort = declare.integer("cluster-announce-client-tls-port", 0, 0, 65535);
     announcePort = declare.integer("cluster-announce-port", 0, 0, 65535);
     announceTlsPort = declare.integer("cluster-announce-tls-port", 0, 0, 65535);
     announceBusPort = declare.integer("cluster-announce-bus-port", 0, 0, 65535);
@@ -67,10 +79,37 @@ public final class ClusterSettings {
     return List.of(
         announceIp,
         announceHostname,
+        announceHumanNodename,
+        announceClientIpv4,
+        announceClientIpv6,
+        announceClientPort,
+        announceClientTlsPort,
         announcePort,
         announceTlsPort,
         announceBusPort,
         replicaNoFailover);
+  }
+
+  private static String nodename(String text) throws ConfigException {
+    if (text.length() >= HOSTNAME_CHARS_MAX
+        || !text.chars().allMatch(c -> c > ' ' && c != ',' && c != '=')) {
+      throw new ConfigException("Announced human node name contained invalid character");
+    }
+    return text;
+  }
+
+  private static String ipv4(String text) throws ConfigException {
+    if (!text.isEmpty() && !NetUtil.isValidIpV4Address(text)) {
+      throw new ConfigException("Invalid IPv4 address");
+    }
+    return text;
+  }
+
+  private static String ipv6(String text) throws ConfigException {
+    if (!text.isEmpty() && !NetUtil.isValidIpV6Address(text)) {
+      throw new ConfigException("Invalid IPv6 address");
+    }
+    return text;
   }
 
   private static String hostname(String text) throws ConfigException {

@@ -1,10 +1,7 @@
 package dev.millrace.engine.config;
 
-import dev.millrace.aof.TemporaryFile;
-import dev.millrace.aof.WholeFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -72,7 +69,7 @@ public final class ConfigRewriter {
     nameByAlias.putAll(OtherVersions.names());
   }
 
-  /** Writes the file anew, as {@link WholeFile} does, with the permissions that it has. */
+  /** Rewrites the file, as {@link RewrittenFile} does. */
   public void write(Path file) throws IOException {
     String old;
     try {
@@ -81,16 +78,7 @@ public final class ConfigRewriter {
       old = "";
     }
     byte[] content = rewritten(old).getBytes(StandardCharsets.ISO_8859_1);
-    Path fresh =
-        Files.createTempFile(WholeFile.directoryOf(file), file.getFileName() + ".", ".tmp");
-    try (TemporaryFile _ = TemporaryFile.hold(fresh)) {
-      if (Files.exists(file)) {
-        Files.setPosixFilePermissions(fresh, Files.getPosixFilePermissions(file));
-      }
-      WholeFile.write(file, fresh, content);
-    } finally {
-      Files.deleteIfExists(fresh);
-    }
+    RewrittenFile.write(file, content);
   }
 
   /** The new content for an old one. */

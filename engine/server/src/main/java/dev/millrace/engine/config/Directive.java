@@ -100,6 +100,13 @@ public abstract class Directive {
     return applier;
   }
 
+  /** Puts a value into effect that was set by other means than CONFIG SET. */
+  public final void applyChange() throws ConfigException {
+    if (applier != null) {
+      applier.apply();
+    }
+  }
+
   final void markImmutable() {
     immutable = true;
   }

@@ -114,12 +114,18 @@ final class ListFormats {
 
   /** How to shut down on a signal: words that may be combined. */
   static final class ShutdownWords implements ValueDirective.Format<Set<ShutdownMode>> {
+    /** Redis's error, which does not list Valkey's {@code failover}. */
+    private static ConfigException unknownMode() {
+      return ChoiceDirective.oneOf(
+          EnumSet.range(ShutdownMode.DEFAULT, ShutdownMode.FORCE).toArray(ShutdownMode[]::new));
+    }
+
     @Override
     public Set<ShutdownMode> parse(
         List<String> words, @Nullable Set<ShutdownMode> before, Set<ShutdownMode> now)
         throws ConfigException {
       if (words.isEmpty()) {
-        throw ChoiceDirective.oneOf(ShutdownMode.values());
+        throw unknownMode();
       }
       Set<ShutdownMode> modes = EnumSet.noneOf(ShutdownMode.class);
       for (String word : words) {
@@ -130,7 +136,7 @@ final class ListFormats {
           }
         }
         if (mode == null) {
-          throw ChoiceDirective.oneOf(ShutdownMode.values());
+          throw unknownMode();
         }
         modes.add(mode);
       }

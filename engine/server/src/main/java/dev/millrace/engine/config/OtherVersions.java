@@ -38,11 +38,16 @@ final class OtherVersions {
   /** What they are where they ask for nothing. */
   private static final Map<String, String> ONLY_OFF =
       Map.of(
-          "cluster-databases", "1",
-"import-mode", "no",
-          "preload-file", "",
-          "tls-auth-clients-user", "off",
-          "tls-expected-peer-name", "");
+          "cluster-databases",
+          "1",
+          "import-mode",
+          "no",
+          "preload-file",
+          "",
+          "tls-auth-clients-user",
+          "off",
+          "tls-expected-peer-name",
+          "");
 
   /** Redis itself passes over these, whatever their value. */
   private static final Set<String> GONE =
@@ -53,9 +58,8 @@ final class OtherVersions {
               """
               active-defrag-cycle-us aof-load-corrupt-tail-max-size array-slice-size array-sparse-kmax
               array-sparse-kmin backup-sealed-ttl backupdirname client-default-resp
-              cluster-announce-client-ipv4 cluster-announce-client-ipv6 cluster-announce-client-port
-              cluster-announce-client-tls-port cluster-announce-human-nodename cluster-blacklist-ttl
-              cluster-bus-port-protected-mode cluster-compatibility-sample-ratio
+              cluster-blacklist-ttl cluster-bus-port-protected-mode
+              cluster-compatibility-sample-ratio
               cluster-config-save-behavior cluster-manual-failover-timeout
               cluster-message-gossip-perc cluster-ping-interval
               cluster-slot-migration-handoff-max-lag-bytes cluster-slot-migration-log-max-len

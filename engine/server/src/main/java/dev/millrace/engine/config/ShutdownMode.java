@@ -6,5 +6,7 @@ public enum ShutdownMode {
   SAVE,
   NOSAVE,
   NOW,
-  FORCE
+  FORCE,
+  /** A cluster master first hands its slots to a replica, as in Valkey. */
+  FAILOVER
 }

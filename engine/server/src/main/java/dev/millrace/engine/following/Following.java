@@ -78,7 +78,12 @@ public final class Following implements AutoCloseable {
     StreamStore store = storage.store();
     Replication replication = masterSide.replication();
     executor = new ExecutorCalls(core.requests());
-    stuckFile = new StuckFile(config.persistence.logDirectory(), store.stream()::offset);
+    stuckFile =
+        new StuckFile(
+            config.persistence.logDirectory(),
+            store.stream()::offset,
+            executor::submit,
+            core.clock());
     if (config.persistence.appendonly.value()) {
       // Without an AOF, several servers may share the directory.
       link.rememberIn(stuckFile);
@@ -240,6 +245,7 @@ public final class Following implements AutoCloseable {
   public void endOfRound() {
     link.acknowledgeDurable(storage.keptLog());
     failover.endOfRound();
+    stuckFile.writeIfDue();
   }
 
   /** Checks the directives of a delayed replica whenever they change. */

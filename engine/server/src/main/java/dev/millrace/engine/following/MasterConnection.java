@@ -184,13 +184,13 @@ public final class MasterConnection implements AutoCloseable {
 
   /** The address of this side. */
   public String localHost() {
-    return client.localAddress().getAddress().getHostAddress();
+    return NetUtil.toAddressString(client.localAddress().getAddress());
   }
 
   /**
    * The next line that is not empty, without its end: a master that is still busy sends empty ones.
    */
-  String line() throws IOException {
+  public String line() throws IOException {
     String line = "";
     while (line.isEmpty()) {
       line = replies.line();

@@ -63,7 +63,7 @@ public record MasterHistory(
    *
    * @return null where the master does not tell, or has no stream of its own to speak of yet
    */
-  static @Nullable MasterHistory askedOf(MasterConnection open) throws IOException {
+  public static @Nullable MasterHistory askedOf(MasterConnection open) throws IOException {
     String info = open.askForText(INFO_BYTES_MAX, "INFO", "replication");
     if (info == null) {
       LOG.info(

@@ -2,12 +2,15 @@ package dev.millrace.engine.following;
 
 import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.WholeFile;
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,17 +33,25 @@ final class StuckFile implements CurrentLink.Memory, AutoCloseable {
   private final LongSupplier streamOffset;
   private final ExecutorService writer =
       Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("stuck-file").factory());
+  private final Executor owner;
+  private final StateFileWriter state;
   private @Nullable Found found;
 
+  /** What the file is to hold; null if it is not to exist. */
+  private @Nullable String line;
+
   /** Reads the file, on the thread that starts the server. */
-  StuckFile(Path logDirectory, LongSupplier streamOffset) {
+  StuckFile(
+      Path logDirectory, LongSupplier streamOffset, Executor owner, LongSupplier clockMillis) {
+    this.owner = owner;
+    this.state = new StateFileWriter(this::beginWrite, clockMillis);
     this.file = logDirectory.resolveSibling(logDirectory.getFileName() + ".stuck");
     this.streamOffset = streamOffset;
     try {
       if (Files.exists(file)) {
-        String line = Files.readString(file).strip();
-        int space = line.indexOf(' ');
-        found = new Found(Long.parseLong(line, 0, space, 10), line.substring(space + 1));
+        String text = Files.readString(file).strip();
+        int space = text.indexOf(' ');
+        found = new Found(Long.parseLong(text, 0, space, 10), text.substring(space + 1));
       }
     } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
       found = new Found(Long.MAX_VALUE, "this replica was stuck before its restart");
@@ -62,33 +73,58 @@ final class StuckFile implements CurrentLink.Memory, AutoCloseable {
 
   @Override
   public void remember(String reason) {
-    byte[] line = (streamOffset.getAsLong() + " " + reason + "\n").getBytes(StandardCharsets.UTF_8);
-    writer.execute(() -> {
-      try {
-        WholeFile.write(file, file.resolveSibling(file.getFileName() + ".tmp"), line);
-      } catch (IOException e) {
-        LOG.error(
-            "Cannot write {}, so a restart would allow this stuck replica to be promoted: {}",
-            file,
-            FileTrouble.of(e));
-      }
-    });
+    line = streamOffset.getAsLong() + " " + reason + "\n";
+    state.changed();
+    writeIfDue();
   }
 
   @Override
   public void forget() {
+    line = null;
+    state.changed();
+    writeIfDue();
+  }
+
+  /** Writes the latest change, or retries a failed write. */
+  void writeIfDue() {
+    state.writeIfDue();
+  }
+
+  private void beginWrite(Consumer<@Nullable String> then) {
+    String content = line;
     writer.execute(() -> {
-      try {
-        Files.deleteIfExists(file);
-      } catch (IOException e) {
-        LOG.warn("Cannot delete {}: {}", file, FileTrouble.of(e));
-      }
+      String failure = write(content);
+      owner.execute(() -> then.accept(failure));
     });
   }
 
-  /** Waits until the file is up to date; the executor has ended. */
+  /** Returns what failed, or null. */
+  private @Nullable String write(@Nullable String content) {
+    try {
+      if (content == null) {
+        Files.deleteIfExists(file);
+      } else {
+        WholeFile.write(
+            file,
+            file.resolveSibling(file.getFileName() + ".tmp"),
+            content.getBytes(StandardCharsets.UTF_8));
+      }
+      return null;
+    } catch (IOException e) {
+      LOG.error(
+          "Cannot write {}, so a restart would forget whether this replica is stuck: {}",
+          file,
+          FileTrouble.of(e));
+      return e.toString();
+    }
+  }
+
+  /** Brings the file up to date; the executor has ended. */
   @Override
   public void close() {
     writer.close();
+    if (!state.isSaved(state.changes())) {
+      write(line);
+    }
   }
 }

@@ -61,7 +61,9 @@ public final class Connection implements ReplySink {
   }
 
   private static String text(@Nullable SocketAddress address) {
-    return address instanceof InetSocketAddress inet ? NetUtil.toSocketAddressString(inet) : "?:0";
+    return address instanceof InetSocketAddress inet
+        ? NetUtil.toSocketAddressString(NetUtil.toAddressString(inet.getAddress()), inet.getPort())
+        : "?:0";
   }
 
   /** Number of this connection since the server started, from 1. */

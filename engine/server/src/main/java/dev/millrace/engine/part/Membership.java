@@ -21,6 +21,12 @@ public interface Membership {
   /** How consensus sets this node's role in its shard. */
   ShardRole shardRole();
 
+  /** Keeps this node reachable for the others while a script is busy. Executor thread. */
+  void serveDuringScript();
+
+  /** Hands this master's slots to a replica before a shutdown, and waits. Not on the executor. */
+  void failOverBeforeShutdown() throws InterruptedException;
+
   /** How many connections there are with the other servers. */
   int connections();
 

@@ -22,7 +22,15 @@ public final class StopSignals {
   private static final Logger LOG = LoggerFactory.getLogger(StopSignals.class);
   private static final long SCRIPT_SECONDS = 1;
 
+  /** Hands a cluster master's slots to a replica, and waits for the outcome. */
+  @FunctionalInterface
+  public interface Failover {
+    /** Does nothing on any other server. */
+    void run() throws InterruptedException;
+  }
+
   private final ServerSettings settings;
+  private final Failover failover;
   private final Lifecycle lifecycle;
   private final Consumer<Runnable> executor;
   private final Runnable endScript;
@@ -43,7 +51,9 @@ public final class StopSignals {
       Lifecycle lifecycle,
       Consumer<Runnable> executor,
       Runnable endScript,
-      Consumer<Boolean> ending) {
+      Consumer<Boolean> ending,
+      Failover failover) {
+    this.failover = failover;
     this.settings = settings;
     this.lifecycle = lifecycle;
     this.executor = executor;
@@ -79,6 +89,13 @@ public final class StopSignals {
   public void end(String signal, Set<ShutdownMode> modes) {
     LOG.warn("Received {} scheduling shutdown...", signal);
     asked.set(true);
+    if (modes.contains(ShutdownMode.FAILOVER)) {
+      try {
+        failover.run();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
     end(modes, () -> asked.set(false));
   }
 

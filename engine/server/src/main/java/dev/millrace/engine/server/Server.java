@@ -1,10 +1,12 @@
 package dev.millrace.engine.server;
 
+import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.CurrentLink;
+import dev.millrace.engine.part.Membership;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.part.SharedParts;
 import dev.millrace.engine.persistence.Storage;
@@ -86,7 +88,7 @@ public final class Server {
     plugins.settle(subsystems.contextForPlugins());
     executor = newExecutor(subsystems);
     rounds.attachTo(executor, statistics);
-    core.scripts().engine().others(executor::serveOthers);
+    core.scripts().engine().others(this::serveDuringScript);
     dataset.dispatching.serving().checkAccess(subsystems.clients().access());
 
     PausedExpiry pausedExpiry =
@@ -140,6 +142,21 @@ public final class Server {
     return link;
   }
 
+  private void serveDuringScript(Client running, String refusal) {
+    Membership cluster = subsystems.plugins().membership();
+    if (cluster != null) {
+      cluster.serveDuringScript();
+    }
+    executor.serveOthers(running, refusal);
+  }
+
+  private void failOverBeforeShutdown() throws InterruptedException {
+    Membership cluster = subsystems.plugins().membership();
+    if (cluster != null) {
+      cluster.failOverBeforeShutdown();
+    }
+  }
+
   /** What SIGTERM and SIGINT do to this server. */
   StopSignals stopSignals() {
     return new StopSignals(
@@ -147,7 +164,8 @@ public final class Server {
         lifecycle,
         core.requests()::submit,
         core.scripts().engine()::end,
-        subsystems.storage().directories()::ending);
+        subsystems.storage().directories()::ending,
+        this::failOverBeforeShutdown);
   }
 
   /**

@@ -69,6 +69,11 @@ public final class StateFileWriter {
     return changes;
   }
 
+  /** Whether the latest write has failed. */
+  public boolean isFailing() {
+    return retryAtMillis != Long.MIN_VALUE;
+  }
+
   /** Whether a change is on disk. */
   public boolean isSaved(long change) {
     return change <= saved;

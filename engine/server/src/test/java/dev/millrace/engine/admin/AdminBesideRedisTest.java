@@ -355,6 +355,7 @@ class AdminBesideRedisTest {
     return name.startsWith("bf.")
         || name.matches("client\\|(setinfo|no-touch|capa)")
         || name.equals("cluster|migration")
+        || name.matches("cluster\\|(myshardid|slot-stats)")
         || name.startsWith("millrace")
         || name.matches("hp?expire(at|time)?|hp?ttl|hpersist|h[gs]etex|hgetdel");
   }

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 class StopSignalsTest {
   private final Config config = new Config();
   private final List<Lifecycle.Shutdown> asked = new ArrayList<>();
+  private final List<Integer> failoversAfter = new ArrayList<>();
   private int scriptsEnded;
   private final StopSignals signals =
       new StopSignals(
@@ -32,7 +33,8 @@ class StopSignalsTest {
           },
           Runnable::run,
           () -> scriptsEnded++,
-          ending -> {});
+          ending -> {},
+          () -> failoversAfter.add(asked.size()));
 
   @Test
   void shouldAskForTheEndAsTheModesSay() {
@@ -45,5 +47,13 @@ class StopSignalsTest {
             new Lifecycle.Shutdown(true, true, false),
             new Lifecycle.Shutdown(false, false, true));
     assertThat(scriptsEnded).as("the executor had time").isZero();
+  }
+
+  @Test
+  void shouldFailOverBeforeTheShutdownOnlyWhenConfiguredTo() {
+    signals.end("SIGTERM", Set.of(ShutdownMode.FAILOVER));
+    signals.end("SIGTERM", Set.of(ShutdownMode.DEFAULT));
+    assertThat(failoversAfter).containsExactly(0);
+    assertThat(asked).hasSize(2);
   }
 }

@@ -119,7 +119,7 @@ final class TargetNode {
   }
 
   private static ReplicaOf address(Node node, Config config) {
-    int port = node.address().portFor(config.tls.replication.value());
+    int port = node.address().portFor(config.tls.replication.value(), config.tls.cluster.value());
     return new ReplicaOf(node.address().ip(), port);
   }
 

@@ -80,7 +80,10 @@ final class Candidacy {
   /** Does the next step, if there is reason to and it is time. */
   void advance() {
     Node master = known.self().master();
-    if (master == null || !master.hasSlots() || !(handover.isReady() || mayReplace(master)) || host.isStuck()) {
+    if (master == null
+        || !master.hasSlots()
+        || !(handover.isReady() || mayReplace(master))
+        || host.isStuck()) {
       return;
     }
     long limit = Math.max(LIMIT_MILLIS_LEAST, LIMIT_TIMEOUTS * settings.nodeTimeout());
@@ -104,9 +107,8 @@ final class Candidacy {
   }
 
   private boolean mayReplace(Node master) {
-    return master.hasFailed()
-        && !settings.replicaNoFailover()
-        && isFreshEnough();
+    return !settings.replicaNoFailover()
+        && (known.masterData.isLostByMaster() || (master.hasFailed() && isFreshEnough()));
   }
 
   private boolean isFreshEnough() {
@@ -164,7 +166,7 @@ final class Candidacy {
     stage = Stage.ASKED;
     LOG.info("Starting a failover election for epoch {}", epoch);
     durable.promised();
-    sender.askForVotes(handover.isWanted());
+    sender.askForVotes(handover.isWanted() || known.masterData.isLostByMaster());
   }
 
   private void win() {

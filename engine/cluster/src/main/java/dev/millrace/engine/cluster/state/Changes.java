@@ -94,6 +94,10 @@ public final class Changes {
 
   /** Forgets a node, whatever others say of it in the next minute. */
   public void forget(String id) {
+    if (known.nodes.find(id) == null && known.nodes.isForgotten(id)) {
+      // Gossip was faster than a tool that sends FORGET to every node.
+      return;
+    }
     Node node = known.nodes.require(id, "Unknown node ");
     if (node == known.self()) {
       throw refused("I tried hard but I can't forget myself...");
@@ -136,9 +140,10 @@ public final class Changes {
       throw refused("Master is down or failed, please use CLUSTER FAILOVER FORCE");
     }
     if (how != Failover.TAKEN && host.isStuck()) {
-throw refused("This replica cannot serve all of its master's data: replication is stuck (see INFO replication), or there are keys outside database 0. CLUSTER FAILOVER TAKEOVER promotes it anyway");
-}
-LOG.info("Manual failover user request accepted: {}", how);
+      throw refused(
+          "This replica cannot serve all of its master's data: replication is stuck (see INFO replication), or there are keys outside database 0. CLUSTER FAILOVER TAKEOVER promotes it anyway");
+    }
+    LOG.info("Manual failover user request accepted: {}", how);
     candidacy.forget();
     switch (how) {
       case AGREED -> handover.begin(master);
@@ -159,6 +164,7 @@ LOG.info("Manual failover user request accepted: {}", how);
     }
     if (self.isReplica()) {
       roles.isMaster(self);
+      self.shardId(RandomId.next(world));
       host.promote();
       host.flush();
     }
@@ -173,6 +179,7 @@ LOG.info("Manual failover user request accepted: {}", how);
       }
     }
     if (hard) {
+      self.shardId("");
       known.currentEpoch = 0;
       known.lastVoteEpoch = 0;
       self.configEpoch = 0;

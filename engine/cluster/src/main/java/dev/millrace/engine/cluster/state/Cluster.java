@@ -39,7 +39,7 @@ public final class Cluster {
   public Cluster(World world, Host host, Settings settings) {
     this.world = world;
     known = new Knowledge(world, host);
-    text = new NodesText(known);
+    text = new NodesText(known, settings.busUsesTls());
     durable = new DurableState(world, text::file);
     sender = new Sender(world, host, settings, known, durable, traffic);
     condition = new Condition(world, settings, known, sender);
@@ -98,6 +98,9 @@ public final class Cluster {
 
   /** The dataset is there, from now on the node is one of the cluster's. */
   public void dataLoaded() {
+    if (known.self().isReplica()) {
+      known.masterData.synced();
+    }
     claims.compareWithKeys();
     settle();
   }
@@ -153,6 +156,29 @@ public final class Cluster {
     }
   }
 
+  /**
+   * A packet has arrived while a script is busy. A PING is answered, so that this node is not taken
+   * for dead; what it says is repeated by the next one.
+   *
+   * @return false if the packet must go to {@link #received} after the script
+   */
+  public boolean receivedDuringScript(Link link, Packet packet) {
+    if (link.isClosed() || packet.type() == passedOver) {
+      return true;
+    }
+    switch (packet.type()) {
+      case PING -> sender.answer(link);
+      case PUBLISH, PUBLISH_TO_SHARD -> packetHandler.take(link, packet);
+      // The offset lacks the script's writes, and the replica will have given up by its end.
+      case HANDOVER -> LOG.warn("Ignoring a manual failover request: a script is busy");
+      default -> {
+        return false;
+      }
+    }
+    traffic.received(packet.type());
+    return true;
+  }
+
   /** Passes over packets of a type from now on, or over none; for tests. */
   public void passOver(@Nullable PacketType type) {
     passedOver = type;
@@ -178,6 +204,10 @@ public final class Cluster {
 
   public SlotTable slots() {
     return known.slots;
+  }
+
+  public MasterData masterData() {
+    return known.masterData;
   }
 
   public NodesText text() {

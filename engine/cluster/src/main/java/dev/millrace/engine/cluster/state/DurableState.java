@@ -23,6 +23,7 @@ final class DurableState {
   private final Supplier<String> content;
   private final StateFileWriter writer;
   private List<Runnable> held = new ArrayList<>();
+  private long heldBytes;
   private long lastPromise;
 
   /** Saves what {@code content} gives. */
@@ -56,9 +57,16 @@ final class DurableState {
     }
   }
 
-  /** Whether so much waits for the disk that no more should be sent. */
-  boolean isFarBehind() {
-    return held.size() >= HELD_MAX;
+  /** Sends a packet once all promises so far are on disk; false if too much waits already. */
+  boolean sendWhenKept(Link link, byte[] packet, long bytesMax) {
+    if (!writer.isSaved(lastPromise)) {
+      if (held.size() >= HELD_MAX || heldBytes > bytesMax) {
+        return false;
+      }
+      heldBytes += packet.length;
+    }
+    whenKept(() -> link.send(packet));
+    return true;
   }
 
   /**
@@ -93,6 +101,7 @@ final class DurableState {
     } else if (writer.isSaved(lastPromise)) {
       List<Runnable> due = held;
       held = new ArrayList<>();
+      heldBytes = 0;
       due.forEach(Runnable::run);
     }
   }

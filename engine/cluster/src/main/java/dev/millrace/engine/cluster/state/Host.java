@@ -15,9 +15,9 @@ public interface Host {
   boolean isStuck();
 
   /** Whether this replica is connected to its current master and applies its stream. */
-boolean isLinkUp();
+  boolean isLinkUp();
 
-/** Whether it follows a master. */
+  /** Whether it follows a master. */
   boolean isFollowing();
 
   /** Follows a master from now on. */

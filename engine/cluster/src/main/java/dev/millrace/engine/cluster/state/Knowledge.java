@@ -9,6 +9,7 @@ import dev.millrace.engine.cluster.wire.NodeFlag;
 final class Knowledge {
   final Nodes nodes;
   final SlotTable slots;
+  final MasterData masterData;
 
   /** The greatest epoch that anybody has spoken of. */
   long currentEpoch;
@@ -21,6 +22,7 @@ final class Knowledge {
 
   Knowledge(World world, Host host) {
     nodes = new Nodes(world);
+    masterData = new MasterData(nodes);
     slots = new SlotTable(nodes, host::leftShard);
   }
 

@@ -1,7 +1,9 @@
 package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Address;
+import dev.millrace.engine.cluster.wire.Dialect;
 import dev.millrace.engine.cluster.wire.NodeFlag;
+import dev.millrace.engine.cluster.wire.Profile;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -46,10 +48,16 @@ public final class Node {
 
   long offset;
 
+  Dialect dialect = Dialect.UNKNOWN;
+
   private final List<Node> replicas = new ArrayList<>();
   private String id;
   private Address address = Address.UNKNOWN;
-  private String hostname = "";
+  private Profile profile = Profile.NONE;
+
+  /** Empty while it is the ID of the node itself. A replica has its master's. */
+  private String shardId = "";
+
   private @Nullable Node master;
   private @Nullable Link to;
   private @Nullable Link from;
@@ -84,11 +92,26 @@ public final class Node {
 
   /** Empty when it has announced none. */
   public String hostname() {
-    return hostname;
+    return profile.hostname();
   }
 
-  void hostname(String name) {
-    hostname = name;
+  /** The names and client addresses that it has announced. */
+  public Profile profile() {
+    return profile;
+  }
+
+  void profile(Profile announced) {
+    profile = announced;
+  }
+
+  /** The ID of its shard, which survives failovers. */
+  public String shardId() {
+    Node owner = shard();
+    return owner.shardId.isEmpty() ? owner.id : owner.shardId;
+  }
+
+  void shardId(String announced) {
+    shardId = announced;
   }
 
   /** Whether something is said of it. */
@@ -154,6 +177,7 @@ public final class Node {
   /** Is a replica of that master from now on; null for one that is not known. */
   void follows(@Nullable Node newMaster) {
     if (master != null) {
+      shardId = shardId();
       master.replicas.remove(this);
       if (master.replicas.isEmpty()) {
         master.set(NodeFlag.TAKES_REPLICAS, false);
@@ -232,6 +256,7 @@ public final class Node {
 
   @Override
   public String toString() {
-    return id + " (" + address.ip() + ":" + address.port() + ")";
+    String name = profile.humanName().isEmpty() ? "" : profile.humanName() + ", ";
+    return id + " (" + name + address.ip() + ":" + address.port() + ")";
   }
 }

@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** The nodes that this one knows, itself among them, and those it was told to forget. */
@@ -103,6 +104,23 @@ public final class Nodes {
   /** Somebody wants a node forgotten: for a while it is not taken up again. */
   void forget(Node node) {
     forgotten.put(node.id(), world.now() + FORGOTTEN_MILLIS);
+  }
+
+  /**
+   * Another node has forgotten this ID. A ban is never extended, or it would circulate for ever.
+   */
+  void ban(String id, long seconds) {
+    if (!isForgotten(id) && seconds > 0) {
+      forgotten.put(id, world.now() + Math.min(seconds, FORGOTTEN_MILLIS / 1000) * 1000);
+    }
+  }
+
+  /** The forgotten IDs, with the whole seconds for which they stay banned. */
+  Map<String, Long> forgotten() {
+    Map<String, Long> seconds = new TreeMap<>();
+    forgotten.forEach((id, until) -> seconds.put(id, (until - world.now()) / 1000));
+    seconds.values().removeIf(left -> left <= 0);
+    return seconds;
   }
 
   boolean isForgotten(String id) {

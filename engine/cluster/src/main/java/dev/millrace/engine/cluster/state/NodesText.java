@@ -3,10 +3,12 @@ package dev.millrace.engine.cluster.state;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.cluster.wire.NodeText;
+import dev.millrace.engine.cluster.wire.Profile;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -19,8 +21,8 @@ import java.util.stream.Collectors;
  *   vars currentEpoch n lastVoteEpoch n
  * </pre>
  *
- * <p>From 7.2 on there may be more after the hostname, {@code name=value} each, which is passed
- * over.
+ * <p>In the file, {@code name=value} fields may follow the host name, as in Redis 7.2: the shard ID
+ * and the second client port. Others are ignored.
  */
 public final class NodesText {
   private static final int WORDS_LEAST = 8;
@@ -28,7 +30,10 @@ public final class NodesText {
 
   private final Knowledge known;
 
-  NodesText(Knowledge known) {
+  private final boolean busUsesTls;
+
+  NodesText(Knowledge known, boolean busUsesTls) {
+    this.busUsesTls = busUsesTls;
     this.known = known;
   }
 
@@ -39,7 +44,7 @@ public final class NodesText {
     StringBuilder out = new StringBuilder();
     for (Node node : known.nodes.all()) {
       if (node.isKnown()) {
-        append(out, node, true);
+        append(out, node, busEndpoint(node), fileFields(node));
       }
     }
     return out.append("vars currentEpoch ")
@@ -50,30 +55,43 @@ public final class NodesText {
         .toString();
   }
 
+  /** The lines of all nodes, with the addresses that nodes use. */
+  public String all() {
+    return all(NodesText::busEndpoint);
+  }
+
   /**
    * The lines of all nodes.
    *
-   * @param tls whether they are for somebody who speaks TLS
+   * @param endpoint the {@code ip:port} of a node, as the reader is to see it
    */
-  public String all(boolean tls) {
+  public String all(Function<Node, String> endpoint) {
     StringBuilder out = new StringBuilder();
-    known.nodes.all().forEach(node -> append(out, node, tls));
+    known.nodes.all().forEach(node -> append(out, node, endpoint.apply(node), ""));
     return out.toString();
   }
 
   /** The line of one node, without its end. */
-  public String line(Node node, boolean tls) {
+  public String line(Node node, String endpoint) {
     StringBuilder out = new StringBuilder();
-    append(out, node, tls);
+    append(out, node, endpoint, "");
     return out.substring(0, out.length() - 1);
   }
 
-  private void append(StringBuilder out, Node node, boolean tls) {
-    Address address = node.address();
-    out.append(node.id()).append(' ').append(address.ip()).append(':').append(address.portFor(tls));
-    out.append('@').append(address.busPort());
-    if (!node.hostname().isEmpty()) {
-      out.append(',').append(node.hostname());
+  private static String busEndpoint(Node node) {
+    return node.address().ip() + ":" + node.address().port();
+  }
+
+  private String fileFields(Node node) {
+    int otherPort = node.address().otherPort();
+    String port = otherPort == 0 ? "" : (busUsesTls ? ",tcp-port=" : ",tls-port=") + otherPort;
+    return node.shardId().equals(node.shard().id()) ? port : port + ",shard-id=" + node.shardId();
+  }
+
+  private void append(StringBuilder out, Node node, String endpoint, String fields) {
+    out.append(node.id()).append(' ').append(endpoint).append('@').append(node.address().busPort());
+    if (!node.hostname().isEmpty() || !fields.isEmpty()) {
+      out.append(',').append(node.hostname()).append(fields);
     }
     Node master = node.master();
     out.append(' ').append(words(node)).append(' ').append(master == null ? "-" : master.id());
@@ -181,7 +199,10 @@ public final class NodesText {
     Node node = node(words.get(0), world);
     String[] place = words.get(1).split(",", -1);
     node.address(address(place[0]));
-    node.hostname(place.length > 1 && !place[1].contains("=") ? place[1] : "");
+    node.profile(Profile.of(place.length > 1 && !place[1].contains("=") ? place[1] : "", ""));
+    for (String field : place) {
+      readField(node, field);
+    }
     for (String word : words.get(2).split(",", -1)) {
       node.flags.addAll(flag(word));
     }
@@ -203,6 +224,24 @@ public final class NodesText {
           known.slots.give(slot, node);
         }
       }
+    }
+  }
+
+  private void readField(Node node, String field) {
+    String value = field.substring(field.indexOf('=') + 1);
+    if (field.startsWith("shard-id=") && NodeText.isId(value)) {
+      node.shardId(value);
+    } else if (field.startsWith("tls-port=") || field.startsWith("tcp-port=")) {
+      // The port before the fields is of the other kind.
+      Address read = node.address();
+      int port = Integer.parseInt(value);
+      boolean isLikeBus = field.startsWith("tls") == busUsesTls && port != 0;
+      node.address(
+          new Address(
+              read.ip(),
+              isLikeBus ? port : read.port(),
+              isLikeBus ? read.port() : port,
+              read.busPort()));
     }
   }
 

@@ -2,6 +2,8 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
+import dev.millrace.engine.cluster.wire.Dialect;
+import dev.millrace.engine.cluster.wire.Extensions;
 import dev.millrace.engine.cluster.wire.Gossip;
 import dev.millrace.engine.cluster.wire.Header;
 import dev.millrace.engine.cluster.wire.NodeFlag;
@@ -145,6 +147,9 @@ final class PacketHandler {
 
   private void takeNodes(
       Link link, @Nullable Node from, PacketType type, Header header, Body.Nodes nodes) {
+    if (from != null) {
+      from.dialect = nodes.extensions().dialect();
+    }
     if (type != PacketType.PONG) {
       findOwnAddress(link, type);
       if (from == null && type == PacketType.MEET) {
@@ -172,7 +177,35 @@ final class PacketHandler {
       takeRole(from, header);
       takeSlots(from, header);
       nodes.known().forEach(one -> takeGossip(from, one));
-      from.hostname(nodes.hostname());
+      takeExtensions(from, nodes.extensions());
+    }
+  }
+
+  private void takeExtensions(Node from, Extensions extensions) {
+    String shardId = extensions.shardId();
+    if (from.isMaster() && !shardId.isEmpty() && !shardId.equals(from.shardId())) {
+      from.shardId(shardId);
+      durable.changed();
+    }
+    // After a restart, a later version sends no extensions until it has heard from this node.
+    boolean isWithheld = shardId.isEmpty() && extensions.dialect() != Dialect.REDIS_7_0;
+    if (!isWithheld && !from.profile().equals(extensions.profile())) {
+      from.profile(extensions.profile());
+      durable.changed();
+    }
+    extensions.forgotten().forEach(this::takeForgotten);
+  }
+
+  private void takeForgotten(String id, long seconds) {
+    Node gone = known.nodes.find(id);
+    if (gone == known.self() || (gone != null && gone == known.self().master())) {
+      return;
+    }
+    known.nodes.ban(id, seconds);
+    if (gone != null && known.nodes.isForgotten(id)) {
+      LOG.info("Forgetting node {}, as another node has", gone);
+      known.forget(gone);
+      durable.changed();
     }
   }
 

@@ -71,9 +71,10 @@ final class Roles {
       known.slots.endMoves();
     }
     if (self.shard() != master) {
-self.shard().slots.stream().forEach(host::leftShard);
-}
-self.follows(master);
+      self.shard().slots.stream().forEach(host::leftShard);
+    }
+    known.masterData.reset();
+    self.follows(master);
     host.follow(master.address());
     handover.end();
     durable.promised();
@@ -87,6 +88,9 @@ self.follows(master);
     Node master = known.self().master();
     if (master == null) {
       return;
+    }
+    if (host.isLinkUp()) {
+      known.masterData.synced();
     }
     Node above = master.master();
     if (above != null && above.isMaster()) {

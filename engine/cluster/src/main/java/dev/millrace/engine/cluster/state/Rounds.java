@@ -52,10 +52,10 @@ final class Rounds {
     boolean refuses = settings.replicaNoFailover();
     if (!own.equals(self.address())
         || refuses != self.is(NodeFlag.NO_FAILOVER)
-        || !self.hostname().equals(settings.announceHostname())) {
+        || !self.profile().equals(settings.profile())) {
       self.address(own);
       self.set(NodeFlag.NO_FAILOVER, refuses);
-      self.hostname(settings.announceHostname());
+      self.profile(settings.profile());
       durable.changed();
     }
   }

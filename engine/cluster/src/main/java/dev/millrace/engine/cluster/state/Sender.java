@@ -1,15 +1,21 @@
 package dev.millrace.engine.cluster.state;
 
+import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
+import dev.millrace.engine.cluster.wire.Dialect;
+import dev.millrace.engine.cluster.wire.Extensions;
 import dev.millrace.engine.cluster.wire.Header;
 import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.cluster.wire.PacketCodec;
 import dev.millrace.engine.cluster.wire.PacketType;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Tells other nodes what this one is and knows. */
 final class Sender {
+  private static final Logger LOG = LoggerFactory.getLogger(Sender.class);
   private static final Body NOTHING = new Body.Nothing();
 
   private final World world;
@@ -65,7 +71,17 @@ final class Sender {
   }
 
   private void tellOfNodes(Link link, PacketType type) {
-    send(link, type, new Body.Nodes(gossip.some(), settings.announceHostname()), false);
+    Node peer = link.node();
+    Dialect dialect = peer == null ? Dialect.UNKNOWN : peer.dialect;
+    Address address = settings.announced();
+    if (dialect == Dialect.REDIS_7_0 && !settings.busUsesTls()) {
+      // Such a peer takes any second port for the plain one.
+      address = new Address(address.ip(), address.port(), 0, address.busPort());
+    }
+    Extensions extensions =
+        new Extensions(true, settings.profile(), known.self().shardId(), known.nodes.forgotten());
+    Body body = new Body.Nodes(gossip.some(), extensions.limitedTo(dialect));
+    send(link, type, encode(type, body, false, address));
   }
 
   /** Tells everybody at once what this node is now. */
@@ -152,13 +168,24 @@ final class Sender {
   }
 
   private void send(Link link, PacketType type, byte[] packet) {
-    if (!durable.isFarBehind()) {
+    // L7: checked for each packet, because publishers can fill the heap between two ticks.
+    if (link.unsentBytes() > settings.queuedBytesMax()) {
+      LOG.warn(
+          "Freeing the cluster bus link to {}: {} bytes are unsent, so its queued messages are dropped",
+          link.node(),
+          link.unsentBytes());
+      traffic.linkOverLimit();
+      link.close();
+    } else if (durable.sendWhenKept(link, packet, settings.queuedBytesMax())) {
       traffic.sent(type);
-      durable.whenKept(() -> link.send(packet));
     }
   }
 
   private byte[] encode(PacketType type, Body body, boolean forced) {
+    return encode(type, body, forced, settings.announced());
+  }
+
+  private byte[] encode(PacketType type, Body body, boolean forced, Address address) {
     Node self = known.self();
     Node owner = self.shard();
     Node master = self.master();
@@ -167,7 +194,7 @@ final class Sender {
             self.id(),
             master == null ? "" : master.id(),
             self.flags,
-            settings.announced(),
+            address,
             known.currentEpoch,
             owner.configEpoch,
             host.offset(),

@@ -1,6 +1,7 @@
 package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Address;
+import dev.millrace.engine.cluster.wire.Profile;
 
 /** The directives that a node goes by, as they are now; each is named as its directive. */
 public interface Settings {
@@ -28,6 +29,12 @@ public interface Settings {
   /** Where others are to reach this node; without an IP where they see it. */
   Address announced();
 
-  /** Empty for none. */
-  String announceHostname();
+  /** The names and client addresses that this node announces. */
+  Profile profile();
+
+  /** {@code tls-cluster}. */
+  boolean busUsesTls();
+
+  /** How many bytes may wait for one node whatever {@link #linkSendbufLimit} says. */
+  long queuedBytesMax();
 }

@@ -63,7 +63,8 @@ final class Votes {
       return "its master is up";
     }
     // The pause keeps siblings from outbidding each other; a manual failover has one candidate.
-if (!request.forced() && world.now() - master.votedMillis < APART_TIMEOUTS * settings.nodeTimeout()) {
+    if (!request.forced()
+        && world.now() - master.votedMillis < APART_TIMEOUTS * settings.nodeTimeout()) {
       return "voted for a replica of the same master too recently";
     }
     return newerOwner(request);

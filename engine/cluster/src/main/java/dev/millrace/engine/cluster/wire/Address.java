@@ -5,10 +5,11 @@ package dev.millrace.engine.cluster.wire;
  *
  * @param ip empty when it is not known, or is where the packet came from
  * @param port for clients; that for TLS where the bus speaks TLS
- * @param plainPort for clients without TLS where {@code port} is that for TLS; else 0
+ * @param otherPort for clients of the other kind: plain beside a TLS bus, TLS beside a plain bus; 0
+ *     if there is none
  * @param busPort for other nodes
  */
-public record Address(String ip, int port, int plainPort, int busPort) {
+public record Address(String ip, int port, int otherPort, int busPort) {
   /** The port for other nodes is so much above the one for clients where nobody says otherwise. */
   public static final int BUS_PORT_ABOVE = 10_000;
 
@@ -20,11 +21,11 @@ public record Address(String ip, int port, int plainPort, int busPort) {
 
   /** The same ports elsewhere. */
   public Address at(String otherIp) {
-    return new Address(otherIp, port, plainPort, busPort);
+    return new Address(otherIp, port, otherPort, busPort);
   }
 
   /** The port for a client that speaks TLS or does not. */
-  public int portFor(boolean tls) {
-    return tls || plainPort == 0 ? port : plainPort;
+  public int portFor(boolean tls, boolean busUsesTls) {
+    return tls == busUsesTls || otherPort == 0 ? port : otherPort;
   }
 }

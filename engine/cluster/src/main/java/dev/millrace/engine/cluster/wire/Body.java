@@ -8,12 +8,13 @@ public sealed interface Body {
   /** Nothing. */
   record Nothing() implements Body {}
 
-  /**
-   * Some nodes that the sender knows.
-   *
-   * @param hostname the sender's own; empty when it has none
-   */
-  record Nodes(List<Gossip> known, String hostname) implements Body {}
+  /** Some nodes that the sender knows, and more about itself. */
+  record Nodes(List<Gossip> known, Extensions extensions) implements Body {
+    /** As Redis 7.0 sends it; the host name may be empty. */
+    public Nodes(List<Gossip> known, String hostname) {
+      this(known, Extensions.ofHostname(hostname));
+    }
+  }
 
   /** A node has failed. */
   record Failure(String node) implements Body {}

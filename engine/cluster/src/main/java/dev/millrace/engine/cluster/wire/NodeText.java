@@ -10,6 +10,8 @@ public final class NodeText {
   /** Length of a node's ID. */
   public static final int ID_LENGTH = 40;
 
+  private static final int HOST_LENGTH_MAX = 45;
+
   private NodeText() {}
 
   /** Whether it is a node's ID: forty digits and small letters. */
@@ -18,9 +20,10 @@ public final class NodeText {
         && consistsOf(text, c -> (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z'));
   }
 
-  /** Whether it can be an IP address. */
-  static boolean isIp(String text) {
-    return consistsOf(text, c -> Character.digit(c, 16) >= 0 || c == '.' || c == ':' || c == '%');
+  /** Whether it can be an IP address or a host name, and fits the address field of a packet. */
+  public static boolean isHost(String text) {
+    return text.length() <= HOST_LENGTH_MAX
+        && consistsOf(text, c -> Character.isLetterOrDigit(c) || ".:%-_".indexOf(c) >= 0);
   }
 
   /** Whether it can be a host's name. */

@@ -18,16 +18,15 @@ import org.jspecify.annotations.Nullable;
  *    16 long current epoch   24 long config epoch   32 long offset of the stream
  *    40 sender's ID [40]     80 slots [2048]: slot s is bit s & 7 of byte s >> 3
  *  2128 master's ID [40]   2168 IP [46]        2214 short extensions   2216 unused [30]
- *  2246 short plain port   2248 short bus port 2250 short flags        2252 byte 0 ok, 1 fail
+ *  2246 short other port   2248 short bus port 2250 short flags        2252 byte 0 ok, 1 fail
  *  2253 marks [3]: 1 writes are paused, 2 vote though the master is up, 4 extensions follow
  *  2256 the body
  *
  *  PING, PONG, MEET:   so many nodes, then extensions
  *    a node:           0 ID [40]   40 int ping sent   44 int pong received (seconds)   48 IP [46]
- *                     94 short port   96 short bus port   98 short flags   100 short plain port
+ *                     94 short port   96 short bus port   98 short flags   100 short other port
  *                    102 unused [2]
- *    an extension:     0 int bytes of all of it, a multiple of 8   4 short type, 0 a host's name
- *                      6 unused [2]   8 data
+ *    an extension:     see {@link ExtensionCodec}
  *  FAIL:               the node's ID [40]
  *  PUBLISH:            int bytes of the channel   int bytes of the message   channel   message
  *  UPDATE:             long config epoch   the node's ID [40]   slots [2048]
@@ -45,8 +44,6 @@ public final class PacketCodec {
   private static final int SLOT_BYTES = 2048;
   private static final int IP_BYTES = 46;
   private static final int GOSSIP_BYTES = 104;
-  private static final int EXTENSION_HEAD_BYTES = 8;
-  private static final int HOSTNAME = 0;
 
   private static final int PAUSED = 1;
   private static final int FORCED = 2;
@@ -59,7 +56,7 @@ public final class PacketCodec {
   private static final int SENDER_AT = 40;
   private static final int MASTER_AT = 2128;
   private static final int EXTENSIONS_AT = 2214;
-  private static final int PLAIN_PORT_AT = 2246;
+  private static final int OTHER_PORT_AT = 2246;
   private static final int MARKS_AT = 2253;
 
   private PacketCodec() {}
@@ -78,8 +75,14 @@ public final class PacketCodec {
   /** The packet's bytes. */
   public static byte[] encode(Packet packet) {
     Body body = packet.body();
-    ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + bytes(body));
-    putHeader(out, packet);
+    List<byte[]> extensions =
+        body instanceof Body.Nodes nodes ? ExtensionCodec.encode(nodes.extensions()) : List.of();
+    int extensionBytes = 0;
+    for (byte[] extension : extensions) {
+      extensionBytes += extension.length;
+    }
+    ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + bytes(body) + extensionBytes);
+    putHeader(out, packet, extensions.size());
     switch (body) {
       case Body.Nothing _ -> {}
       case Body.Nodes nodes -> putNodes(out, nodes);
@@ -95,6 +98,7 @@ public final class PacketCodec {
         putSlots(out, claim.slots());
       }
     }
+    extensions.forEach(out::put);
     assert !out.hasRemaining() : "a packet of another length";
     return out.array();
   }
@@ -102,7 +106,7 @@ public final class PacketCodec {
   private static int bytes(Body body) {
     return switch (body) {
       case Body.Nothing _ -> 0;
-      case Body.Nodes nodes -> nodes.known().size() * GOSSIP_BYTES + extensionBytes(nodes);
+      case Body.Nodes nodes -> nodes.known().size() * GOSSIP_BYTES;
       case Body.Failure _ -> NodeText.ID_LENGTH;
       case Body.Message message ->
           Math.addExact(2 * Integer.BYTES + message.channel().length, message.text().length);
@@ -110,16 +114,10 @@ public final class PacketCodec {
     };
   }
 
-  private static int extensionBytes(Body.Nodes nodes) {
-    int length = nodes.hostname().length();
-    // A zero ends the name, and more of them fill the last eight bytes.
-    return length == 0 ? 0 : EXTENSION_HEAD_BYTES + (length / 8 + 1) * 8;
-  }
-
-  private static void putHeader(ByteBuffer out, Packet packet) {
+  private static void putHeader(ByteBuffer out, Packet packet, int extensions) {
     Header header = packet.header();
     Body.Nodes nodes = packet.body() instanceof Body.Nodes some ? some : null;
-    boolean extended = nodes != null && !nodes.hostname().isEmpty();
+    boolean extended = nodes != null && nodes.extensions().supported();
     out.putInt(SIGNATURE).putInt(out.capacity());
     out.putShort((short) VERSION).putShort((short) header.address().port());
     out.putShort((short) packet.type().number());
@@ -129,8 +127,8 @@ public final class PacketCodec {
     putSlots(out, header.slots());
     putText(out, header.master(), NodeText.ID_LENGTH);
     putText(out, header.address().ip(), IP_BYTES);
-    out.putShort((short) (extended ? 1 : 0)).position(PLAIN_PORT_AT);
-    out.putShort((short) header.address().plainPort());
+    out.putShort((short) extensions).position(OTHER_PORT_AT);
+    out.putShort((short) header.address().otherPort());
     out.putShort((short) header.address().busPort());
     out.putShort((short) NodeFlag.bits(header.flags()));
     out.put((byte) (header.ok() ? 0 : 1));
@@ -146,12 +144,7 @@ public final class PacketCodec {
       putText(out, known.address().ip(), IP_BYTES);
       out.putShort((short) known.address().port()).putShort((short) known.address().busPort());
       out.putShort((short) NodeFlag.bits(known.flags()));
-      out.putShort((short) known.address().plainPort()).putShort((short) 0);
-    }
-    int extension = extensionBytes(nodes);
-    if (extension > 0) {
-      out.putInt(extension).putShort((short) HOSTNAME).putShort((short) 0);
-      putText(out, nodes.hostname(), extension - EXTENSION_HEAD_BYTES);
+      out.putShort((short) known.address().otherPort()).putShort((short) 0);
     }
   }
 
@@ -196,8 +189,8 @@ public final class PacketCodec {
     assert in.position() == MASTER_AT;
     String master = text(in, NodeText.ID_LENGTH);
     String ip = ip(in);
-    in.position(PLAIN_PORT_AT);
-    int plainPort = in.getShort() & 0xffff;
+    in.position(OTHER_PORT_AT);
+    int otherPort = in.getShort() & 0xffff;
     int busPort = in.getShort() & 0xffff;
     int flags = in.getShort();
     boolean ok = in.get() == 0;
@@ -206,7 +199,7 @@ public final class PacketCodec {
         sender,
         master,
         NodeFlag.of(flags),
-        new Address(ip, port, plainPort, busPort),
+        new Address(ip, port, otherPort, busPort),
         currentEpoch,
         configEpoch,
         offset,
@@ -266,25 +259,10 @@ public final class PacketCodec {
         known.add(one);
       }
     }
-    String hostname = "";
     boolean extended = (in.get(MARKS_AT) & EXTENDED) != 0;
-    int extensions = extended ? in.getShort(EXTENSIONS_AT) & 0xffff : 0;
-    for (int i = 0; i < extensions; i++) {
-      if (in.remaining() < EXTENSION_HEAD_BYTES) {
-        return null;
-      }
-      int bytes = in.getInt(in.position());
-      if (bytes < EXTENSION_HEAD_BYTES || bytes % 8 != 0 || bytes > in.remaining()) {
-        return null;
-      }
-      int type = in.getShort(in.position() + Integer.BYTES);
-      in.position(in.position() + EXTENSION_HEAD_BYTES);
-      String data = text(in, bytes - EXTENSION_HEAD_BYTES);
-      if (type == HOSTNAME && NodeText.isHostname(data)) {
-        hostname = data;
-      }
-    }
-    return new Body.Nodes(known, hostname);
+    int extensionCount = extended ? in.getShort(EXTENSIONS_AT) & 0xffff : 0;
+    Extensions extensions = ExtensionCodec.decode(in, extended, extensionCount);
+    return extensions == null ? null : new Body.Nodes(known, extensions);
   }
 
   private static Gossip gossip(ByteBuffer in) {
@@ -295,13 +273,13 @@ public final class PacketCodec {
     int port = in.getShort() & 0xffff;
     int busPort = in.getShort() & 0xffff;
     int flags = in.getShort();
-    int plainPort = in.getShort() & 0xffff;
+    int otherPort = in.getShort() & 0xffff;
     in.getShort();
     return new Gossip(
         node,
         pingSent,
         pongReceived,
-        new Address(ip, port, plainPort, busPort),
+        new Address(ip, port, otherPort, busPort),
         NodeFlag.of(flags));
   }
 
@@ -313,7 +291,7 @@ public final class PacketCodec {
 
   private static String ip(ByteBuffer in) {
     String ip = text(in, IP_BYTES);
-    return NodeText.isIp(ip) ? ip : "";
+    return NodeText.isHost(ip) ? ip : "";
   }
 
   private static String text(ByteBuffer in, int bytes) {

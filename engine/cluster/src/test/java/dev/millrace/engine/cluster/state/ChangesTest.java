@@ -184,4 +184,13 @@ class ChangesTest {
     assertThat(member.self.id()).isNotEqualTo(Member.id("a"));
     assertThat(member.known.currentEpoch).isZero();
   }
+
+  @Test
+  void shouldAcceptForgettingANodeThatGossipHasRemovedAlready() {
+    member.known.nodes.ban(NOBODY, 2);
+    changes.forget(NOBODY);
+    assertThat(member.known.nodes.forgotten()).containsEntry(NOBODY, 2L);
+    member.world.pass(2_001);
+    refuses("Unknown node " + NOBODY, () -> changes.forget(NOBODY));
+  }
 }

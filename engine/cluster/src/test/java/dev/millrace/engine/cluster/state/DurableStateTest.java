@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.cluster.wire.Body;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -76,5 +77,15 @@ class DurableStateTest {
     durable.save(failure -> done.add("failure " + failure));
     world.endWrite(null);
     assertThat(done).containsExactly("failure No space left", "failure null");
+  }
+
+  @Test
+  void l7_shouldCloseALinkThatDoesNotDrain() {
+    Member publisher = new Member("a");
+    Node hung = publisher.master("b", 1, 1);
+    publisher.world.wires.getLast().unsentBytes = publisher.queuedBytesMax() + 1;
+    publisher.sender.publish(new Body.Message(new byte[1], new byte[1]), false);
+    assertThat(publisher.sentTo(hung)).isEmpty();
+    assertThat(hung.to()).isNull();
   }
 }

@@ -11,8 +11,8 @@ final class FakeHost extends QuietHost {
   long silenceMillis;
   boolean holdsWrites;
   boolean stuck;
-boolean linkUp = true;
-final BitSet left = new BitSet();
+  boolean linkUp = true;
+  final BitSet left = new BitSet();
 
   /** Whom it follows; empty for a master. */
   String follows = "";
@@ -33,11 +33,11 @@ final BitSet left = new BitSet();
   }
 
   @Override
-public boolean isLinkUp() {
-return linkUp;
-}
+  public boolean isLinkUp() {
+    return linkUp;
+  }
 
-@Override
+  @Override
   public boolean isFollowing() {
     return !follows.isEmpty();
   }
@@ -72,8 +72,8 @@ return linkUp;
     holdsWrites = held;
   }
 
-@Override
-public void leftShard(int slot) {
-left.set(slot);
-}
+  @Override
+  public void leftShard(int slot) {
+    left.set(slot);
+  }
 }

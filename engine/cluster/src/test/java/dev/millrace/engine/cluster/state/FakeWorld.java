@@ -24,6 +24,7 @@ final class FakeWorld extends StillWorld {
   /** A connection that stands, and keeps what is sent over it. */
   static final class Wire implements Connection {
     final List<Packet> sent = new ArrayList<>();
+    long unsentBytes;
 
     @Override
     public void send(byte[] packet) {
@@ -35,7 +36,7 @@ final class FakeWorld extends StillWorld {
 
     @Override
     public long unsentBytes() {
-      return 0;
+      return unsentBytes;
     }
 
     @Override

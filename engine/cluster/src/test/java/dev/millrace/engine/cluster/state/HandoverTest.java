@@ -1,7 +1,7 @@
 package dev.millrace.engine.cluster.state;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.cluster.wire.PacketType;
 import java.util.Objects;
@@ -115,21 +115,23 @@ class HandoverTest {
     assertThat(handover.isReady()).isTrue();
   }
 
-@Test
-void shouldBeReadyAlthoughTheShardHasBeenIdle() {
-member.host.silenceMillis = 9_000;
-beginAsReplica();
-answers(0);
-assertThat(handover.isReady()).isTrue();
-}
+  @Test
+  void shouldBeReadyAlthoughTheShardHasBeenIdle() {
+    member.host.silenceMillis = 9_000;
+    beginAsReplica();
+    answers(0);
+    assertThat(handover.isReady()).isTrue();
+  }
 
-@Test
-void shouldRefuseAManualFailoverOfAStuckReplicaUnlessItIsATakeover() {
-member.roles.follow(member.master("b", 1, 1));
-member.host.stuck = true;
-assertThatThrownBy(() -> member.changes.failover(Changes.Failover.AGREED)).hasMessageContaining("stuck");
-assertThatThrownBy(() -> member.changes.failover(Changes.Failover.FORCED)).hasMessageContaining("stuck");
-member.changes.failover(Changes.Failover.TAKEN);
-assertThat(member.self.isMaster()).isTrue();
-}
+  @Test
+  void shouldRefuseAManualFailoverOfAStuckReplicaUnlessItIsATakeover() {
+    member.roles.follow(member.master("b", 1, 1));
+    member.host.stuck = true;
+    assertThatThrownBy(() -> member.changes.failover(Changes.Failover.AGREED))
+        .hasMessageContaining("stuck");
+    assertThatThrownBy(() -> member.changes.failover(Changes.Failover.FORCED))
+        .hasMessageContaining("stuck");
+    member.changes.failover(Changes.Failover.TAKEN);
+    assertThat(member.self.isMaster()).isTrue();
+  }
 }

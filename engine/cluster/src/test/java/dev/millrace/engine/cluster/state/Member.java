@@ -9,6 +9,7 @@ import dev.millrace.engine.cluster.wire.Header;
 import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.cluster.wire.PacketType;
+import dev.millrace.engine.cluster.wire.Profile;
 import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -27,7 +28,7 @@ final class Member implements Settings {
   final FakeWorld world = new FakeWorld();
   final FakeHost host = new FakeHost();
   final Knowledge known = new Knowledge(world, host);
-  final DurableState durable = new DurableState(world, new NodesText(known)::file);
+  final DurableState durable = new DurableState(world, new NodesText(known, false)::file);
   final Sender sender = new Sender(world, host, this, known, durable, new Traffic());
   final Failures failures = new Failures(world, this, known, sender, durable);
   final Condition condition = new Condition(world, this, known, sender);
@@ -192,7 +193,17 @@ final class Member implements Settings {
   }
 
   @Override
-  public String announceHostname() {
-    return "";
+  public Profile profile() {
+    return Profile.NONE;
+  }
+
+  @Override
+  public boolean busUsesTls() {
+    return false;
+  }
+
+  @Override
+  public long queuedBytesMax() {
+    return 1 << 20;
   }
 }

@@ -35,7 +35,7 @@ class NodesTextTest {
 
   private static Knowledge read(String file) throws NodesFileException {
     Knowledge known = new Knowledge(new StillWorld(), new QuietHost());
-    new NodesText(known).read(file, new StillWorld());
+    new NodesText(known, false).read(file, new StillWorld());
     return known;
   }
 
@@ -61,8 +61,8 @@ class NodesTextTest {
 
   @Test
   void shouldReadWhatItHasWritten() throws NodesFileException {
-    String written = new NodesText(read(FILE)).file();
-    assertThat(new NodesText(read(written)).file()).isEqualTo(written);
+    String written = new NodesText(read(FILE), false).file();
+    assertThat(new NodesText(read(written), false).file()).isEqualTo(written);
     assertThat(written)
         .contains(
             REPLICA
@@ -79,7 +79,8 @@ class NodesTextTest {
   void shouldReadAFileAsPeopleSaveIt() throws NodesFileException {
     String saved =
         "\uFEFF" + FILE.replace("\n", "\r\n").replace(" connected", "\tconnected") + "\n";
-    assertThat(new NodesText(read(saved)).file()).isEqualTo(new NodesText(read(FILE)).file());
+    assertThat(new NodesText(read(saved), false).file())
+        .isEqualTo(new NodesText(read(FILE), false).file());
   }
 
   @Test
@@ -114,6 +115,18 @@ class NodesTextTest {
     known.nodes.self(node);
     known.nodes.add(node);
     IntStream.of(0, 1, 2, 7, 16382, 16383).forEach(slot -> known.slots.give(slot, node));
-    assertThat(new NodesText(known).line(node, true)).endsWith(" connected 0-2 7 16382-16383");
+    assertThat(new NodesText(known, false).line(node, ":0"))
+        .endsWith(" connected 0-2 7 16382-16383");
+  }
+
+  @Test
+  void shouldKeepShardIdsAndBothPortsOfAFileOfRedis72() throws NodesFileException {
+    String later =
+        FILE.replace("@17004 ", "@17004,,tls-port=8004,shard-id=" + "5".repeat(40) + " ");
+    Knowledge known = read(new NodesText(read(later), false).file());
+    assertThat(Objects.requireNonNull(known.nodes.find(OTHER)).shardId()).isEqualTo("5".repeat(40));
+    Address address = Objects.requireNonNull(known.nodes.find(MASTER)).address();
+    assertThat(address.portFor(false, false)).isEqualTo(7004);
+    assertThat(address.portFor(true, false)).isEqualTo(8004);
   }
 }

@@ -23,11 +23,11 @@ class QuietHost implements Host {
   }
 
   @Override
-public boolean isLinkUp() {
-return true;
-}
+  public boolean isLinkUp() {
+    return true;
+  }
 
-@Override
+  @Override
   public boolean isFollowing() {
     return following;
   }

@@ -71,16 +71,45 @@ class RolesTest {
     assertThat(member.host.follows).isEqualTo("10.0.0.200");
   }
 
-@Test
-void shouldEndShardSubscriptionsWhenAReplicaChangesItsShard() {
-Member replica = new Member("a");
-Node first = replica.master("b", 1, 1, 2);
-Node second = replica.master("c", 2, 3);
-replica.roles.follow(first);
-replica.host.left.clear();
-replica.roles.follow(first);
-assertThat(replica.host.left.stream()).isEmpty();
-replica.roles.follow(second);
-assertThat(replica.host.left.stream()).containsExactly(1, 2);
-}
+  @Test
+  void shouldEndShardSubscriptionsWhenAReplicaChangesItsShard() {
+    Member replica = new Member("a");
+    Node first = replica.master("b", 1, 1, 2);
+    Node second = replica.master("c", 2, 3);
+    replica.roles.follow(first);
+    replica.host.left.clear();
+    replica.roles.follow(first);
+    assertThat(replica.host.left.stream()).isEmpty();
+    replica.roles.follow(second);
+    assertThat(replica.host.left.stream()).containsExactly(1, 2);
+  }
+
+  @Test
+  void shouldKeepTheShardIdAcrossAFailover() {
+    Member replica = new Member("a");
+    Node master = replica.master("b", 1, 1);
+    replica.roles.follow(master);
+    replica.roles.replaceMaster();
+    assertThat(replica.self.shardId()).isEqualTo(master.shardId());
+  }
+
+  @Test
+  void shouldAskForVotesAgainstAMasterThatHasLostItsDataUntilToldToFollowIt() {
+    Member replica = new Member("a");
+    Node master = replica.master("b", 1, 1);
+    replica.roles.follow(master);
+    assertThat(replica.known.masterData.checked(master.id(), true))
+        .as("before the first sync")
+        .isFalse();
+    replica.roles.lookAtMaster();
+    assertThat(replica.known.masterData.checked(master.id(), true)).isTrue();
+    assertThat(replica.known.masterData.checked(master.id(), false)).isTrue();
+    replica.candidacy.advance();
+    replica.world.pass(1_000);
+    replica.candidacy.advance();
+    replica.durable.run();
+    assertThat(replica.lastTo(master).header().forced()).isTrue();
+    replica.changes.replicate(master.id());
+    assertThat(replica.known.masterData.checked(master.id(), false)).isFalse();
+  }
 }

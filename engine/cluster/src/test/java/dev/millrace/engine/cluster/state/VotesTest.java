@@ -103,10 +103,10 @@ class VotesTest {
     assertThat(voter.sentTo(replica)).isEmpty();
   }
 
-@Test
-void shouldVoteForManualFailoversInQuickSuccession() {
-asks(replica, 4, true);
-asks(replica, 5, true);
-assertThat(voter.sentTo(replica)).containsExactly(PacketType.VOTE, PacketType.VOTE);
-}
+  @Test
+  void shouldVoteForManualFailoversInQuickSuccession() {
+    asks(replica, 4, true);
+    asks(replica, 5, true);
+    assertThat(voter.sentTo(replica)).containsExactly(PacketType.VOTE, PacketType.VOTE);
+  }
 }

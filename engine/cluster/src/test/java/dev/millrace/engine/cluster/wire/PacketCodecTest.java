@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -77,7 +78,9 @@ class PacketCodecTest {
     assertThat(packet("forced-vote-request").header().forced()).isTrue();
     assertThat(packet("pong-with-a-hostname").body())
         .isInstanceOfSatisfying(
-            Body.Nodes.class, nodes -> assertThat(nodes.hostname()).isEqualTo("node2.example.com"));
+            Body.Nodes.class,
+            nodes ->
+                assertThat(nodes.extensions().profile().hostname()).isEqualTo("node2.example.com"));
   }
 
   @Test
@@ -133,7 +136,8 @@ class PacketCodecTest {
         new Packet(PacketType.PING, header, new Body.Nodes(List.of(bad), "host name\n"));
     Packet read = Objects.requireNonNull(PacketCodec.decode(PacketCodec.encode(packet)));
     assertThat(read.header().address().ip()).isEmpty();
-    assertThat(read.body()).isEqualTo(new Body.Nodes(List.of(), ""));
+    assertThat(read.body())
+        .isEqualTo(new Body.Nodes(List.of(), new Extensions(true, Profile.NONE, "", Map.of())));
   }
 
   /** Whatever comes is read or passed over, and never more is made of it than it is long. */

@@ -1,6 +1,7 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -35,10 +36,18 @@ final class Answers {
   private final Names names;
   private final Roster roster;
   private final Scripts scripts;
+  private final StateFileWriter stateFile;
   private final Description description;
   private final Map<String, Subcommand> subcommands = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
-  Answers(Clock clock, Self self, Names names, Roster roster, Scripts scripts) {
+  Answers(
+      Clock clock,
+      Self self,
+      Names names,
+      Roster roster,
+      Scripts scripts,
+      StateFileWriter stateFile) {
+    this.stateFile = stateFile;
     this.clock = clock;
     this.self = self;
     this.names = names;
@@ -54,6 +63,9 @@ final class Answers {
     add("masters", 1, words -> describe(roster.masters().stream()));
     add("pending-scripts", 1, words -> pendingScripts());
     add("master", 2, words -> description.of(master(words)));
+    add("primaries", 1, words -> describe(roster.masters().stream()));
+    add("primary", 2, words -> description.of(master(words)));
+    add("get-primary-addr-by-name", 2, words -> address(words.getFirst()));
     add("replicas", 2, words -> replicas(master(words)));
     add("slaves", 2, words -> replicas(master(words)));
     add("sentinels", 2, words -> describe(master(words).peers.stream()));
@@ -145,7 +157,11 @@ final class Answers {
     return new Reply.Items(List.of(all));
   }
 
-  private static Reply quorum(Master master) {
+  private Reply quorum(Master master) {
+    if (stateFile.isFailing()) {
+      return failure(
+          "-NOQUORUM This Sentinel cannot save its config file, so it cannot vote. Check server logs.");
+    }
     int voters = master.peers.size() + 1;
     long usable = 1 + master.peers.stream().filter(peer -> !peer.isDown).count();
     boolean hasQuorum = usable >= master.settings.quorum;

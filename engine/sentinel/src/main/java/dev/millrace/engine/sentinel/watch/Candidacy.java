@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.sentinel.watch.Failover.Cause;
 import dev.millrace.engine.sentinel.watch.Failover.State;
 import dev.millrace.engine.sentinel.watch.World.Level;
 import dev.millrace.engine.statefile.StateFileWriter;
@@ -37,7 +38,7 @@ final class Candidacy {
     }
     long pause = master.settings.failoverTimeout * 2;
     if (clock.since(master.failoverAt) >= pause) {
-      begin(master, false);
+      begin(master, Cause.MASTER_DOWN);
     } else if (master.delayLoggedFor != master.failoverAt) {
       master.delayLoggedFor = master.failoverAt;
       Instant next = Instant.ofEpochMilli(world.now() + pause - clock.since(master.failoverAt));
@@ -48,16 +49,12 @@ final class Candidacy {
     }
   }
 
-  /**
-   * Begins now.
-   *
-   * @param isForced whether it goes on without votes
-   */
-  void begin(Master master, boolean isForced) {
+  /** Begins now. */
+  void begin(Master master, Cause cause) {
     votes.reach(self.epoch + 1, master);
     events.tell(Level.WARNING, "+try-failover", master);
     votes.delay(master);
-    master.failover = new Failover(self.epoch, isForced, clock.now());
+    master.failover = new Failover(self.epoch, cause, clock.now());
   }
 
   /** Goes on once this Sentinel is elected, and gives up when that takes too long. */

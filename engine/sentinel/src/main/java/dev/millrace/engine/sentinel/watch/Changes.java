@@ -2,6 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.glob.GlobPattern;
+import dev.millrace.engine.sentinel.watch.Failover.Cause;
 import dev.millrace.engine.sentinel.watch.World.Level;
 import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.LinkedHashMap;
@@ -39,7 +40,7 @@ final class Changes {
     this.stateFile = stateFile;
     this.succession = succession;
     this.masterOptions = new MasterOptions(world, self, events, stateFile);
-    this.selfOptions = new SelfOptions(self, names, roster);
+    this.selfOptions = new SelfOptions(world, self, names, roster);
   }
 
   /** Adds them to the commands that are answered. */
@@ -54,9 +55,14 @@ final class Changes {
     answers.add("simulate-failure", -2, this::simulateFailure);
     answers.add(
         "failover",
-        2,
+        -2,
         words -> {
-          failovers.force(answers.master(words));
+          boolean isCoordinated =
+              words.size() == 2 && words.getLast().equalsIgnoreCase("coordinated");
+          if (words.size() > 1 && !isCoordinated) {
+            throw new Refusal("Unknown failover option specified");
+          }
+          failovers.force(answers.master(words), isCoordinated ? Cause.COORDINATED : Cause.FORCED);
           return Answers.OK;
         });
   }
@@ -115,11 +121,11 @@ final class Changes {
 
   private void config(List<String> words, Consumer<Reply> answered) {
     String word = words.getFirst().toLowerCase(Locale.ROOT);
-    if (word.equals("set") && words.size() == 3) {
-      selfOptions.set(words.get(1), words.get(2));
+    if (word.equals("set") && words.size() >= 3) {
+      selfOptions.set(words.subList(1, words.size()));
       save(answered);
-    } else if (word.equals("get") && words.size() == 2) {
-      answered.accept(selfOptions.get(words.get(1)));
+    } else if (word.equals("get") && words.size() >= 2) {
+      answered.accept(selfOptions.get(words.subList(1, words.size())));
     } else {
       throw new Refusal("Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported.");
     }

@@ -113,7 +113,7 @@ final class ConfigurationReader {
       }
       case "auth-pass" -> settings(name).password = value;
       case "auth-user" -> settings(name).user = value;
-      case "master-reboot-down-after-period" -> {
+      case "master-reboot-down-after-period", "primary-reboot-down-after-period" -> {
         Settings settings = settings(name);
         if (number < 0) {
           throw new Refusal("negative time parameter.");

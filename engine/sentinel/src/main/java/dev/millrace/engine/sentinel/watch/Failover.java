@@ -33,7 +33,18 @@ final class Failover {
     REFUSED
   }
 
-  /** True when somebody asked for it, so that no votes are needed. */
+  /** Why it was begun. */
+  enum Cause {
+    MASTER_DOWN,
+    /** SENTINEL FAILOVER: the replica is promoted even if the master does not hand over. */
+    FORCED,
+    /** SENTINEL FAILOVER COORDINATED: aborted if the master does not hand over. */
+    COORDINATED
+  }
+
+  final Cause cause;
+
+  /** True when an operator asked for it, so that no votes are needed. */
   final boolean isForced;
 
   long epoch;
@@ -48,9 +59,10 @@ final class Failover {
   /** The replica that becomes the master; null until it is chosen. */
   @Nullable Replica promoted;
 
-  Failover(long epoch, boolean isForced, long now) {
+  Failover(long epoch, Cause cause, long now) {
     this.epoch = epoch;
-    this.isForced = isForced;
+    this.cause = cause;
+    this.isForced = cause != Cause.MASTER_DOWN;
     this.stateSince = now;
   }
 

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.sentinel.watch.Failover.Cause;
 import dev.millrace.engine.sentinel.watch.Failover.State;
 import dev.millrace.engine.sentinel.watch.World.Level;
 import dev.millrace.engine.statefile.StateFileWriter;
@@ -56,15 +57,18 @@ final class Failovers {
    *
    * @throws Refusal when that cannot be
    */
-  void force(Master master) {
+  void force(Master master, Cause cause) {
     if (master.failover != null) {
       throw new Refusal("-INPROG Failover already in progress");
+    }
+    if (cause == Cause.COORDINATED && (master.isDown || master.link.isBroken())) {
+      throw new Refusal("-NOGOODPRIMARY The master is down, so it cannot coordinate a failover");
     }
     if (!promotion.isPossible(master)) {
       throw new Refusal("-NOGOODSLAVE No suitable replica to promote");
     }
     world.log(Level.WARNING, "Executing user requested FAILOVER of '" + master.name() + "'");
-    candidacy.begin(master, true);
+    candidacy.begin(master, cause);
   }
 
   /** Sees from the report of a replica how far it is. */

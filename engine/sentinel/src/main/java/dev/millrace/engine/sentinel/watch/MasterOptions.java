@@ -58,7 +58,7 @@ final class MasterOptions {
       case "failover-timeout" -> settings.failoverTimeout = number(option, value, 1);
       case "parallel-syncs" -> settings.parallelSyncs = count(option, value);
       case "quorum" -> settings.quorum = count(option, value);
-      case "master-reboot-down-after-period" -> {
+      case "master-reboot-down-after-period", "primary-reboot-down-after-period" -> {
         settings.rebootDownAfter = number(option, value, 0);
       }
       case "notification-script" -> {

@@ -47,6 +47,10 @@ final class Promotion {
     if (handovers.isOpen(master, failover)) {
       return;
     }
+    if (failover.cause == Failover.Cause.COORDINATED && failover.handover != Handover.AGREED) {
+      abort(master, "-failover-abort-no-handover");
+      return;
+    }
     Replica replica = failover.chosen();
     if (failover.handover == Handover.AGREED || orders.lead(replica)) {
       events.tell(Level.NOTICE, "+failover-state-wait-promotion", replica);

@@ -2,7 +2,9 @@ package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.glob.GlobPattern;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -10,26 +12,33 @@ import java.util.Map;
 final class SelfOptions {
   private static final int MAX_PORT = 65_535;
 
+  private final World world;
   private final Self self;
   private final Names names;
   private final Roster roster;
 
-  SelfOptions(Self self, Names names, Roster roster) {
+  SelfOptions(World world, Self self, Names names, Roster roster) {
+    this.world = world;
     this.self = self;
     this.names = names;
     this.roster = roster;
   }
 
-  /** Those whose names fit a pattern. */
-  Reply get(String pattern) {
-    GlobPattern glob = GlobPattern.ignoringCase(pattern);
+  /** Those whose names match any of the patterns; {@code loglevel} only by name. */
+  Reply get(List<String> patterns) {
     Map<String, Reply> found = new LinkedHashMap<>();
-    all()
-        .forEach((option, value) -> {
-          if (glob.matches(option)) {
-            found.put(option, new Reply.Text(value));
-          }
-        });
+    for (String pattern : patterns) {
+      GlobPattern glob = GlobPattern.ignoringCase(pattern);
+      all()
+          .forEach((option, value) -> {
+            if (glob.matches(option)) {
+              found.put(option, new Reply.Text(value));
+            }
+          });
+      if (pattern.equalsIgnoreCase("loglevel")) {
+        found.put("loglevel", new Reply.Text(world.logLevel().name().toLowerCase(Locale.ROOT)));
+      }
+    }
     return new Reply.Fields(found);
   }
 
@@ -45,32 +54,65 @@ final class SelfOptions {
   }
 
   /**
-   * Sets one.
+   * Sets all options or none.
    *
-   * @throws Refusal when it cannot be set
+   * @param words each option followed by its value
+   * @throws Refusal when one cannot be set
    */
-  void set(String option, String value) {
-    switch (option.toLowerCase(Locale.ROOT)) {
-      case "resolve-hostnames" -> names.areResolved = yes(option, value);
-      case "announce-hostnames" -> names.areAnnounced = yes(option, value);
-      case "announce-ip" -> self.announcedIp = value;
+  void set(List<String> words) {
+    Map<String, Runnable> changes = new LinkedHashMap<>();
+    for (int i = 0; i < words.size(); i += 2) {
+      String option = words.get(i);
+      if (i + 1 == words.size()) {
+        throw new Refusal("Missing argument '" + option + "' value");
+      }
+      if (changes.put(option.toLowerCase(Locale.ROOT), change(option, words.get(i + 1))) != null) {
+        throw new Refusal("Duplicate argument '" + option + "' to SENTINEL CONFIG SET");
+      }
+    }
+    changes.values().forEach(Runnable::run);
+  }
+
+  /** Validates a value, and returns what sets it. */
+  private Runnable change(String option, String value) {
+    return switch (option.toLowerCase(Locale.ROOT)) {
+      case "resolve-hostnames" -> {
+        boolean yes = yes(option, value);
+        yield () -> names.areResolved = yes;
+      }
+      case "announce-hostnames" -> {
+        boolean yes = yes(option, value);
+        yield () -> names.areAnnounced = yes;
+      }
+      case "announce-ip" -> () -> self.announcedIp = value;
       case "announce-port" -> {
         Long port = Numbers.whole(value);
         if (port == null || port < 0 || port > MAX_PORT) {
           throw invalid(option, value);
         }
-        self.announcedPort = port.intValue();
+        int valid = port.intValue();
+        yield () -> self.announcedPort = valid;
       }
-      case "sentinel-user" -> {
-        self.user = value;
-        reconnect();
-      }
-      case "sentinel-pass" -> {
-        self.password = value;
-        reconnect();
+      case "sentinel-user" ->
+          () -> {
+            self.user = value;
+            reconnect();
+          };
+      case "sentinel-pass" ->
+          () -> {
+            self.password = value;
+            reconnect();
+          };
+      case "loglevel" -> {
+        World.Level level =
+            Arrays.stream(World.Level.values())
+                .filter(known -> known.name().equalsIgnoreCase(value))
+                .findAny()
+                .orElseThrow(() -> invalid(option, value));
+        yield () -> world.logLevel(level);
       }
       default -> throw new Refusal("Invalid argument '" + option + "' to SENTINEL CONFIG SET");
-    }
+    };
   }
 
   private static boolean yes(String option, String value) {

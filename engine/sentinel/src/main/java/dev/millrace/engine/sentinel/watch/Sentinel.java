@@ -64,11 +64,12 @@ public final class Sentinel {
             failovers,
             new Inquiry(world, clock, self, names, stateFile));
 
-    answers = new Answers(clock, self, names, roster, scripts);
+    answers = new Answers(clock, self, names, roster, scripts, stateFile);
     new Changes(world, clock, self, names, roster, events, stateFile, succession)
         .declare(answers, failovers);
     DownQuestion downQuestion = new DownQuestion(names, roster, tilt, votes, stateFile);
     answers.addLater("is-master-down-by-addr", 5, downQuestion::answer);
+    answers.addLater("is-primary-down-by-addr", 5, downQuestion::answer);
   }
 
   /**

@@ -85,4 +85,10 @@ public interface World {
      */
     void ended(int exitCode, int signal);
   }
+
+  /** The least level that the server log shows. */
+  Level logLevel();
+
+  /** Sets {@code loglevel}. */
+  void logLevel(Level level);
 }

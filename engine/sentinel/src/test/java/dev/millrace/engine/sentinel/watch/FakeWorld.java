@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * answer as they are set up, and a disk that can be slow or full.
  */
 final class FakeWorld implements World {
+  private Level logLevel = Level.NOTICE;
   static final int PORT = 26379;
 
   private static final long TICK = 100;
@@ -231,5 +232,15 @@ final class FakeWorld implements World {
   @Override
   public void crash() {
     hasCrashed = true;
+  }
+
+  @Override
+  public Level logLevel() {
+    return logLevel;
+  }
+
+  @Override
+  public void logLevel(Level level) {
+    logLevel = level;
   }
 }

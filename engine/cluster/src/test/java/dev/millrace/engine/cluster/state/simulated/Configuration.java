@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster.state.simulated;
 
 import dev.millrace.engine.cluster.state.Settings;
 import dev.millrace.engine.cluster.wire.Address;
+import dev.millrace.engine.cluster.wire.Profile;
 import java.util.SplittableRandom;
 
 /** What the configuration file says, which is the same for all nodes of a cluster. */
@@ -43,7 +44,17 @@ record Configuration(
   }
 
   @Override
-  public String announceHostname() {
-    return "";
+  public Profile profile() {
+    return Profile.NONE;
+  }
+
+  @Override
+  public boolean busUsesTls() {
+    return false;
+  }
+
+  @Override
+  public long queuedBytesMax() {
+    return 1 << 20;
   }
 }

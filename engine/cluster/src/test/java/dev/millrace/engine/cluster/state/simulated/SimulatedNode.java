@@ -120,7 +120,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
             answers() ? "" : " (gone)",
             server,
             cluster.isOk() ? "ok" : "down",
-            cluster.text().all(true));
+            cluster.text().all());
   }
 
   @Override

@@ -18,7 +18,7 @@ final class SimulatedServer implements Host {
   private static final int COPY_MILLIS = 50;
   private static final int FIRST_COPY_MILLIS = 1_000;
   private static final int LINK_TIMEOUT_MILLIS = 5_000;
-private static final int WRITE_BYTES = 100;
+  private static final int WRITE_BYTES = 100;
   private static final long NEVER = Long.MAX_VALUE / 2;
 
   /**
@@ -168,11 +168,11 @@ private static final int WRITE_BYTES = 100;
   }
 
   @Override
-public boolean isLinkUp() {
-return !isMaster() && silenceOfMaster() < LINK_TIMEOUT_MILLIS;
-}
+  public boolean isLinkUp() {
+    return !isMaster() && silenceOfMaster() < LINK_TIMEOUT_MILLIS;
+  }
 
-@Override
+  @Override
   public boolean isFollowing() {
     return !isMaster();
   }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The process that a {@link Sentinel} lives in, and all that it has from outside. */
 final class SimulatedSentinel extends Machine implements World {
+  private Level logLevel = Level.NOTICE;
   static final int PORT = 26379;
 
   /** Hears what a Sentinel does, and can have it killed at just that moment. */
@@ -206,5 +207,15 @@ final class SimulatedSentinel extends Machine implements World {
   @Override
   public void crash() {
     killHere();
+  }
+
+  @Override
+  public Level logLevel() {
+    return logLevel;
+  }
+
+  @Override
+  public void logLevel(Level level) {
+    logLevel = level;
   }
 }

@@ -1,0 +1,65 @@
+package dev.millrace.engine.cluster;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Carries the events of the bus to the executor. While a script is busy, only those are handled
+ * that cannot change roles, slots or keys under it; the others keep their order until it has ended.
+ *
+ * <p>L7: each connection has a bounded number of events here.
+ *
+ * <p>Owned by: executor thread; {@link #add} is for any thread.
+ */
+final class BusInbox {
+  private record Event(Runnable handle, BooleanSupplier handleDuringScript) {}
+
+  private final Executor executor;
+  private final Queue<Event> arrived = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger arrivedCount = new AtomicInteger();
+  private final Queue<Event> deferred = new ArrayDeque<>();
+  private final AtomicBoolean isScheduled = new AtomicBoolean();
+
+  BusInbox(Executor executor) {
+    this.executor = executor;
+  }
+
+  /**
+   * Queues an event.
+   *
+   * @param handleDuringScript tried first if a script is busy; returns whether the event is done
+   */
+  void add(Runnable handle, BooleanSupplier handleDuringScript) {
+    arrived.add(new Event(handle, handleDuringScript));
+    arrivedCount.incrementAndGet();
+    if (!isScheduled.getAndSet(true)) {
+      executor.execute(this::drain);
+    }
+  }
+
+  /** Handles what has arrived so far. */
+  void drain() {
+    isScheduled.set(false);
+    while (!deferred.isEmpty()) {
+      deferred.remove().handle.run();
+    }
+    for (int left = arrivedCount.getAndSet(0); left > 0; left--) {
+      arrived.remove().handle.run();
+    }
+  }
+
+  /** Handles what can be handled in the middle of a script. */
+  void drainDuringScript() {
+    for (int left = arrivedCount.getAndSet(0); left > 0; left--) {
+      Event event = arrived.remove();
+      if (!event.handleDuringScript.getAsBoolean()) {
+        deferred.add(event);
+      }
+    }
+  }
+}

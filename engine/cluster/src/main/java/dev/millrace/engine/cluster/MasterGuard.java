@@ -1,0 +1,113 @@
+package dev.millrace.engine.cluster;
+
+import dev.millrace.backlog.ForkPoint;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.Node;
+import dev.millrace.engine.cluster.state.SlotTable;
+import dev.millrace.engine.following.MasterCheck;
+import dev.millrace.engine.following.MasterConnection;
+import dev.millrace.engine.following.MasterHistory;
+import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/**
+ * Keeps a replica from replacing its dataset with that of another node at its master's address, or
+ * with that of a master that has restarted without its data. What the master's ACL does not let the
+ * replica ask is not checked.
+ *
+ * <p>Runs on: the link's thread.
+ */
+record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
+  private static final int INFO_BYTES_MAX = 1 << 20;
+  private static final Pattern KEYS = Pattern.compile("db0:keys=(\\d{1,18})");
+
+  /**
+   * What this replica has of its master.
+   *
+   * @param keys those in the master's slots; 0 if it has not replicated from this master yet
+   */
+  record Held(String masterId, ReplicationHistory history, long offset, long keys) {
+    /**
+     * Whether the master has lost this data. Its history alone does not tell, because a stock
+     * master begins a new one after loading its AOF.
+     */
+    boolean isLostBy(MasterHistory master, long masterKeys) {
+      ForkPoint shared = ForkPoint.of(history, offset, master.history(), master.offset());
+      return !master.isReplica()
+          && (shared == null || shared.offset() < offset)
+          && masterKeys * 2 < keys;
+    }
+  }
+
+  @Override
+  public void verify(MasterConnection master) throws IOException {
+    ExecutorCalls executor = new ExecutorCalls(server.executor());
+    try {
+      Held held = executor.call(this::held).orElse(null);
+      if (held == null) {
+        return;
+      }
+      requireIdentity(master, held.masterId);
+      boolean isLost = held.keys > 0 && hasLost(master, held);
+      if (executor.call(() -> cluster.masterData().checked(held.masterId, isLost))) {
+        throw new IOException(
+            "the master has restarted without its data; this replica keeps its "
+                + held.keys
+                + " keys. CLUSTER FAILOVER FORCE promotes it, CLUSTER REPLICATE "
+                + held.masterId
+                + " discards them");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while verifying the master");
+    }
+  }
+
+  private Optional<Held> held() {
+    Node master = cluster.nodes().self().master();
+    if (master == null) {
+      return Optional.empty();
+    }
+    long keys =
+        !cluster.masterData().isHeld()
+            ? 0
+            : IntStream.range(0, SlotTable.SLOTS)
+                .filter(slot -> cluster.slots().owner(slot) == master)
+                .mapToLong(slot -> server.keyspace().slots().keys(slot))
+                .sum();
+    return Optional.of(
+        new Held(master.id(), server.replication().history(), server.replication().offset(), keys));
+  }
+
+  private static void requireIdentity(MasterConnection master, String expected) throws IOException {
+    String reply = master.ask("CLUSTER", "MYID");
+    if (reply.startsWith("-NOPERM") || reply.startsWith("-ERR unknown")) {
+      return;
+    }
+    String found = reply.startsWith("$") ? master.line() : reply;
+    if (!found.equals(expected)) {
+      throw new IOException(
+          "the server at this address is not the master "
+              + expected
+              + ": CLUSTER MYID returned "
+              + found);
+    }
+  }
+
+  private static boolean hasLost(MasterConnection master, Held held) throws IOException {
+    MasterHistory history = MasterHistory.askedOf(master);
+    String keyspace = master.askForText(INFO_BYTES_MAX, "INFO", "keyspace");
+    if (history == null || keyspace == null) {
+      return false;
+    }
+    Matcher keys = KEYS.matcher(keyspace);
+    return held.isLostBy(history, keys.find() ? Long.parseLong(keys.group(1)) : 0);
+  }
+}

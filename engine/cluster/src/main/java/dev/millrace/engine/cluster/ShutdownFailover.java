@@ -1,0 +1,85 @@
+package dev.millrace.engine.cluster;
+
+import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.Node;
+import dev.millrace.engine.cluster.wire.NodeFlag;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.following.MasterConnection;
+import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.replication.ReplicationCounters;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * {@code shutdown-on-sigterm failover}: sends {@code CLUSTER FAILOVER} to the most advanced replica
+ * and waits until it has taken over. The shutdown goes on whatever the outcome.
+ *
+ * <p>Runs on: the signal's thread.
+ */
+record ShutdownFailover(Cluster cluster, PartContext server) {
+  private static final Logger LOG = LoggerFactory.getLogger(ShutdownFailover.class);
+  private static final Duration REPLY_TIME = Duration.ofSeconds(2);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+
+  /** Together a little longer than a manual failover may take. */
+  private static final int POLLS = 120;
+
+  void run() throws InterruptedException {
+    ExecutorCalls executor = new ExecutorCalls(server.executor());
+    try {
+      if (!executor.ask(this::hasSlots, REPLY_TIME)) {
+        return;
+      }
+      request(
+          executor
+              .ask(this::successor, REPLY_TIME)
+              .orElseThrow(() -> new IOException("no replica is available")));
+      for (int i = 0; i < POLLS; i++) {
+        Thread.sleep(POLL_INTERVAL);
+        if (!executor.ask(this::hasSlots, REPLY_TIME)) {
+          return;
+        }
+      }
+      LOG.warn("Shutting down without a failover: the replica did not take over in time");
+    } catch (IOException | ExecutionException | TimeoutException e) {
+      LOG.warn("Shutting down without a failover: {}", e.toString());
+    }
+  }
+
+  private boolean hasSlots() {
+    return cluster.nodes().self().hasSlots();
+  }
+
+  private Optional<ReplicaOf> successor() {
+    return cluster.nodes().self().replicas().stream()
+        .filter(replica -> !replica.isOutOfOrder() && !replica.is(NodeFlag.NO_FAILOVER))
+        .max(Comparator.comparingLong(Node::offset))
+        .map(replica -> new Directives(server.config()).replicationAddress(replica.address()));
+  }
+
+  private void request(ReplicaOf replica) throws IOException {
+    Config config = server.config();
+    try (MasterConnection open =
+        new MasterConnection(
+            replica,
+            config.network.bindSourceAddr.value(),
+            () -> (int) REPLY_TIME.toSeconds(),
+            server.toServers(),
+            new ReplicationCounters())) {
+      open.authenticate(
+          config.replication.masteruser.value(), config.replication.masterauth.bytes());
+      String reply = open.ask("CLUSTER", "FAILOVER");
+      if (!reply.startsWith("+")) {
+        throw new IOException("the replica replied to CLUSTER FAILOVER with " + reply);
+      }
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package dev.millrace.engine.cluster.wire;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+class ExtensionsTest {
+  private static final Extensions ALL =
+      new Extensions(
+          true,
+          new Profile("a.example", "pod-0", "10.0.0.9", "fd00::9", 7390, 65_535),
+          "a".repeat(40),
+          Map.of("b".repeat(40), 59L));
+
+  private static Extensions transmitted(Extensions sent) {
+    List<byte[]> parts = ExtensionCodec.encode(sent);
+    ByteBuffer bytes = ByteBuffer.allocate(1024);
+    parts.forEach(bytes::put);
+    return Objects.requireNonNull(ExtensionCodec.decode(bytes.flip(), true, parts.size()));
+  }
+
+  @Test
+  void shouldReadWhatItWrites() {
+    assertThat(transmitted(ALL)).isEqualTo(ALL);
+  }
+
+  @Test
+  void shouldExchangeEverythingWithItsLikeAfterThreePackets() {
+    Dialect heard = Dialect.UNKNOWN;
+    for (int packet = 0; packet < 2; packet++) {
+      heard = transmitted(ALL.limitedTo(heard)).dialect();
+    }
+    assertThat(ALL.limitedTo(heard)).isEqualTo(ALL);
+  }
+
+  @Test
+  void shouldSendOnlyTheHostNameToRedis70AndNoClientAddressToRedis8() {
+    assertThat(ALL.limitedTo(Extensions.ofHostname("").dialect()))
+        .isEqualTo(Extensions.ofHostname("a.example"));
+    Extensions ofRedis8 = new Extensions(true, Profile.NONE, "c".repeat(40), Map.of(), true);
+    assertThat(ALL.limitedTo(ofRedis8.dialect()).profile())
+        .isEqualTo(Profile.of("a.example", "pod-0"));
+  }
+}

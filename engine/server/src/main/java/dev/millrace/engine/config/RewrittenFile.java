@@ -1,0 +1,82 @@
+package dev.millrace.engine.config;
+
+import dev.millrace.aof.TemporaryFile;
+import dev.millrace.aof.WholeFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+
+/**
+ * Rewrites a text file that an operator provides, such as a configuration or {@code nodes.conf}. It
+ * is replaced atomically where possible. A file that is mounted into a container on its own cannot
+ * be renamed over, and its directory may be read-only, so it is overwritten in place:
+ *
+ * <ol>
+ *   <li>The file is extended with empty lines, so a full disk leaves the old content valid.
+ *   <li>One write replaces all of it, padded with empty lines. A killed process leaves the old or
+ *       the new content; only a power failure before the fsync can mix their blocks.
+ *   <li>The padding is truncated; a crash leaves it, and readers ignore it.
+ * </ol>
+ *
+ * <p>Runs on: any thread but the executor.
+ */
+public final class RewrittenFile {
+  private RewrittenFile() {}
+
+  /** Gives a file new content, keeping its permissions. */
+  public static void write(Path file, byte[] content) throws IOException {
+    Path fresh;
+    try {
+      fresh = Files.createTempFile(WholeFile.directoryOf(file), file.getFileName() + ".", ".tmp");
+    } catch (IOException notReplaced) {
+      writeInstead(file, content, notReplaced);
+      return;
+    }
+    try (TemporaryFile _ = TemporaryFile.hold(fresh)) {
+      write(file, fresh, content);
+    }
+  }
+
+  /** The same, through a temporary file of the caller's choice in the same directory. */
+  public static void write(Path file, Path fresh, byte[] content) throws IOException {
+    try {
+      if (Files.exists(file) && Files.exists(fresh)) {
+        Files.setPosixFilePermissions(fresh, Files.getPosixFilePermissions(file));
+      }
+      WholeFile.write(file, fresh, content);
+    } catch (IOException notReplaced) {
+      if (Files.isRegularFile(fresh)) {
+        Files.delete(fresh);
+      }
+      writeInstead(file, content, notReplaced);
+    }
+  }
+
+  private static void writeInstead(Path file, byte[] content, IOException notReplaced)
+      throws IOException {
+    try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      int oldBytes = Math.toIntExact(out.size());
+      byte[] padded = new byte[Math.max(oldBytes, content.length)];
+      Arrays.fill(padded, (byte) '\n');
+      writeFrom(out, padded, oldBytes);
+      System.arraycopy(content, 0, padded, 0, content.length);
+      writeFrom(out, padded, 0);
+      out.truncate(content.length).force(true);
+    } catch (IOException notOverwritten) {
+      notReplaced.addSuppressed(notOverwritten);
+      throw notReplaced;
+    }
+  }
+
+  private static void writeFrom(FileChannel out, byte[] bytes, int position) throws IOException {
+    ByteBuffer left = ByteBuffer.wrap(bytes).position(position);
+    while (left.hasRemaining()) {
+      out.write(left, left.position());
+    }
+    out.force(true);
+  }
+}
