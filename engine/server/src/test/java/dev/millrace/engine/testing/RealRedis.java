@@ -29,20 +29,19 @@ public final class RealRedis extends ProcessPeer {
 
   /** Starts a server in a new temporary directory, which {@link #close} deletes. */
   public static RealRedis start(String... arguments) {
-    return launch(null, arguments);
+    return launch(Program.require("redis-server"), null, arguments);
   }
 
   /** Starts a server in this directory, which is left as the server leaves it. */
   public static RealRedis startIn(Path directory, String... arguments) {
-    return launch(directory, arguments);
+    return launch(Program.require("redis-server"), directory, arguments);
   }
 
-  private static RealRedis launch(@Nullable Path directory, String... arguments) {
-    String program = Program.require("redis-server").toString();
+  static RealRedis launch(Path program, @Nullable Path directory, String... arguments) {
     for (int attempt = 1; ; attempt++) {
       RealRedis redis = new RealRedis(directory);
       List<String> command = new ArrayList<>();
-      command.addAll(List.of(program, "--port", Integer.toString(redis.port())));
+      command.addAll(List.of(program.toString(), "--port", Integer.toString(redis.port())));
       command.addAll(List.of("--bind", "127.0.0.1", "--dir", redis.directory().toString()));
       command.addAll(List.of("--save", "", "--appendonly", "no"));
       // By itself it has every replica wait five seconds for others.
