@@ -534,11 +534,10 @@ class AdminBesideRedisTest {
     try (AdminFixture admin = new AdminFixture(1, "--appendonly", "yes")) {
       List<String> ours = infoFields(admin.both.ourReply(0, "INFO", "everything"));
       List<String> theirs = infoFields(admin.both.theirReply(0, "INFO", "everything"));
-      theirs.removeIf(
-          name ->
-              name.startsWith("cmdstat_")
-                  || name.startsWith("latency_percentiles_")
-                  || name.equals("errorstat_ERR"));
+      theirs.removeIf(name ->
+          name.startsWith("cmdstat_")
+              || name.startsWith("latency_percentiles_")
+              || name.equals("errorstat_ERR"));
       // Ours stand among them; Redis's are all there, in its order.
       ours.retainAll(theirs);
       assertThat(ours).isEqualTo(theirs);

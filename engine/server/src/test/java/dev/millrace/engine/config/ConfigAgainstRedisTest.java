@@ -304,11 +304,10 @@ class ConfigAgainstRedisTest {
 
   private Path edited(String name, int port, List<String> more) throws IOException {
     List<String> lines = new ArrayList<>(Files.readAllLines(STOCK, StandardCharsets.ISO_8859_1));
-    lines.replaceAll(
-        line ->
-            line.startsWith("logfile ") || line.startsWith("pidfile ")
-                ? "# " + line
-                : line.startsWith("dir ") ? "dir " + directory : line);
+    lines.replaceAll(line ->
+        line.startsWith("logfile ") || line.startsWith("pidfile ")
+            ? "# " + line
+            : line.startsWith("dir ") ? "dir " + directory : line);
     lines.replaceAll(line -> line.equals("daemonize yes") ? "daemonize no" : line);
     lines.replaceAll(line -> line.equals("port 6379") ? "port " + port : line);
     lines.addAll(more);
