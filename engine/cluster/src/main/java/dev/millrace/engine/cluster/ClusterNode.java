@@ -6,6 +6,8 @@ import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.migration.HeldSlots;
 import dev.millrace.engine.cluster.migration.Imports;
 import dev.millrace.engine.cluster.migration.MigrationCommand;
+import dev.millrace.engine.cluster.migration.OpenSlotsFeed;
+import dev.millrace.engine.cluster.migration.SetSlotCommand;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.NodesFileException;
@@ -49,7 +51,6 @@ final class ClusterNode implements Membership, AutoCloseable {
   private final Redirects redirects;
   private final Answers answers;
   private final Orders orders;
-  private final HeldSlots held;
   private final Request waited = new Request();
   private @Nullable Joined joined;
   private long ticks;
@@ -60,6 +61,7 @@ final class ClusterNode implements Membership, AutoCloseable {
       Copies copies,
       Imports imports,
       MigrationCommand migration,
+      OpenSlotsFeed openSlots,
       Bus bus,
       BackgroundThread writer) {}
 
@@ -93,7 +95,6 @@ final class ClusterNode implements Membership, AutoCloseable {
     redirects = new Redirects(cluster, config.cluster, endpoints);
     answers = new Answers(config, cluster, endpoints, () -> server().keyspace().slots(), host);
     orders = new Orders(cluster, () -> server().clients());
-    held = new HeldSlots(redirects, () -> server().clients().resumePaused());
     Node master = cluster.nodes().self().master();
     if (master != null && master.address().port() != 0 && !config.consensus.isOn()) {
       config.replication.replicaof.value(settings.replicationAddress(master.address()));
@@ -117,12 +118,14 @@ final class ClusterNode implements Membership, AutoCloseable {
     }
     Copies copies = new Copies(server.keyspace(), server.commands());
     Imports imports = new Imports(cluster, server, copies, KeySlots::new);
-    MigrationCommand migration = new MigrationCommand(cluster, imports, held);
+    MigrationCommand migration = new MigrationCommand(cluster, imports);
+    OpenSlotsFeed openSlots = new OpenSlotsFeed(cluster, server);
     Bus bus = new Bus(config, server.nodes(), server.executor(), cluster);
     BackgroundThread writer = new BackgroundThread(server.executor());
-    joined = new Joined(server, copies, imports, migration, bus, writer);
-    host.settle(server, copies, held::left);
-    server.clients().heldWrites(held);
+    joined = new Joined(server, copies, imports, migration, openSlots, bus, writer);
+    host.settle(server, copies, _ -> slotsLeft());
+    server.clients().heldWrites(new HeldSlots(redirects, cluster.handoffs()));
+    cluster.handoffs().onResume(server.clients()::resumePaused);
     redirects.settle(server.keyspace().database(0));
     world.settle(bus, writer);
     bus.listen(settings.busPort());
@@ -142,10 +145,23 @@ final class ClusterNode implements Membership, AutoCloseable {
     // After a long script, PONGs that have waited must count before timeouts do.
     joined().bus.inbox().drain();
     cluster.tick();
-    held.tick();
+    joined().openSlots.tick();
     if (ticks % TICKS_PER_LOOK == 0 && server().clients().blockedCount() > 0) {
       redirectWaiting();
     }
+  }
+
+  /** Paused and blocked clients are redirected to the new owner. */
+  private void slotsLeft() {
+    server().clients().resumePaused();
+    if (server().clients().blockedCount() > 0) {
+      redirectWaiting();
+    }
+  }
+
+  /** Wraps PING, which carries the state of migrating slots to replicas. */
+  CommandHandler aroundPing(CommandHandler ping) {
+    return call -> joined().openSlots.ping(call, ping);
   }
 
   /** Who waits for a key that is elsewhere by now would wait for ever. */
@@ -219,6 +235,8 @@ final class ClusterNode implements Membership, AutoCloseable {
             call.client().asking(true);
             call.reply().ok();
           };
+      case "cluster|setslot" ->
+          new SetSlotCommand(cluster.changes().slots(), orders::does, () -> joined().openSlots);
       case "cluster|migration" -> call -> joined().migration.run(call);
       default -> subcommand(command.substring(command.indexOf('|') + 1));
     };

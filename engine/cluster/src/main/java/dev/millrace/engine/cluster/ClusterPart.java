@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.MasterCheck;
 import dev.millrace.engine.part.Membership;
@@ -39,6 +40,11 @@ public final class ClusterPart implements ServerPart {
   @Override
   public MasterCheck masterCheck() {
     return node == null ? MasterCheck.NONE : node.masterCheck();
+  }
+
+  @Override
+  public CommandHandler around(String command, CommandHandler handler) {
+    return node != null && command.equals("ping") ? node.aroundPing(handler) : handler;
   }
 
   @Override

@@ -43,7 +43,6 @@ final class Orders {
       case "delslotsrange" ->
           does(call -> changes.slots().deleteSlots(SlotArguments.ranges(call, 2)));
       case "flushslots" -> does(call -> changes.slots().flushSlots());
-      case "setslot" -> does(this::setSlot);
       case "bumpepoch" -> this::bumpEpoch;
       case "set-config-epoch" -> does(call -> changes.slots().setEpoch(call.longArgument(2)));
       case "meet" -> does(this::meet);
@@ -56,7 +55,8 @@ final class Orders {
     };
   }
 
-  private CommandHandler does(CommandHandler change) {
+  /** Wraps a change, so that OK follows once it is on disk. */
+  CommandHandler does(CommandHandler change) {
     return call -> {
       change.run(call);
       answer(call, ReplyWriter::ok);
@@ -91,20 +91,6 @@ final class Orders {
 
   private static int[] slots(Call call) {
     return IntStream.range(2, call.argc()).map(i -> SlotArguments.slot(call, i)).toArray();
-  }
-
-  private void setSlot(Call call) {
-    changes.slots().requireMaster();
-    int slot = SlotArguments.slot(call, 2);
-    switch (word(call, 3) + " " + call.argc()) {
-      case "migrating 5" -> changes.slots().moveSlot(slot, call.text(4));
-      case "importing 5" -> changes.slots().takeSlot(slot, call.text(4));
-      case "node 5" -> changes.slots().giveSlot(slot, call.text(4));
-      case "stable 4" -> changes.slots().keepSlot(slot);
-      default ->
-          throw new CommandError(
-              "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
-    }
   }
 
   private void bumpEpoch(Call call) {

@@ -213,4 +213,14 @@ final class Redirects implements SlotCheck {
             || mayReadHere(client, owner, false);
     return here ? null : moved(slot, owner, client);
   }
+
+  /** Serving it with a key that has migrated would create that key on two nodes. */
+  @Override
+  public @Nullable String redirectionOfBlocked(Client client, Request request, Command command) {
+    String elsewhere = whileWaiting(client, request, command);
+    int slot = keys.look(client, request, command, null);
+    return elsewhere == null && slot >= 0 && slots.movingTo(slot) != null
+        ? redirection(client, request, command, false)
+        : elsewhere;
+  }
 }

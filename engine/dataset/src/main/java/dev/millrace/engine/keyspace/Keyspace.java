@@ -124,6 +124,11 @@ public final class Keyspace implements AutoCloseable {
     return slots;
   }
 
+  /** Whether {@link #slots} may be called. */
+  public boolean hasSlots() {
+    return slots != null;
+  }
+
   /** Teaches the keyspace a type of value besides strings; before the first entry of that type. */
   public void register(int type, ValueType valueType) {
     store.register(type, valueType);

@@ -15,6 +15,7 @@ import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.generic.SlotDeletion;
 import java.util.function.Function;
 
 /**
@@ -54,6 +55,7 @@ public final class ClusterCommands implements CommandGroup {
     declareQuestions(cluster);
     declareQuestionsOfAdministrators(cluster);
     declareSlots(cluster);
+    declareReplicated(cluster);
     declareNodes(cluster);
     table.add(cluster);
     table.add(
@@ -186,6 +188,28 @@ public final class ClusterCommands implements CommandGroup {
         change("migration", "8.4.0", -4)
             .summary("Migrates slots to this node atomically, and reports the progress.")
             .arguments(migration()));
+  }
+
+  /** What a Redis 8 or Valkey 9 master sends to its replicas while it migrates slots. */
+  private static void declareReplicated(Command.Builder to) {
+    to.subcommand(
+        Command.named("syncslots")
+            .since("8.4.0")
+            .arity(-3)
+            .flags(ADMIN, STALE, NO_ASYNC_LOADING)
+            .summary("Reports the progress of a master's slot migration to its replicas.")
+            .complexity("O(1)")
+            .handledBy(SlotDeletion::syncSlots));
+    to.subcommand(
+        Command.named("flushslot")
+            .since("9.0.0")
+            .arity(-3)
+            .flags(CommandFlag.WRITE, ADMIN, NO_ASYNC_LOADING)
+            .categories("keyspace")
+            .summary("Deletes the keys of a hash slot on a master's replicas.")
+            .complexity("O(N) in the number of keys.")
+            .arguments(Argument.of("slot", "integer"))
+            .handledBy(SlotDeletion::flushSlot));
   }
 
   private static Argument migration() {

@@ -3,6 +3,8 @@ package dev.millrace.engine.admin;
 import static dev.millrace.engine.command.CommandFlag.MOVABLEKEYS;
 import static dev.millrace.engine.command.CommandFlag.WRITE;
 
+import dev.millrace.engine.admin.MigrateConnections.Target;
+import dev.millrace.engine.admin.MigrateExchange.Outcome;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Clients;
@@ -11,24 +13,24 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.KeySpec;
+import dev.millrace.engine.command.KeyWaiters;
+import dev.millrace.engine.command.MigratingKeys;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
-import dev.millrace.engine.keyspace.Watcher;
-import dev.millrace.engine.keyspace.Watches;
 import dev.millrace.engine.memory.MemoryRefusedError;
-import dev.millrace.engine.net.SocketLayer;
 import dev.millrace.engine.snapshot.DumpPayload;
 import dev.millrace.engine.snapshot.StoredTypes;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * MIGRATE: gives keys to another server. They are dumped on the executor, sent by another thread
- * while the caller waits (law L6), and deleted here once the other server has them, unless they
- * were changed meanwhile: then they stay, and the caller is told.
+ * MIGRATE: moves keys to another server. They are dumped on the executor, sent by another thread
+ * while the caller waits (law L6), and deleted once the target has acknowledged them. Meanwhile
+ * they are locked ({@link MigratingKeys}).
  *
  * <p>Owned by: executor thread.
  */
@@ -39,8 +41,13 @@ public final class MigrateCommand implements CommandGroup {
     void delete(int database, List<byte[]> keys);
   }
 
-  /** A key under way. */
-  private record Sent(byte[] key, Watcher watcher) {}
+  /**
+   * A MIGRATE whose keys are being sent.
+   *
+   * @param toDelete the keys in the order in which they are sent; none with COPY
+   */
+  private record Running(
+      Waiting caller, KeyWaiters waiters, int database, List<byte[]> toDelete, long demotions) {}
 
   private static final byte[] COPY = word("copy");
   private static final byte[] REPLACE = word("replace");
@@ -56,21 +63,22 @@ public final class MigrateCommand implements CommandGroup {
       new CommandError("ERR MIGRATE is not allowed inside a transaction or a script");
   private static final CommandError TOO_LARGE =
       new CommandError("ERR MIGRATE cannot send a value larger than 2 GiB");
-  private static final String CHANGED =
-      "ERR a key was modified while it was being migrated, so it was not deleted from this server";
+  private static final String DEMOTED =
+      "ERR this server became a replica during MIGRATE, so the keys were copied but not deleted;"
+          + " repeat MIGRATE with REPLACE on the new master";
 
   private final Clients clients;
   private final DumpPayload payload;
   private final BooleanSupplier compresses;
   private final OffExecutor network;
-  private final SocketLayer layer;
+  private final MigrateConnections connections;
   private final Deletion deletion;
   private final boolean toNode;
 
   // The options of the command that runs.
   private boolean copies;
   private boolean replaces;
-  private List<byte[]> credentials = List.of();
+  private List<String> credentials = List.of();
   private int firstKey;
   private int lastKey;
 
@@ -78,7 +86,6 @@ public final class MigrateCommand implements CommandGroup {
    * The command.
    *
    * @param network a thread that may wait for another server
-   * @param layer what is spoken there
    * @param toNode whether it is a node of our cluster, to which the slot may be under way
    */
   public MigrateCommand(
@@ -86,14 +93,14 @@ public final class MigrateCommand implements CommandGroup {
       DumpPayload payload,
       BooleanSupplier compresses,
       OffExecutor network,
-      SocketLayer layer,
+      MigrateConnections connections,
       Deletion deletion,
       boolean toNode) {
     this.clients = clients;
     this.payload = payload;
     this.compresses = compresses;
     this.network = network;
-    this.layer = layer;
+    this.connections = connections;
     this.deletion = deletion;
     this.toNode = toNode;
   }
@@ -155,48 +162,38 @@ public final class MigrateCommand implements CommandGroup {
     readOptions(call);
     long timeout = call.longArgument(5);
     long database = call.longArgument(4);
-    MigrateExchange exchange =
-        new MigrateExchange(
-            layer,
-            call.text(1),
-            call.text(2),
-            (int) Math.min(timeout <= 0 ? DEFAULT_TIMEOUT_MILLIS : timeout, Integer.MAX_VALUE),
-            credentials,
-            database,
-            toNode);
     if (call.client().mayNotBlock()) {
       throw NOT_HERE;
     }
-    List<Sent> sent = new ArrayList<>();
-    Watches watches = call.watches();
+    int timeoutMillis =
+        (int) Math.min(timeout <= 0 ? DEFAULT_TIMEOUT_MILLIS : timeout, Integer.MAX_VALUE);
+    Target target = new Target(call.text(1), call.text(2), timeoutMillis, credentials, database);
+    MigrateExchange exchange = new MigrateExchange(connections, target, toNode);
+    List<byte[]> sent = new ArrayList<>();
     try {
       for (int i = firstKey; i <= lastKey; i++) {
         dump(call, i, exchange, sent);
       }
     } catch (CommandError | MemoryRefusedError e) {
       exchange.close();
-      sent.forEach(each -> watches.unwatch(each.watcher()));
       throw e;
     }
     if (sent.isEmpty()) {
       call.reply().simple("NOKEY");
       return;
     }
-    int from = call.database().index();
-    boolean keeps = copies;
-    Waiting waiting = Waiting.begin(clients, call);
-    network.<MigrateExchange.Outcome>run(
-        exchange::run,
-        (outcome, failure) -> {
-          String refusal = ended(watches, from, keeps, sent, outcome);
-          waiting.end(client -> {
-            if (refusal == null) {
-              client.reply().ok();
-            } else {
-              client.reply().error(refusal);
-            }
-          });
-        });
+    Running running =
+        new Running(
+            Waiting.begin(clients, call),
+            call.waiters(),
+            call.database().index(),
+            copies ? List.of() : sent,
+            clients.demotions());
+    long[] hashes = IntStream.rangeClosed(firstKey, lastKey).mapToLong(call::keyHash).toArray();
+    clients.migratingKeys().lock(call.keyspace(), hashes);
+    // A pause promises that the dataset stays as it is, and a failover relies on that.
+    network.<Outcome>run(
+        exchange::run, (outcome, _) -> clients.whenUnpaused(() -> finish(running, outcome)));
   }
 
   private void readOptions(Call call) {
@@ -212,9 +209,9 @@ public final class MigrateCommand implements CommandGroup {
       } else if (call.is(i, REPLACE)) {
         replaces = true;
       } else if (call.is(i, AUTH) && left >= 1) {
-        credentials = List.of(bytes(call, ++i));
+        credentials = List.of(credential(call, ++i));
       } else if (call.is(i, AUTH2) && left >= 2) {
-        credentials = List.of(bytes(call, i + 1), bytes(call, i + 2));
+        credentials = List.of(credential(call, i + 1), credential(call, i + 2));
         i += 2;
       } else if (call.is(i, KEYS)) {
         if (call.length(3) != 0) {
@@ -229,11 +226,15 @@ public final class MigrateCommand implements CommandGroup {
     }
   }
 
+  private static String credential(Call call, int argument) {
+    return new String(bytes(call, argument), StandardCharsets.ISO_8859_1);
+  }
+
   private static byte[] bytes(Call call, int argument) {
     return call.request().bytes(argument);
   }
 
-  private void dump(Call call, int argument, MigrateExchange exchange, List<Sent> sent) {
+  private void dump(Call call, int argument, MigrateExchange exchange, List<byte[]> sent) {
     Database database = call.database();
     long hash = call.keyHash(argument);
     long address = call.address(argument);
@@ -248,35 +249,35 @@ public final class MigrateCommand implements CommandGroup {
     long ttl = Entry.hasExpiry(entry) ? Math.max(1, Entry.expireAt(entry) - call.nowMillis()) : 0;
     byte[] key = bytes(call, argument);
     exchange.restore(key, ttl, payload.address(), payload.length(), replaces);
-    Watcher watcher = new Watcher();
-    call.watches().watch(watcher, database, address, length, hash);
-    sent.add(new Sent(key, watcher));
+    sent.add(key);
   }
 
-  /** Deletes what arrived; returns what went wrong, or null. */
-  private @Nullable String ended(
-      Watches watches,
-      int database,
-      boolean keeps,
-      List<Sent> sent,
-      MigrateExchange.@Nullable Outcome outcome) {
-    String refusal = outcome == null ? MigrateExchange.NOT_CONNECTED : outcome.refusal();
-    List<byte[]> arrived = new ArrayList<>();
-    for (int i = 0; i < sent.size(); i++) {
-      Watcher watcher = sent.get(i).watcher();
-      boolean changed = watches.mustAbort(watcher);
-      watches.unwatch(watcher);
-      if (outcome != null && outcome.arrived()[i] && !keeps) {
-        if (changed) {
-          refusal = CHANGED;
-        } else {
-          arrived.add(sent.get(i).key());
-        }
-      }
+  private void finish(Running running, @Nullable Outcome outcome) {
+    String refusal =
+        outcome == null ? MigrateExchange.NOT_CONNECTED : deleteArrived(running, outcome);
+    // First, so that the clients that waited run before the caller's next MIGRATE.
+    clients.migratingKeys().unlock(clients, running.waiters());
+    running
+        .caller()
+        .end(client -> {
+          if (refusal == null) {
+            client.reply().ok();
+          } else {
+            client.reply().error(refusal);
+          }
+        });
+  }
+
+  /** Returns the error for the caller, or null. */
+  private @Nullable String deleteArrived(Running running, Outcome outcome) {
+    if (running.toDelete().isEmpty() || outcome.arrived().isEmpty()) {
+      return outcome.refusal();
     }
-    if (!arrived.isEmpty()) {
-      deletion.delete(database, arrived);
+    if (clients.demotions() != running.demotions()) {
+      return DEMOTED;
     }
-    return refusal;
+    deletion.delete(
+        running.database(), outcome.arrived().stream().mapToObj(running.toDelete()::get).toList());
+    return outcome.refusal();
   }
 }

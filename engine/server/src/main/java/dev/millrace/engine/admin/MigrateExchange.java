@@ -1,169 +1,193 @@
 package dev.millrace.engine.admin;
 
-import dev.millrace.engine.client.BlockingClient;
-import dev.millrace.engine.client.Endpoint;
-import dev.millrace.engine.client.ReplyLimits;
+import dev.millrace.engine.admin.MigrateConnections.Target;
 import dev.millrace.engine.client.RequestWriter;
-import dev.millrace.engine.client.Transport;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
-import dev.millrace.engine.net.SocketLayer;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What MIGRATE says to the other server: filled on the executor, then run once by another thread.
- * Signing in and the choice of the database are answered before the first key is sent, so that none
- * lands where it does not belong. Values lie off-heap until they are sent, or it is closed.
+ * The requests of one MIGRATE: filled on the executor, then run once by another thread. On a new
+ * connection AUTH and SELECT must succeed before the first key is sent, so that no key lands in the
+ * wrong database. Values stay off-heap until the exchange is closed.
  */
 final class MigrateExchange implements AutoCloseable {
   static final String NOT_CONNECTED = "IOERR error or timeout connecting to the client";
   private static final String NOT_WRITTEN = "IOERR error or timeout writing to target instance";
   private static final String NOT_READ = "IOERR error or timeout reading to target instance";
-  private static final int BUFFER_BYTES = 8 * 1024;
   private static final int CHUNK_BYTES = 64 * 1024;
 
+  /** Requests per round trip. Their replies fit into a socket buffer, so writes cannot deadlock. */
+  private static final int PIPELINED_MAX = 256;
+
   /**
-   * How it went.
+   * The result.
    *
    * @param refusal the error for the caller, or null
-   * @param arrived which keys the other server has
+   * @param arrived the keys that the target has acknowledged, by their order
    */
-  record Outcome(@Nullable String refusal, boolean[] arrived) {}
+  record Outcome(@Nullable String refusal, BitSet arrived) {}
 
   private interface Request {
-    void writeTo(RequestWriter out) throws IOException;
+    void writeTo(MigrateConnection connection) throws IOException;
   }
 
-  /** A RESTORE whose value is off-heap, and goes through the heap a chunk at a time. */
-  private record Restore(byte[] name, byte[] key, long ttlMillis, Region value, boolean replaces)
-      implements Request {
-    @Override
-    public void writeTo(RequestWriter out) throws IOException {
-      out.beginCommand(replaces ? 5 : 4);
-      out.argument(name);
-      out.argument(key);
-      out.argument(ascii(Long.toString(ttlMillis)));
-      out.beginArgument(value.bytes());
-      byte[] chunk = new byte[CHUNK_BYTES];
-      for (long at = 0; at < value.bytes(); at += CHUNK_BYTES) {
-        int bytes = (int) Math.min(CHUNK_BYTES, value.bytes() - at);
-        Memory.get(value.address() + at, chunk, 0, bytes);
-        out.raw(chunk, 0, bytes);
-      }
-      out.endArgument();
-      if (replaces) {
-        out.argument(ascii("REPLACE"));
-      }
-    }
-  }
-
-  private final SocketLayer layer;
-  private final String host;
-  private final String port;
-  private final int timeoutMillis;
+  private final MigrateConnections connections;
+  private final Target target;
   private final byte[] restore;
-  private final List<Request> opening = new ArrayList<>();
-  private final List<Restore> restores = new ArrayList<>();
+  private final List<Region> values = new ArrayList<>();
+  private final List<Request> restores = new ArrayList<>();
+  private final BitSet arrived = new BitSet();
+  private byte[] chunk = {};
+  private @Nullable String refusal;
+  private String ioError = NOT_WRITTEN;
+  private int replies;
 
-  MigrateExchange(
-      SocketLayer layer,
-      String host,
-      String port,
-      int timeoutMillis,
-      List<byte[]> credentials,
-      long database,
-      boolean toNode) {
-    this.layer = layer;
-    this.host = host;
-    this.port = port;
-    this.timeoutMillis = timeoutMillis;
+  /**
+   * Starts without keys.
+   *
+   * @param toNode whether the target is a cluster node, which may be importing the slot
+   */
+  MigrateExchange(MigrateConnections connections, Target target, boolean toNode) {
+    this.connections = connections;
+    this.target = target;
     this.restore = ascii(toNode ? "RESTORE-ASKING" : "RESTORE");
-    if (!credentials.isEmpty()) {
-      List<byte[]> auth = new ArrayList<>(List.of(ascii("AUTH")));
-      auth.addAll(credentials);
-      opening.add(out -> out.command(auth));
-    }
-    opening.add(out -> out.command(List.of(ascii("SELECT"), ascii(Long.toString(database)))));
   }
 
-  /** Adds a key to be restored there. */
+  /** Adds a key to be restored on the target. */
   void restore(byte[] key, long ttlMillis, long payload, long bytes, boolean replaces) {
     Region value = new Region(bytes);
     Memory.copy(payload, value.address(), bytes);
-    restores.add(new Restore(restore, key, ttlMillis, value, replaces));
+    values.add(value);
+    restores.add(connection -> {
+      RequestWriter out = connection.client().requests();
+      out.beginCommand(replaces ? 5 : 4);
+      out.argument(restore);
+      out.argument(key);
+      out.argument(ascii(Long.toString(ttlMillis)));
+      write(value, connection);
+      if (replaces) {
+        out.argument(ascii("REPLACE"));
+      }
+    });
+  }
+
+  private void write(Region value, MigrateConnection connection) throws IOException {
+    RequestWriter out = connection.client().requests();
+    out.beginArgument(value.bytes());
+    for (long at = 0; at < value.bytes(); at += CHUNK_BYTES) {
+      int bytes = (int) Math.min(CHUNK_BYTES, value.bytes() - at);
+      if (chunk.length < bytes) {
+        chunk = new byte[bytes];
+      }
+      Memory.get(value.address() + at, chunk, 0, bytes);
+      out.raw(chunk, 0, bytes);
+      connection.progressed();
+    }
+    out.endArgument();
   }
 
   private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Gives the memory of all values back. */
+  /** Frees all values. */
   @Override
   public void close() {
-    restores.forEach(each -> each.value().close());
+    values.forEach(Region::close);
   }
 
-  /** Connects, sends everything and reads the answers; closed afterwards. */
+  /** Sends all keys and reads the replies; closes the exchange. */
   Outcome run() {
     try (this) {
-      return exchange();
-    }
-  }
-
-  private Outcome exchange() {
-    boolean[] arrived = new boolean[restores.size()];
-    BlockingClient target;
-    try {
-      target =
-          BlockingClient.connect(
-              new Endpoint(new InetSocketAddress(host, Integer.parseInt(port)), timeoutMillis),
-              Transport.over(layer, BUFFER_BYTES).withReadTimeout(timeoutMillis),
-              "the target instance",
-              ReplyLimits.SMALL);
-    } catch (ConnectException refused) {
-      return new Outcome(NOT_WRITTEN, arrived);
-    } catch (IOException | IllegalArgumentException unreachable) {
-      return new Outcome(NOT_CONNECTED, arrived);
-    }
-    try (target) {
-      String refusal = sendAll(target, opening, new boolean[opening.size()]);
-      if (refusal == null) {
-        refusal = sendAll(target, restores, arrived);
+      MigrateConnection kept = connections.reuse(target);
+      if (kept == null || !sendOnKept(kept)) {
+        sendOnNew();
       }
       return new Outcome(refusal, arrived);
-    } catch (IOException e) {
-      return new Outcome(NOT_READ, arrived);
     }
   }
 
-  /** Sends commands one by one; returns the first thing that went wrong, or null. */
-  private static @Nullable String sendAll(
-      BlockingClient target, List<? extends Request> commands, boolean[] done) {
-    String refusal = null;
-    for (int i = 0; i < commands.size(); i++) {
-      try {
-        commands.get(i).writeTo(target.requests());
-        target.requests().flush();
-      } catch (IOException e) {
-        return NOT_WRITTEN;
+  /** Returns false if the target had closed the connection, so that a new one is to be tried. */
+  private boolean sendOnKept(MigrateConnection connection) {
+    try {
+      sendKeys(connection);
+      return true;
+    } catch (IOException e) {
+      boolean timedOut = connection.hasTimedOut() || e instanceof SocketTimeoutException;
+      connection.close();
+      boolean stale = replies == 0 && !timedOut;
+      refusal = stale ? null : ioError;
+      return !stale;
+    }
+  }
+
+  private void sendOnNew() {
+    MigrateConnection connection;
+    try {
+      connection = connections.connect(target);
+    } catch (IOException | IllegalArgumentException e) {
+      refusal = e instanceof ConnectException ? NOT_WRITTEN : NOT_CONNECTED;
+      return;
+    }
+    try {
+      send(connection, opening(), new BitSet());
+      if (refusal == null) {
+        sendKeys(connection);
+      } else {
+        connection.close();
       }
-      String answer;
-      try {
-        answer = target.replies().line();
-      } catch (IOException e) {
-        return NOT_READ;
+    } catch (IOException e) {
+      connection.close();
+      refusal = ioError;
+    }
+  }
+
+  private List<Request> opening() {
+    List<List<byte[]>> commands = new ArrayList<>();
+    if (!target.credentials().isEmpty()) {
+      List<byte[]> auth = new ArrayList<>(List.of(ascii("AUTH")));
+      target.credentials().forEach(word -> auth.add(word.getBytes(StandardCharsets.ISO_8859_1)));
+      commands.add(auth);
+    }
+    commands.add(List.of(ascii("SELECT"), ascii(Long.toString(target.database()))));
+    return commands.stream()
+        .<Request>map(command -> connection -> connection.client().requests().command(command))
+        .toList();
+  }
+
+  private void sendKeys(MigrateConnection connection) throws IOException {
+    send(connection, restores, arrived);
+    connections.keep(target, connection);
+  }
+
+  private void send(MigrateConnection connection, List<Request> requests, BitSet succeeded)
+      throws IOException {
+    for (int first = 0; first < requests.size(); first += PIPELINED_MAX) {
+      int end = Math.min(first + PIPELINED_MAX, requests.size());
+      ioError = NOT_WRITTEN;
+      for (Request request : requests.subList(first, end)) {
+        request.writeTo(connection);
       }
-      done[i] = !answer.startsWith("-");
-      if (!done[i] && refusal == null) {
-        refusal = "ERR Target instance replied with error: " + answer.substring(1);
+      connection.client().requests().flush();
+      ioError = NOT_READ;
+      for (int i = first; i < end; i++) {
+        connection.progressed();
+        String reply = connection.client().replies().line();
+        replies++;
+        if (!reply.startsWith("-")) {
+          succeeded.set(i);
+        } else if (refusal == null) {
+          refusal = "ERR Target instance replied with error: " + reply.substring(1);
+        }
       }
     }
-    return refusal;
   }
 }

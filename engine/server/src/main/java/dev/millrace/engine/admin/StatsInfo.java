@@ -107,7 +107,7 @@ public final class StatsInfo {
     // Nothing is forked: the cut of a snapshot is what a fork is elsewhere.
     out.field("latest_fork_usec", TimeUnit.NANOSECONDS.toMicros(server.lastCutNanos()));
     out.field("total_forks", server.cuts());
-    out.field("migrate_cached_sockets", 0);
+    out.field("migrate_cached_sockets", statistics.migrateSockets().get());
     out.field("slave_expires_tracked_keys", keyspace.ownExpiring());
     out.field("active_defrag_hits", keys.defragHits());
     out.field("active_defrag_misses", keys.defragMisses());

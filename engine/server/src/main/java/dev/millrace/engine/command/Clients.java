@@ -33,6 +33,9 @@ public final class Clients {
   private boolean pausedWritesOnly;
   private final Set<Holder> writesHeldBy = EnumSet.noneOf(Holder.class);
   private HeldWrites heldWrites = HeldWrites.NONE;
+  private final MigratingKeys migratingKeys = new MigratingKeys();
+  private final ArrayDeque<Runnable> afterPause = new ArrayDeque<>();
+  private long demotions;
   private Consumer<Boolean> onPause = _ -> {};
   private Supplier<@Nullable MasterPeer> master = () -> null;
 
@@ -200,6 +203,7 @@ public final class Clients {
    * connections: what was waited for may never come to a replica.
    */
   public void roleChanged() {
+    demotions++;
     for (Client client : byId.values()) {
       Client.Blocker blocker = client.blocker();
       if (blocker != null && blocker.isInterruptible()) {
@@ -314,6 +318,32 @@ public final class Clients {
       resume(client);
     }
     paused.clear();
+    while (!isPauseSet() && !afterPause.isEmpty()) {
+      afterPause.remove().run();
+    }
+  }
+
+  /** Runs work that changes the dataset: now, or when the current pause has ended. */
+  public void whenUnpaused(Runnable work) {
+    if (isPauseSet()) {
+      afterPause.add(work);
+    } else {
+      work.run();
+    }
+  }
+
+  private boolean isPauseSet() {
+    return holdsWrites() || pausedUntilMillis != 0;
+  }
+
+  /** How often {@link #roleChanged} was called. */
+  public long demotions() {
+    return demotions;
+  }
+
+  /** The keys that MIGRATE has locked. */
+  public MigratingKeys migratingKeys() {
+    return migratingKeys;
   }
 
   /** Ends a pause whose time is over. */

@@ -47,6 +47,8 @@ public final class ClusterSettings {
     configFile = declare.text("cluster-config-file", "nodes.conf", IMMUTABLE);
     port = declare.integer("cluster-port", 0, 0, 65535, IMMUTABLE);
     nodeTimeout = declare.integer("cluster-node-timeout", 15000, 0, LONG_MAX);
+    // valkey-cli reads it before it migrates keys.
+    NumberDirective _ = declare.integer("cluster-databases", 1, 1, 1);
     migrationBarrier = declare.integer("cluster-migration-barrier", 1, 0, INT_MAX);
     replicaValidityFactor =
         declare.integer(

@@ -38,8 +38,6 @@ final class OtherVersions {
   /** What they are where they ask for nothing. */
   private static final Map<String, String> ONLY_OFF =
       Map.of(
-          "cluster-databases",
-          "1",
           "import-mode",
           "no",
           "preload-file",

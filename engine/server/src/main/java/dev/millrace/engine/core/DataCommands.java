@@ -3,6 +3,7 @@ package dev.millrace.engine.core;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.bitmap.BitmapCommands;
 import dev.millrace.engine.command.generic.GenericCommands;
+import dev.millrace.engine.command.generic.SlotDeletion;
 import dev.millrace.engine.command.geo.GeoCommands;
 import dev.millrace.engine.command.hash.HashCommands;
 import dev.millrace.engine.command.hyperloglog.HyperLogLogCommands;
@@ -47,6 +48,7 @@ public final class DataCommands {
                 config.memory.lazyfreeLazyUserFlush::value,
                 () -> config.memory.maxmemory.value() != 0,
                 flushingAll),
+            new SlotDeletion(),
             new ListCommands(dataset.types.lists()),
             new SortCommands(dataset.types, dataset.memory));
   }

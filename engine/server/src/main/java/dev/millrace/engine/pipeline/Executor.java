@@ -8,6 +8,7 @@ import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.KeyAttempt;
 import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.command.KeyWaiters;
+import dev.millrace.engine.command.MigratingKeys;
 import dev.millrace.engine.command.Preparation;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.keyspace.Keyspace;
@@ -358,7 +359,7 @@ public final class Executor implements Runnable {
       long mark = client.reply().bytesPending();
       long errors = client.reply().errors();
       boolean paused = mustPause(client, current, command, nowMillis);
-      if (paused && (busy != null || !dispatcher.refuses(client, current, nowMillis))) {
+      if (paused && (busy != null || !refuses(client, current, command, nowMillis))) {
         clients.holdForPause(client);
         return at;
       }
@@ -434,6 +435,9 @@ public final class Executor implements Runnable {
   }
 
   private boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument) {
+    if (clients.migratingKeys().delaysBlocked(client, wait)) {
+      return false;
+    }
     long offset = stream.offset();
     boolean answered =
         dispatcher.waiters().serve(client, wait, attempt, argument, clock.getAsLong());
@@ -462,8 +466,22 @@ public final class Executor implements Runnable {
     return true;
   }
 
+  /** A migrating key may have expired here, and an ASK now would overtake its RESTORE. */
+  private boolean refuses(
+      Client client, Request request, @Nullable Command command, long nowMillis) {
+    return !isLocked(client, request, command) && dispatcher.refuses(client, request, nowMillis);
+  }
+
+  private boolean isLocked(Client client, Request request, @Nullable Command command) {
+    MigratingKeys migrating = clients.migratingKeys();
+    return migrating.any() && command != null && migrating.delays(client, request, command);
+  }
+
   private boolean mustPause(
       Client client, Request request, @Nullable Command command, long nowMillis) {
+    if (isLocked(client, request, command)) {
+      return true;
+    }
     boolean forAll = clients.isPaused(nowMillis);
     if (!(forAll || held != Held.NOTHING || clients.heldWrites().any())
         || command == null

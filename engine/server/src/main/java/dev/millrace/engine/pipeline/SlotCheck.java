@@ -19,4 +19,7 @@ public interface SlotCheck {
 
   /** As {@link #redirection}, for a command of a script that was called by this client. */
   @Nullable String refusalInScript(Client caller, Request request, Command command);
+
+  /** As {@link #redirection}, for a blocked command that is about to be served. */
+  @Nullable String redirectionOfBlocked(Client client, Request request, Command command);
 }

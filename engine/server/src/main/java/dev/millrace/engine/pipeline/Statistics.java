@@ -3,6 +3,7 @@ package dev.millrace.engine.pipeline;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Counters of the whole server, as INFO STATS and ERRORSTATS tell them.
@@ -13,6 +14,7 @@ public final class Statistics {
   private static final int ERROR_CODES_MAX = 128;
   private static final int ERROR_CODE_CHARS_MAX = 30;
 
+  private final AtomicInteger migrateSockets = new AtomicInteger();
   private long commands;
   private long connections;
   private long rejectedConnections;
@@ -95,5 +97,10 @@ public final class Statistics {
     errorReplies = 0;
     unexpectedErrorReplies = 0;
     errorsByCode.clear();
+  }
+
+  /** The number of connections that MIGRATE has open. Any thread. */
+  public AtomicInteger migrateSockets() {
+    return migrateSockets;
   }
 }

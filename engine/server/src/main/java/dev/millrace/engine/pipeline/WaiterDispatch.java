@@ -2,6 +2,7 @@ package dev.millrace.engine.pipeline;
 
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.KeyAttempt;
@@ -73,7 +74,10 @@ final class WaiterDispatch {
     long startNanos = System.nanoTime();
     dispatcher.flushEffects(); // what expired before this one's turn is no part of its unit
     client.selectBlocked(served);
-    attempted.begin(attempt, argument);
+    SlotCheck slots = dispatcher.slots();
+    String elsewhere =
+        slots == null ? null : slots.redirectionOfBlocked(client, served, wait.command());
+    attempted.begin(elsewhere == null ? attempt : refusal(elsewhere), argument);
     boolean failed = dispatcher.work(client, served, wait.command(), attempted, nowMillis);
     boolean answered = attempted.answered;
     effects.flushTo(sink);
@@ -89,5 +93,11 @@ final class WaiterDispatch {
   /** Marks the keys of timed waits that are due, so that they are served next. */
   void tickKeyWaits(long nowMillis) {
     call.waiters().tick(nowMillis);
+  }
+
+  private static KeyAttempt refusal(String error) {
+    return (_, _) -> {
+      throw new CommandError(error);
+    };
   }
 }

@@ -5,6 +5,7 @@ import static dev.millrace.engine.command.Command.named;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.generic.SlotDeletion;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.DataCommands;
 import dev.millrace.engine.core.Dataset;
@@ -44,6 +45,12 @@ final class LogCommands {
   private static CommandGroup between() {
     return table -> {
       table.add(named("select").arity(2).handledBy(LogCommands::select));
+      table.add(
+          named("cluster")
+              .arity(-2)
+              .subcommand(named("setslot").arity(-4).handledBy(call -> {}))
+              .subcommand(named("syncslots").arity(-3).handledBy(call -> {}))
+              .subcommand(named("flushslot").arity(-3).handledBy(SlotDeletion::flushSlot)));
       UNHEARD.forEach(name -> table.add(named(name).arity(-1).handledBy(call -> {})));
     };
   }

@@ -15,6 +15,7 @@ import dev.millrace.engine.admin.InfoCommand;
 import dev.millrace.engine.admin.LatencyCommands;
 import dev.millrace.engine.admin.Lifecycle;
 import dev.millrace.engine.admin.MigrateCommand;
+import dev.millrace.engine.admin.MigrateConnections;
 import dev.millrace.engine.admin.ModuleCommands;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.admin.PersistenceCommands;
@@ -23,7 +24,6 @@ import dev.millrace.engine.admin.SlowlogCommands;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.config.Release;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.DataCommands;
 import dev.millrace.engine.core.Dataset;
@@ -92,7 +92,11 @@ final class CommandGroups {
     return table ->
         table.addAll(
             new ConnectionCommands(
-                access, config.server.redisVersion.value().text(), config.mode(), () -> role.link() != null, services::forget),
+                access,
+                config.server.redisVersion.value().text(),
+                config.mode(),
+                () -> role.link() != null,
+                services::forget),
             new ClientCommands(
                 core.clients(),
                 new TrackingCommands(services.tracking(), core.clients()),
@@ -114,7 +118,8 @@ final class CommandGroups {
         table.addAll(
             configuration,
             new CommandCommands(table),
-            new ServerCommands(ClientServices::microsNow, config.server.redisVersion.value().text()),
+            new ServerCommands(
+                ClientServices::microsNow, config.server.redisVersion.value().text()),
             membership == null ? new ClusterCommands() : new ClusterCommands(membership::handler),
             new ModuleCommands(config),
             new PersistenceCommands(server.storage().persistence(), lifecycle, core.clients()),
@@ -133,7 +138,8 @@ final class CommandGroups {
         core.dataset().payload,
         config.persistence.rdbcompression::value,
         new BackgroundThread(core.requests()::submit),
-        server.entrances().tls().layer(config.tls.cluster),
+        new MigrateConnections(
+            server.entrances().tls().layer(config.tls.cluster), core.statistics().migrateSockets()),
         new OwnClient(core.dataset(), core.commands()),
         config.cluster.enabled.value());
   }

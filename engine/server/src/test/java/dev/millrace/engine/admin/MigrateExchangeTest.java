@@ -7,6 +7,7 @@ import dev.millrace.engine.memory.Pages;
 import dev.millrace.engine.memory.Region;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** A value that MIGRATE sends may be larger than the Java heap. */
@@ -20,7 +21,9 @@ class MigrateExchangeTest {
     try (Region value = new Region(VALUE_BYTES);
         MigrateExchange exchange =
             new MigrateExchange(
-                connected -> connected, "127.0.0.1", "1", 1000, List.of(), 0, false)) {
+                new MigrateConnections(connected -> connected, new AtomicInteger()),
+                new MigrateConnections.Target("127.0.0.1", "1", 1000, List.of(), 0),
+                false)) {
       long before = threads.getCurrentThreadAllocatedBytes();
       exchange.restore(new byte[] {'k'}, 0, value.address(), VALUE_BYTES, true);
       assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(VALUE_BYTES / 4);

@@ -31,6 +31,7 @@ class ConfigAgainstRedisTest {
   private static final Set<String> OURS =
       Set.of(
           "aof-segment-size",
+          "cluster-databases",
           "stream-idmp-duration",
           "stream-idmp-maxsize",
           "slowlog-entry-max-argc",

@@ -1,12 +1,19 @@
 package dev.millrace.engine.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -103,5 +110,80 @@ class MigrateTest {
     millrace.close();
     millrace = InProcessServer.start(directory);
     assertThat(millrace.client().call("EXISTS", "string", "list")).isEqualTo(1L);
+  }
+
+  @Test
+  void shouldReuseItsConnectionAndReplaceOneThatWasClosed() {
+    RespClient there = redis.client();
+    long before = redis.infoNumber("stats", "total_connections_received");
+    assertThat(client.text("MIGRATE", "127.0.0.1", port, "string", "0", "5000")).isEqualTo("OK");
+    assertThat(client.text("MIGRATE", "127.0.0.1", port, "list", "0", "5000")).isEqualTo("OK");
+    assertThat(redis.infoNumber("stats", "total_connections_received")).isEqualTo(before + 1);
+    there.call("CLIENT", "KILL", "TYPE", "normal");
+    assertThat(client.text("MIGRATE", "127.0.0.1", port, "hash", "0", "5000")).isEqualTo("OK");
+    assertThat(client.text("INFO", "stats")).contains("migrate_cached_sockets:1\r\n");
+  }
+
+  @Test
+  void shouldMakeEveryWayOfChangingAMigratingKeyWaitAndServeOtherKeys() throws Exception {
+    List<List<String>> writes =
+        List.of(
+            List.of("RPUSH", "list", "direct"),
+            List.of("EVAL", "return redis.call('rpush', 'list', 'undeclared')", "0"),
+            List.of("LMOVE", "other", "list", "LEFT", "RIGHT"));
+    client.call("RPUSH", "other", "moved");
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      Future<String> blocked =
+          send(threads, List.of("BLMOVE", "queue", "list", "LEFT", "RIGHT", "0"));
+      awaitBlockedClients(1);
+      redis.client().call("CLIENT", "PAUSE", "50000", "WRITE");
+      Future<String> migration =
+          send(threads, List.of("MIGRATE", "127.0.0.1", port, "list", "0", "50000"));
+      awaitBlockedClients(2);
+      writes.forEach(write -> {
+        Future<String> _ = send(threads, write);
+      });
+      awaitBlockedClients(2 + writes.size());
+      assertThat(client.call("RPUSH", "queue", "woken")).isEqualTo(1L);
+      assertThat(client.call("LLEN", "queue")).isEqualTo(1L);
+
+      redis.client().call("CLIENT", "UNPAUSE");
+
+      assertThat(migration.get()).isEqualTo("OK");
+      assertThat(blocked.get()).isEqualTo("woken");
+    }
+    assertThat(redis.client().text("LRANGE", "list", "0", "-1")).isEqualTo("[a, b]");
+    assertThat(client.text("SORT", "list", "ALPHA"))
+        .isEqualTo("[direct, moved, undeclared, woken]");
+  }
+
+  @Test
+  void shouldTimeOutAndUnlockTheKeyWhenTheTargetStopsReading() throws Exception {
+    client.call("CONFIG", "SET", "rdbcompression", "no");
+    client.call("SETRANGE", "large", "30000000", "x");
+    try (ServerSocket deaf = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      Future<String> migration =
+          send(
+              threads,
+              List.of("MIGRATE", "127.0.0.1", "" + deaf.getLocalPort(), "large", "0", "300"));
+      try (Socket accepted = deaf.accept()) {
+        accepted.getOutputStream().write(new byte[] {'+', 'O', 'K', '\r', '\n'});
+        assertThat(migration.get()).startsWith("-IOERR");
+      }
+    }
+    assertThat(client.call("STRLEN", "large")).isEqualTo(30_000_001L);
+  }
+
+  private Future<String> send(ExecutorService threads, List<String> command) {
+    return threads.submit(() -> {
+      try (RespClient own = RespClient.connect(millrace.port())) {
+        return RespClient.render(own.call(command.toArray()));
+      }
+    });
+  }
+
+  private void awaitBlockedClients(int count) {
+    await().until(() -> client.text("INFO", "clients").contains("blocked_clients:" + count + "\r"));
   }
 }

@@ -21,6 +21,8 @@ final class BaseFilter implements RdbVisitor, AutoCloseable {
   /** A collection of more elements is written by parts. */
   private static final int ELEMENTS_WHOLE = CommandWriter.ARGUMENTS / 2;
 
+  private static final byte[] FUNCTION = ascii("FUNCTION");
+  private static final byte[] LOAD = ascii("LOAD");
   private static final byte[] RESTORE = ascii("RESTORE");
   private static final byte[] REPLACE = ascii("REPLACE");
   private static final byte[] ABSTTL = ascii("ABSTTL");
@@ -51,6 +53,11 @@ final class BaseFilter implements RdbVisitor, AutoCloseable {
   /** How many keys were taken. */
   long keys() {
     return keys;
+  }
+
+  @Override
+  public void functionLibrary(long address, long bytes) {
+    out.word(FUNCTION).word(LOAD).word(REPLACE).bytes(address, Math.toIntExact(bytes)).end();
   }
 
   @Override

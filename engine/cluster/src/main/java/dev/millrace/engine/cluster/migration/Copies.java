@@ -9,6 +9,7 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.part.OwnCommands;
+import dev.millrace.engine.protocol.Request;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -57,6 +58,13 @@ public final class Copies implements AutoCloseable {
         return mark;
       }
     }
+  }
+
+  /** Whether a command sets or deletes marks, which may be those of several slots. */
+  static boolean isAboutMarks(Request request) {
+    return request.argc() > 1
+        && request.length(1) == NAME.length
+        && Arrays.equals(request.bytes(1), 0, TAG, NAME, 0, TAG);
   }
 
   /** The two bytes that have this checksum: the steps by which it is made, taken back. */

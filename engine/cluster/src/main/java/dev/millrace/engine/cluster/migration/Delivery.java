@@ -89,6 +89,12 @@ final class Delivery {
     requireSuccess();
   }
 
+  /** As {@link #finish}, but returns false instead of throwing. */
+  boolean drain() {
+    await();
+    return failure == null;
+  }
+
   /**
    * Begins anew, whatever went wrong, once nothing runs any more.
    *
@@ -113,6 +119,11 @@ final class Delivery {
             return true;
           });
     }
+  }
+
+  /** Why a portion could not be applied, or null. Any thread. */
+  @Nullable RuntimeException failure() {
+    return failure;
   }
 
   private void requireSuccess() {

@@ -62,7 +62,7 @@ public final class Imports {
     if (current != null && last != null) {
       if (last.stage().isOver()) {
         end();
-      } else if (cluster.nodes().self().isReplica()) {
+      } else if (cluster.nodes().self().isReplica() && !current.hasClaimed()) {
         cancel(last, "this node has become a replica");
       }
     }
@@ -107,6 +107,11 @@ public final class Imports {
     Source source = TargetNode.source(cluster, config, slots, fromReplica);
     if (source == null) {
       throw new CommandError("ERR all slots must belong to the same other master");
+    }
+    if (slots.stream().anyMatch(slot -> cluster.slots().comingFrom(slot) != null)) {
+      // The import would start by deleting the keys that MIGRATE has brought here.
+      throw new CommandError(
+          "ERR a slot is being imported with MIGRATE; finish that with redis-cli --cluster fix");
     }
     end();
     leftovers.moving(slots);

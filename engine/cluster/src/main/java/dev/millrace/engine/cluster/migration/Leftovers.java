@@ -94,6 +94,9 @@ final class Leftovers {
   /** A piece, then others have a turn. */
   private void deleteSome() {
     deletes = false;
+    if (!cluster.nodes().self().isMaster()) {
+      return;
+    }
     certain.andNot(moving);
     for (int slot = certain.length() - 1; slot >= 0; slot = certain.previousSetBit(slot - 1)) {
       if (copies.has(slot) && copies.deleteSome(slot)) {

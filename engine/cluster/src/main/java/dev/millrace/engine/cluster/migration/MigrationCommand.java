@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.Handoffs;
 import dev.millrace.engine.cluster.state.SlotArguments;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
@@ -13,22 +14,23 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * CLUSTER MIGRATION as in Redis 8.4: IMPORT, STATUS and CANCEL, for the master that gets the slots.
- * HOLD is what that one asks of the master that has them.
+ * CLUSTER MIGRATION as in Redis 8.4: IMPORT, STATUS and CANCEL on the target. The target sends HOLD
+ * and RESERVE to the source ({@link Handoffs}).
  *
  * <p>Owned by: executor thread.
  */
 public final class MigrationCommand implements CommandHandler {
+  /** Leaves room, so that no later epoch overflows. */
+  private static final long EPOCH_MAX = Long.MAX_VALUE / 2;
+
   private final Cluster cluster;
   private final Imports imports;
-  private final HeldSlots held;
   private final SplittableRandom random = new SplittableRandom();
 
   /** Reads for both sides of a move. */
-  public MigrationCommand(Cluster cluster, Imports imports, HeldSlots held) {
+  public MigrationCommand(Cluster cluster, Imports imports) {
     this.cluster = cluster;
     this.imports = imports;
-    this.held = held;
   }
 
   @Override
@@ -38,6 +40,7 @@ public final class MigrationCommand implements CommandHandler {
       case "status" -> imports.tell(call, id(call));
       case "cancel" -> imports.cancel(call, id(call));
       case "hold" -> hold(call);
+      case "reserve" -> reserve(call);
       default -> throw CommandError.SYNTAX;
     }
   }
@@ -67,24 +70,27 @@ public final class MigrationCommand implements CommandHandler {
     return slots;
   }
 
-  /** Holds writes to slots for so many milliseconds; answers where the stream stands. */
+  /** HOLD millis first last …: pauses writes, or resumes them with 0; replies with the offset. */
   private void hold(Call call) {
     long millis = call.longArgument(3);
     BitSet slots = slots(call, 4);
     if (millis <= 0) {
-      held.release();
+      cluster.handoffs().resume(call.client().id());
     } else {
-      slots.stream().forEach(this::requireToBeOurs);
-      held.hold(slots, Math.min(millis, HeldSlots.MILLIS_MAX));
+      cluster.handoffs().pause(call.client().id(), slots, millis);
     }
+    cluster.settle();
     call.reply().integer(imports.offset());
   }
 
-  private void requireToBeOurs(int slot) {
-    boolean ours = cluster.slots().owner(slot) == cluster.nodes().self();
-    if (!ours || cluster.slots().movingTo(slot) != null) {
-      throw new CommandError(
-          "ERR slot " + slot + " is not owned by this node, or is being migrated with MIGRATE");
+  /** RESERVE millis current-epoch: extends the pause; replies with the epoch for the claim. */
+  private void reserve(Call call) {
+    long epoch = call.argc() == 5 ? call.longArgument(4) : -1;
+    if (epoch < 0 || epoch > EPOCH_MAX) {
+      throw CommandError.SYNTAX;
     }
+    Handoffs handoffs = cluster.handoffs();
+    call.reply().integer(handoffs.reserve(call.client().id(), epoch, call.longArgument(3)));
+    cluster.settle();
   }
 }

@@ -1,14 +1,17 @@
 package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.engine.cluster.migration.TargetNode.Source;
+import dev.millrace.engine.cluster.state.Handoffs;
+import dev.millrace.engine.cluster.state.Handoffs.Outcome;
 import dev.millrace.engine.following.MasterLink;
 import dev.millrace.engine.following.MasterLinkSettings;
 import dev.millrace.engine.replication.ReplicationCounters;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,22 +24,32 @@ import org.slf4j.LoggerFactory;
 final class Move implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Move.class);
 
-  /** What a source does on its own after so long: let writes run again. */
-  private static final long HOLD_MILLIS = 1_000;
+  /** The source resumes writes by itself after this long. */
+  private static final long PAUSE_MILLIS = Handoffs.PAUSE_MILLIS_MAX;
 
-  /** The slots are claimed in the first half of that, so that all know in the second. */
-  private static final long CLAIM_MILLIS = HOLD_MILLIS / 2;
+  /** The slots are claimed in the first half of the pause, so that the news fits in the second. */
+  private static final long CLAIM_MILLIS = PAUSE_MILLIS / 2;
 
-  /** A source's last write is done here so soon that clients can wait for it. */
+  /** Writes are paused only when this node applies them within this time. */
   private static final long CLOSE_MILLIS = 20;
 
-  private static final long LOOK_MILLIS = 50;
-  private static final long RETRY_MILLIS = 1_000;
+  /** The same for the acknowledgements of this node's replicas. */
+  private static final long REPLICAS_MILLIS = PAUSE_MILLIS / 4;
+
+  private static final long POLL_MILLIS = 50;
+
+  /** Retries are spread over this time, so that competing imports do not collide again. */
+  private static final long RETRY_MILLIS_MAX = 500;
+
+  private static final String REPLICAS_BEHIND =
+      "a replica of this node has not acknowledged the imported keys; repair it, or remove it with"
+          + " CLUSTER FORGET";
 
   private final Task task;
   private final TargetNode target;
   private final MasterLinkSettings settings;
   private final SourceFeed feed;
+  private final Retries retries = new Retries(nowMillis());
   private @Nullable Source source;
   private @Nullable MasterLink link;
   private @Nullable SourceQuestions questions;
@@ -69,14 +82,17 @@ final class Move implements Runnable {
   private void goOn() throws InterruptedException {
     Source owner = target.sourceOf(task.slots());
     RuntimeException refusal = feed.refusal();
+    String hopeless = retries.failure(task.lastError(), feed.copies(), nowMillis());
     if (owner == null) {
       fail("the slots no longer belong to a single other master");
     } else if (refusal != null) {
       fail(String.valueOf(refusal.getMessage()));
+    } else if (hopeless != null) {
+      fail(hopeless);
     } else {
-      follow(owner);
+      MasterLink open = follow(owner);
       try {
-        advance(owner);
+        advance(owner, open);
       } catch (IOException e) {
         retry(String.valueOf(e.getMessage()));
       }
@@ -92,11 +108,11 @@ final class Move implements Runnable {
     LOG.info("Retrying the migration of slots {}: {}", task.ranges(), why);
     task.retry(why);
     closeQuestions();
-    Thread.sleep(RETRY_MILLIS);
+    Thread.sleep(ThreadLocalRandom.current().nextLong(POLL_MILLIS, RETRY_MILLIS_MAX));
   }
 
-  /** Has the stream come from who has the slots now. */
-  private void follow(Source owner) throws InterruptedException {
+  /** Returns a link to the current owner of the slots. */
+  private MasterLink follow(Source owner) {
     MasterLink open = link;
     if (owner.equals(source) && open != null) {
       String trouble = open.downReason();
@@ -104,7 +120,7 @@ final class Move implements Runnable {
         linkTrouble = trouble;
         task.retry(trouble);
       }
-      return;
+      return open;
     }
     LOG.info(
         "Importing slots {} from {}:{}",
@@ -117,7 +133,9 @@ final class Move implements Runnable {
     task.source(owner.id());
     MasterLink made = new MasterLink(owner.stream(), feed, settings, new ReplicationCounters());
     link = made;
+    retries.progressed(nowMillis());
     made.start();
+    return made;
   }
 
   private void unlink() {
@@ -146,111 +164,158 @@ final class Move implements Runnable {
     }
   }
 
-  private void advance(Source owner) throws IOException, InterruptedException {
-    Stage stage = task.stage();
-    if (!feed.hasBase()) {
-      task.stage(Stage.COPYING);
-      Thread.sleep(LOOK_MILLIS);
-    } else if (stage == Stage.COPYING) {
-      task.stage(Stage.FOLLOWING);
-    } else if (stage == Stage.FOLLOWING && isClose(owner)) {
+  private void advance(Source owner, MasterLink open) throws IOException, InterruptedException {
+    RuntimeException failure = feed.failure();
+    if (failure != null && open.isConnected()) {
+      open.breakOff(String.valueOf(failure.getMessage()));
+      Thread.sleep(POLL_MILLIS);
+      return;
+    }
+    // Until the link is up, the feed's offset may be one of another master's stream.
+    if (!open.isConnected() || !feed.hasBase()) {
+      if (open.state() == MasterLink.State.SYNC) {
+        retries.progressed(nowMillis());
+      }
+      task.stage(feed.hasBase() ? Stage.FOLLOWING : Stage.COPYING);
+      Thread.sleep(POLL_MILLIS);
+      return;
+    }
+    task.stage(Stage.FOLLOWING);
+    SourceQuestions asked = ask(owner);
+    if (isCaughtUp(asked)) {
       task.stage(Stage.TAKING_OVER);
-    } else if (stage == Stage.TAKING_OVER && !takeOver(owner)) {
-      task.stage(Stage.FOLLOWING);
-      retry("timed out waiting for the source's last write");
+      takeOver(owner, asked);
+    } else {
+      Thread.sleep(POLL_MILLIS);
     }
   }
 
   private SourceQuestions ask(Source owner) throws IOException {
     SourceQuestions open = questions;
     if (open == null) {
-      open = new SourceQuestions(owner.address(), settings);
+      open = new SourceQuestions(owner.address(), task.slots(), settings);
       questions = open;
     }
     return open;
   }
 
-  /** Whether what the source does now is done here a moment later. */
-  private boolean isClose(Source owner) throws IOException, InterruptedException {
-    long end = ask(owner).offset();
-    if (reaches(end, CLOSE_MILLIS)) {
-      return true;
+  /** Whether this node and its replicas are close enough to the source for a short pause. */
+  private boolean isCaughtUp(SourceQuestions asked) throws IOException, InterruptedException {
+    long end = asked.offset();
+    boolean applied = isApplied(end, nowMillis() + CLOSE_MILLIS);
+    retries.lags(Math.max(0, end - feed.offset()), nowMillis());
+    if (!applied) {
+      task.waitsFor("this node has not caught up with the source's writes");
+      return false;
     }
-    Thread.sleep(LOOK_MILLIS);
-    return false;
+    if (!isReplicated(nowMillis() + REPLICAS_MILLIS)) {
+      task.waitsFor(REPLICAS_BEHIND);
+      if (target.isSyncingReplica()) {
+        retries.progressed(nowMillis());
+      }
+      return false;
+    }
+    return true;
   }
 
-  private boolean reaches(long offset, long withinMillis) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(withinMillis);
-    while (feed.offset() < offset) {
-      if (System.nanoTime() - deadline > 0 || !feed.hasBase()) {
+  private boolean isApplied(long offset, long deadlineMillis) throws InterruptedException {
+    return holdsBy(deadlineMillis, () -> feed.offset() >= offset) && feed.hasBase();
+  }
+
+  private boolean isReplicated(long deadlineMillis) throws InterruptedException {
+    long offset = target.askReplicas();
+    return holdsBy(deadlineMillis, () -> target.isReplicated(offset));
+  }
+
+  private static boolean holdsBy(long deadlineMillis, BooleanSupplier condition)
+      throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      if (nowMillis() > deadlineMillis) {
         return false;
       }
       Thread.sleep(1);
     }
-    return feed.hasBase();
+    return true;
   }
 
-  /** Whether the slots are ours now. */
-  private boolean takeOver(Source owner) throws IOException, InterruptedException {
-    SourceQuestions open = ask(owner);
+  /**
+   * Runs the handoff.
+   *
+   * @throws IOException when it has to be retried
+   */
+  private void takeOver(Source owner, SourceQuestions asked)
+      throws IOException, InterruptedException {
     target.saveNodeFile();
-    long start = System.nanoTime();
-    CompletableFuture<Void> heard = null;
+    long start = nowMillis();
+    long end = asked.pauseWrites(PAUSE_MILLIS);
     try {
-      long end = open.holdWrites(task.slots(), HOLD_MILLIS);
-      if (reaches(end, CLAIM_MILLIS - millisSince(start))) {
-        heard = target.takeOver(task.slots(), owner, () -> task.writesHeld(millisSince(start)));
+      if (!isApplied(end, start + CLAIM_MILLIS)) {
+        throw new IOException("timed out waiting for the source's last write");
       }
-      if (heard != null) {
-        awaitHeard(heard, open);
+      if (!isReplicated(start + CLAIM_MILLIS)) {
+        throw new IOException(REPLICAS_BEHIND);
       }
+      long epoch = asked.reserveEpoch(target.currentEpoch(), PAUSE_MILLIS);
+      CompletableFuture<Outcome> decided = target.claim(task.slots(), owner, epoch);
+      if (decided == null) {
+        throw new IOException("the cluster or the copied keys changed during the handoff");
+      }
+      finish(decided, asked, start);
     } finally {
-      letWritesRun(open);
+      resumeWrites(asked);
     }
-    if (heard == null) {
-      return false;
+  }
+
+  private void finish(CompletableFuture<Outcome> decided, SourceQuestions asked, long startMillis)
+      throws IOException, InterruptedException {
+    long pausedUntil = keepPaused(decided, asked, startMillis + PAUSE_MILLIS);
+    long decidedMillis = nowMillis();
+    if (decided.join() == Outcome.LOST) {
+      // Writes that the source made after the claim were not applied here.
+      unlink();
+      feed.discard();
+      throw new IOException("the source kept the slots under a greater epoch");
     }
-    if (open.holdsAll()) {
-      task.writesHeld(millisSince(start));
+    task.writesHeld(decidedMillis - startMillis);
+    if (!asked.isFenced() && decidedMillis > pausedUntil) {
+      fail(
+          "this node owns the slots, but the source's write pause expired first: writes that the"
+              + " source accepted after it may be lost");
+      return;
     }
     LOG.info(
         "Slots {} imported; writes to them were paused for {} ms",
         task.ranges(),
         task.writesHeldMillis());
+    task.waitsFor("");
     task.end(Stage.COMPLETED, "", System.currentTimeMillis());
-    return true;
   }
 
-  private static long millisSince(long startNanos) {
-    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
-  }
-
-  /**
-   * The slots are ours, and nobody may write to them elsewhere until their old master knows:
-   * however long our disk takes.
-   */
-  private void awaitHeard(CompletableFuture<Void> heard, SourceQuestions open)
+  /** Waits for the outcome. Returns until when the source's pause certainly had no gap. */
+  private long keepPaused(CompletableFuture<Outcome> decided, SourceQuestions asked, long until)
       throws InterruptedException {
-    while (!heard.isDone()) {
+    long pausedUntil = until;
+    while (!holdsBy(nowMillis() + PAUSE_MILLIS / 4, decided::isDone)) {
+      task.waitsFor("the source has not confirmed that it has given up the slots");
+      long sent = nowMillis();
       try {
-        heard.get(HOLD_MILLIS / 4, TimeUnit.MILLISECONDS);
-      } catch (TimeoutException late) {
-        try {
-          open.holdWrites(task.slots(), HOLD_MILLIS);
-        } catch (IOException e) {
-          // It is gone, or knows by another way.
-          return;
-        }
-      } catch (java.util.concurrent.ExecutionException e) {
-        throw new IllegalStateException(e);
+        asked.extendPause(PAUSE_MILLIS);
+        pausedUntil = nowMillis() <= pausedUntil ? sent + PAUSE_MILLIS : pausedUntil;
+      } catch (IOException e) {
+        LOG.debug("Cannot extend the source's write pause: {}", e.toString());
+        Outcome _ = decided.join();
       }
     }
+    return pausedUntil;
   }
 
-  private void letWritesRun(SourceQuestions open) {
+  private static long nowMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+  }
+
+  private void resumeWrites(SourceQuestions asked) {
     try {
-      open.letWritesRun(task.slots());
+      asked.resumeWrites();
     } catch (IOException e) {
       LOG.debug(
           "Cannot tell the source to resume writes; it resumes them after its timeout: {}",

@@ -11,6 +11,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.util.BitSet;
 import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +31,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   private final CommandWriter out;
   private final StreamFilter stream;
   private ReplicationId history = ReplicationId.random(new SplittableRandom());
+  private final AtomicInteger copies = new AtomicInteger();
   private volatile boolean hasBase;
   private volatile @Nullable RuntimeException refusal;
 
@@ -58,6 +60,21 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
     return hasBase;
   }
 
+  /** Why a command of the source could not be applied, or null. */
+  @Nullable RuntimeException failure() {
+    return delivery.failure();
+  }
+
+  /** How many full copies were started. */
+  int copies() {
+    return copies.get();
+  }
+
+  /** Makes the next link start with a full copy. Only while there is no link. */
+  void discard() {
+    hasBase = false;
+  }
+
   /** Up to where the source's stream has been done here. */
   long offset() {
     return delivery.offset();
@@ -70,6 +87,10 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
 
   @Override
   public MasterLink.Position position(MasterLink link) {
+    // Commands that were filtered but not applied would be missing after a partial resync.
+    if (!delivery.drain()) {
+      hasBase = false;
+    }
     out.begin(delivery.restart());
     stream.begin(stream.offset());
     return new MasterLink.Position(history, stream.offset(), !hasBase);
@@ -96,6 +117,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   @Override
   public MasterLink.Copy copy(MasterLink link, ReplicationId id, long from, long bytes) {
     hasBase = false;
+    copies.incrementAndGet();
     return new MasterLink.Copy() {
       @Override
       public void receive(ReadableByteChannel rdb) throws IOException {

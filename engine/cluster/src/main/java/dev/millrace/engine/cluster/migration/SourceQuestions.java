@@ -9,12 +9,13 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a move asks of its source beside the stream: how far that is, and to hold writes for a
- * moment. A Millrace server holds those to the moving slots, any other all.
+ * The target's requests to the source, besides replication. A Millrace source pauses writes to the
+ * migrating slots; a stock source can only pause all writes.
  *
  * <p>Owned by: the move's thread, which waits for the answers.
  */
@@ -24,10 +25,20 @@ final class SourceQuestions implements AutoCloseable {
   private static final Pattern OFFSET = Pattern.compile("(?m)^master_repl_offset:(\\d{1,18})\r?$");
 
   private final MasterConnection connection;
-  private boolean holdsAll;
+  private final BitSet slots;
+  private Kind kind = Kind.MILLRACE;
 
-  /** Connects, and says who we are. */
-  SourceQuestions(ReplicaOf source, MasterLinkSettings settings) throws IOException {
+  /** What the source has turned out to support. */
+  private enum Kind {
+    MILLRACE,
+    /** An earlier Millrace release, which has HOLD but not RESERVE. */
+    WITHOUT_FENCING,
+    STOCK
+  }
+
+  /** Connects and authenticates. */
+  SourceQuestions(ReplicaOf source, BitSet slots, MasterLinkSettings settings) throws IOException {
+    this.slots = slots;
     connection =
         new MasterConnection(
             source,
@@ -43,37 +54,74 @@ final class SourceQuestions implements AutoCloseable {
     }
   }
 
-  /** Where the source's stream ends now. */
+  /** The source's replication offset. Only while writes are not paused. */
   long offset() throws IOException {
+    OptionalLong offset = askMillrace(hold(0));
+    return offset.isPresent() ? offset.getAsLong() : offsetFromInfo();
+  }
+
+  private long offsetFromInfo() throws IOException {
+    kind = Kind.STOCK;
     String info = connection.askForText(INFO_BYTES_MAX, "INFO", "replication");
     Matcher found = OFFSET.matcher(info == null ? "" : info);
     if (!found.find()) {
-      throw new IOException("the source does not report its replication offset");
+      throw new IOException(
+          "the source refused INFO replication (NOPERM?); masteruser needs +info");
     }
     return Long.parseLong(found.group(1));
   }
 
+  /** Returns nothing if the source does not know the request. */
+  private OptionalLong askMillrace(String... request) throws IOException {
+    if (kind == Kind.STOCK) {
+      return OptionalLong.empty();
+    }
+    String reply = connection.ask(request);
+    if (reply.matches(":\\d{1,18}")) {
+      return OptionalLong.of(Long.parseLong(reply.substring(1)));
+    }
+    if (isUnknown(reply)) {
+      return OptionalLong.empty();
+    }
+    throw new IOException("the source refused CLUSTER MIGRATION " + request[2] + ": " + reply);
+  }
+
   /**
-   * Has the source hold writes to the slots; after so long it lets them run by itself.
+   * Pauses writes to the slots; the source resumes them by itself after {@code millis}.
    *
-   * @return where its stream ends, as far as it is about the slots
+   * @return the offset after the last write to the slots
    */
-  long holdWrites(BitSet slots, long millis) throws IOException {
-    if (!holdsAll) {
-      String answer = connection.ask(hold(slots, millis));
-      if (answer.matches(":\\d{1,18}")) {
-        return Long.parseLong(answer.substring(1));
-      }
-      if (!isUnknown(answer)) {
-        throw new IOException("the source refused to pause writes: " + answer);
-      }
-      holdsAll = true;
+  long pauseWrites(long millis) throws IOException {
+    OptionalLong offset = askMillrace(hold(millis));
+    if (offset.isPresent()) {
+      return offset.getAsLong();
     }
-    String answer = connection.ask("CLIENT", "PAUSE", Long.toString(millis), "WRITE");
-    if (!answer.startsWith("+")) {
-      throw new IOException("the source refused to pause writes: " + answer);
+    String reply = connection.ask("CLIENT", "PAUSE", Long.toString(millis), "WRITE");
+    if (!reply.startsWith("+")) {
+      throw new IOException("the source refused CLIENT PAUSE: " + reply);
     }
-    return offset();
+    return offsetFromInfo();
+  }
+
+  /** Extends the pause, and returns the epoch with which to claim the slots. */
+  long reserveEpoch(long currentEpoch, long millis) throws IOException {
+    OptionalLong epoch =
+        askMillrace(
+            "CLUSTER", "MIGRATION", "RESERVE", Long.toString(millis), Long.toString(currentEpoch));
+    if (epoch.isEmpty() && kind == Kind.MILLRACE) {
+      kind = Kind.WITHOUT_FENCING;
+    }
+    return epoch.orElse(currentEpoch + 1);
+  }
+
+  /** Extends the pause after {@link #reserveEpoch}. */
+  void extendPause(long millis) throws IOException {
+    long _ = isFenced() ? reserveEpoch(0, millis) : pauseWrites(millis);
+  }
+
+  /** Whether the source makes a late claim fail. */
+  boolean isFenced() {
+    return kind == Kind.MILLRACE;
   }
 
   /** Other servers have no such command, or know other words after it. */
@@ -81,7 +129,7 @@ final class SourceQuestions implements AutoCloseable {
     return answer.matches("(?i)-ERR (unknown|syntax|wrong number).*");
   }
 
-  private static String[] hold(BitSet slots, long millis) {
+  private String[] hold(long millis) {
     List<String> words = new ArrayList<>(List.of("CLUSTER", "MIGRATION", "HOLD"));
     words.add(Long.toString(millis));
     for (SlotRange range : SlotRange.of(slots)) {
@@ -91,18 +139,9 @@ final class SourceQuestions implements AutoCloseable {
     return words.toArray(String[]::new);
   }
 
-  /** Whether it holds writes to all slots until it is told to let them run. */
-  boolean holdsAll() {
-    return holdsAll;
-  }
-
-  /** Has it let them run: for those that are not served there any more it says so. */
-  void letWritesRun(BitSet slots) throws IOException {
-    if (holdsAll) {
-      connection.ask("CLIENT", "UNPAUSE");
-    } else {
-      connection.ask(hold(slots, 0));
-    }
+  /** A stock source's pause is left to expire: CLIENT UNPAUSE would end another importer's too. */
+  void resumeWrites() throws IOException {
+    OptionalLong _ = askMillrace(hold(0));
   }
 
   @Override

@@ -1,23 +1,23 @@
 package dev.millrace.engine.cluster.migration;
 
 /**
- * How far a move of slots is, as the master sees it that gets them.
+ * The state of an import, as the target sees it.
  *
  * <pre>
- *   COPYING      the source's dataset comes, and what is in the slots is made here
- *      │            the source has the slots: clients are sent there, and change them
- *   FOLLOWING    what clients change there is done here, until that is a matter of milliseconds
- *      │  ▲
- *      │  └── the source went on before it was done here, or did not answer
- *   TAKING_OVER  the source holds writes to the slots; the last of them is done here; the slots
- *      │         are ours by the next epoch, which is on disk, and all are told
- *   COMPLETED    clients come here
+ *   COPYING      the source's RDB is read, and the keys of the slots are created here
+ *      │
+ *   FOLLOWING    the source's writes are applied here, until this node and its replicas have
+ *      │  ▲      caught up
+ *      │  └── the source refused to pause writes, or the pause was too short
+ *   TAKING_OVER  writes are paused, and ownership passes to this node (see Handoffs)
+ *      │
+ *   COMPLETED    this node owns the slots, and the source has confirmed it
  *
- *   FAILED, CANCELED   from any before COMPLETED: what was copied is deleted
+ *   FAILED, CANCELED   from any state before COMPLETED: the copied keys are deleted
  * </pre>
  *
- * <p>A connection that breaks, or a source whose replica takes its place, changes no stage but
- * where the stream cannot go on: then it begins anew with COPYING.
+ * <p>After a lost connection or a failover of the source the import continues by a partial resync
+ * if it can, and returns to COPYING otherwise.
  */
 enum Stage {
   COPYING("copying"),

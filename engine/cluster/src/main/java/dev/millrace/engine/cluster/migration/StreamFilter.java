@@ -27,6 +27,10 @@ final class StreamFilter implements AutoCloseable {
   private static final byte[] SELECT = ascii("select");
   private static final byte[] FLUSHALL = ascii("flushall");
   private static final byte[] FLUSHDB = ascii("flushdb");
+  private static final byte[] FUNCTION = ascii("function");
+  private static final byte[] LOAD = ascii("load");
+  private static final byte[] RESTORE = ascii("restore");
+  private static final byte[] REPLACE = ascii("replace");
   private static final byte[] ZERO = ascii("0");
 
   private final BitSet slots;
@@ -130,7 +134,9 @@ final class StreamFilter implements AutoCloseable {
       if (!request.is(1, ZERO)) {
         throw new IOException("the source has keys in database " + request.text(1));
       }
-    } else {
+    } else if (request.is(0, FUNCTION) && request.argc() > 2) {
+      takeFunction(request);
+    } else if (!Copies.isAboutMarks(request)) {
       StreamDecoder.requireKnown(request);
       int slot = finder.slot(request);
       if (slot == SlotFinder.SEVERAL) {
@@ -139,6 +145,18 @@ final class StreamFilter implements AutoCloseable {
       if (slot != SlotFinder.NONE) {
         keepIfWanted(request, slot);
       }
+    }
+  }
+
+  /** Libraries are added and replaced, but never deleted: the target's own slots may use them. */
+  private void takeFunction(Request request) {
+    if (request.is(1, LOAD)) {
+      int code = request.argc() - 1;
+      out.word(FUNCTION).word(LOAD).word(REPLACE);
+      out.bytes(request.address(code), request.length(code)).end();
+    } else if (request.is(1, RESTORE)) {
+      out.word(FUNCTION).word(RESTORE).bytes(request.address(2), request.length(2));
+      out.word(REPLACE).end();
     }
   }
 

@@ -14,13 +14,18 @@ import dev.millrace.engine.value.StreamPending;
 import dev.millrace.engine.value.StreamType;
 
 /**
- * Writes a stream entry by entry, then what its head says, then its groups. What is pending of
- * entries that are deleted is left out: no command makes that.
+ * Writes a stream as commands: its entries, its metadata, then its consumer groups. XCLAIM can make
+ * only an existing entry pending, so a deleted entry that is still pending is added as a
+ * placeholder, claimed, and deleted again.
  *
  * <p>Owned by: the thread that reads the source.
  */
 final class StreamParts {
   private static final byte[] XADD = ascii("XADD");
+  private static final byte[] XDEL = ascii("XDEL");
+  private static final byte[] XTRIM = ascii("XTRIM");
+  private static final byte[] MAXLEN = ascii("MAXLEN");
+  private static final byte[] PLACEHOLDER = ascii("-");
   private static final byte[] XSETID = ascii("XSETID");
   private static final byte[] ENTRIESADDED = ascii("ENTRIESADDED");
   private static final byte[] MAXDELETEDID = ascii("MAXDELETEDID");
@@ -35,6 +40,7 @@ final class StreamParts {
   private static final byte[] JUSTID = ascii("JUSTID");
 
   private final CommandWriter out;
+  private final StreamType streams;
   private final StreamCursor cursor;
   private final StreamGroups groups;
   private final Element name = new Element();
@@ -42,20 +48,37 @@ final class StreamParts {
 
   StreamParts(CommandWriter out, StreamType streams) {
     this.out = out;
+    this.streams = streams;
     this.cursor = streams.newCursor();
     this.groups = streams.groups();
   }
 
   void write(long entry) {
     long stream = StreamType.of(entry);
+    if (StreamHead.length(stream) == 0 && !findPending(stream, new StreamId())) {
+      begin(XADD, entry).word(MAXLEN).number(0).id(0, 1).word(PLACEHOLDER).word(PLACEHOLDER).end();
+    }
+    StreamId pending = new StreamId();
+    StreamId first = new StreamId();
+    first.setMax();
+    boolean anyPending = findPending(stream, pending);
     cursor.forward(stream, 0, 0, StreamId.MAX, StreamId.MAX);
     while (cursor.next()) {
+      if (first.isMax()) {
+        first.set(cursor.millis(), cursor.sequence());
+      }
+      while (anyPending && pending.compareTo(cursor.millis(), cursor.sequence()) <= 0) {
+        anyPending = addPlaceholderIfDeleted(entry, pending);
+      }
       begin(XADD, entry).id(cursor.millis(), cursor.sequence());
       for (int left = cursor.fields(); left > 0; left--) {
         cursor.read(name, value);
         out.element(name).element(value);
       }
       out.end();
+    }
+    while (anyPending) {
+      anyPending = addPlaceholderIfDeleted(entry, pending);
     }
     begin(XSETID, entry).id(StreamHead.lastMillis(stream), StreamHead.lastSequence(stream));
     out.word(ENTRIESADDED).number(StreamHead.added(stream));
@@ -65,6 +88,47 @@ final class StreamParts {
     for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
       write(entry, stream, group);
     }
+    deletePlaceholders(entry, first);
+  }
+
+  /** Advances {@code id} to the smallest pending ID of any group that is not below it. */
+  private boolean findPending(long stream, StreamId id) {
+    long millis = id.millis;
+    long sequence = id.sequence;
+    boolean found = false;
+    for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
+      long next = groups.pendingFrom(stream, group, millis, sequence);
+      if (next != 0
+          && (!found
+              || id.compareTo(StreamPending.millis(next), StreamPending.sequence(next)) > 0)) {
+        id.set(StreamPending.millis(next), StreamPending.sequence(next));
+        found = true;
+      }
+    }
+    return found;
+  }
+
+  /** Also advances to the next pending ID; returns whether there is one. */
+  private boolean addPlaceholderIfDeleted(long entry, StreamId pending) {
+    long stream = StreamType.of(entry);
+    if (!streams.contains(stream, pending.millis, pending.sequence)) {
+      begin(XADD, entry).id(pending.millis, pending.sequence);
+      out.word(PLACEHOLDER).word(PLACEHOLDER).end();
+    }
+    return pending.increment() && findPending(stream, pending);
+  }
+
+  /** Those before the first entry are trimmed, because XDEL would raise max-deleted-entry-id. */
+  private void deletePlaceholders(long entry, StreamId first) {
+    long stream = StreamType.of(entry);
+    StreamId id = new StreamId();
+    id.set(first);
+    while (id.increment() && findPending(stream, id)) {
+      if (!streams.contains(stream, id.millis, id.sequence)) {
+        begin(XDEL, entry).id(id.millis, id.sequence).end();
+      }
+    }
+    begin(XTRIM, entry).word(MAXLEN).number(StreamHead.length(stream)).end();
   }
 
   private CommandWriter begin(byte[] command, long entry) {

@@ -1,6 +1,7 @@
 package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.Handoffs.Outcome;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
@@ -9,12 +10,14 @@ import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RequestBuffer;
+import dev.millrace.engine.replication.Replica;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,9 +131,9 @@ final class TargetNode {
     executor.submit(work);
   }
 
-  /** Whether journal and replicas can follow. Executor thread. */
+  /** Whether the stream may grow: there is room, and no failover is under way. Executor thread. */
   boolean hasRoom() {
-    return server.replication().hasRoom();
+    return over || (server.replication().hasRoom() && !server.clients().holdsWrites());
   }
 
   /**
@@ -141,14 +144,18 @@ final class TargetNode {
    */
   void run(RequestBuffer portion) {
     requireGoingOn();
-    if (claimed) {
-      throw new CancellationException("the slots have already been imported");
-    }
+    requireUnclaimed();
     requireMemory();
     String failed = server.commands().runOfMaster(portion);
     if (failed != null) {
       whole = false;
       throw new IllegalStateException("this node cannot apply what the source sent: " + failed);
+    }
+  }
+
+  private void requireUnclaimed() {
+    if (claimed) {
+      throw new CancellationException("the slots have already been imported");
     }
   }
 
@@ -163,6 +170,7 @@ final class TargetNode {
     if (limit != 0
         && server.keyspace().usedBytes() > limit
         && server.keyspace().evictionPolicy() == EvictionPolicy.NOEVICTION) {
+      whole = false;
       throw new OutOfRoomException();
     }
   }
@@ -180,6 +188,7 @@ final class TargetNode {
   void begin(BitSet slots) {
     int[] filled =
         ask(() -> {
+          requireUnclaimed();
           whole = false;
           copies.keep(slots);
           return slots.stream().filter(slot -> server.keyspace().slots().keys(slot) > 0).toArray();
@@ -215,6 +224,7 @@ final class TargetNode {
     if (!hasRoom()) {
       return NO_ROOM;
     }
+    requireUnclaimed();
     long start = System.nanoTime();
     work.run();
     return System.nanoTime() - start;
@@ -233,38 +243,71 @@ final class TargetNode {
     saved.join();
   }
 
+  long currentEpoch() {
+    return ask(cluster::currentEpoch);
+  }
+
+  /** Asks the replicas to acknowledge, and returns the offset to wait for. */
+  long askReplicas() {
+    return ask(() ->
+        cluster.nodes().self().replicas().isEmpty() || server.clients().holdsWrites()
+            ? server.replication().offset()
+            : server.replication().askForAcknowledgements());
+  }
+
   /**
-   * The slots are copied whole: they are ours, if they are still that master's.
-   *
-   * @param told run when that is on disk and all are told
-   * @return done when their old master knows; null when they are not ours, be it that somebody has
-   *     deleted all keys here
+   * Whether all replicas have acknowledged an offset. Failed ones count too, because one that comes
+   * back can be promoted.
    */
-  @Nullable CompletableFuture<Void> takeOver(BitSet slots, Source from, Runnable told) {
+  boolean isReplicated(long offset) {
+    return ask(() ->
+        replicas()
+                .filter(replica -> replica.state() == Replica.State.ONLINE)
+                .filter(replica -> replica.ackOffset() >= offset)
+                .count()
+            >= cluster.nodes().self().replicas().size());
+  }
+
+  /** Whether a replica of this node is in a full sync. */
+  boolean isSyncingReplica() {
+    return ask(() -> replicas().anyMatch(replica -> replica.state() != Replica.State.ONLINE));
+  }
+
+  /** Importers and tools also replicate, but announce no port. */
+  private Stream<Replica> replicas() {
+    return server.replication().replicas().attached().stream()
+        .filter(replica -> replica.listeningPort() != 0);
+  }
+
+  /**
+   * Claims the slots, if the copy is complete and they still belong to that master.
+   *
+   * @return the outcome; null if nothing was claimed
+   */
+  @Nullable CompletableFuture<Outcome> claim(BitSet slots, Source from, long epoch) {
     return ask(() -> {
       Node source = cluster.nodes().find(from.id());
-      if (source == null
-          || !from.equals(source(cluster, config(), slots, fromReplica))
-          || !whole
-          || !copies.areMarked(slots)
-          || cluster.nodes().self().isReplica()) {
+      if (source == null || !whole || !copies.areMarked(slots)) {
         return null;
       }
-      claimed = true;
-      CompletableFuture<Void> heard = new CompletableFuture<>();
-      cluster
-          .changes()
-          .slots()
-          .takeOver(
-              slots,
-              source,
-              told,
-              () -> {
-                copies.end(slots);
-                heard.complete(null);
-              });
+      CompletableFuture<Outcome> decided = new CompletableFuture<>();
+      claimed =
+          cluster
+              .handoffs()
+              .claim(
+                  slots,
+                  source,
+                  epoch,
+                  outcome -> {
+                    whole = false;
+                    claimed = outcome == Outcome.OWNED;
+                    if (claimed) {
+                      copies.end(slots);
+                    }
+                    decided.complete(outcome);
+                  });
       cluster.settle();
-      return heard;
+      return claimed ? decided : null;
     });
   }
 }

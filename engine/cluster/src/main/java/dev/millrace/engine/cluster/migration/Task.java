@@ -83,6 +83,11 @@ final class Task {
     retries++;
   }
 
+  /** The import is waiting for something. */
+  void waitsFor(String why) {
+    lastError = why;
+  }
+
   /** When it was over; 0 before. */
   long endedMillis() {
     return endedMillis;

@@ -38,6 +38,9 @@ final class Claims {
     if (master == self || claimed.equals(master.slots)) {
       return;
     }
+    if (!claimed.isEmpty()) {
+      known.openSlots.claimedBy(master);
+    }
     Node ours = self.shard();
     BitSet taken = new BitSet();
     BitSet lost = new BitSet();
@@ -46,7 +49,7 @@ final class Claims {
       Node owner = slots.owner(slot);
       if (owner == master) {
         slots.claimed(slot, true);
-      } else if (slots.comingFrom(slot) == null
+      } else if ((slots.comingFrom(slot) == null || slots.comingFrom(slot) == master)
           && (owner == null || !slots.isClaimed(slot) || owner.configEpoch < epoch)) {
         if (owner == self) {
           lost.set(slot);

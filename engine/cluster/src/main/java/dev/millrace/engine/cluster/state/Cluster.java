@@ -30,6 +30,7 @@ public final class Cluster {
   private final Changes changes;
   private final Echoes echoes;
   private final Witnesses witnesses;
+  private final Handoffs handoffs;
   private final PacketHandler packetHandler;
   private final Rounds rounds;
   private long changesSeen;
@@ -45,6 +46,7 @@ public final class Cluster {
     condition = new Condition(world, settings, known, sender);
     failures = new Failures(world, settings, known, sender, durable);
     echoes = new Echoes(known, sender);
+    handoffs = new Handoffs(world, known, sender, durable);
     witnesses = new Witnesses(known, sender, echoes);
     Handover handover = new Handover(world, host, sender);
     Roles roles = new Roles(host, known, sender, durable, condition, handover);
@@ -52,8 +54,7 @@ public final class Cluster {
     Votes votes = new Votes(world, settings, known, sender, durable);
     Candidacy candidacy =
         new Candidacy(world, host, settings, known, sender, durable, handover, roles);
-    SlotChanges slotChanges =
-        new SlotChanges(host, settings, known, roles, sender, durable, echoes);
+    SlotChanges slotChanges = new SlotChanges(host, settings, known, roles, sender, durable);
     changes = new Changes(world, host, known, roles, handover, candidacy, durable, slotChanges);
     packetHandler =
         new PacketHandler(
@@ -110,6 +111,7 @@ public final class Cluster {
     rounds.next();
     echoes.advance();
     witnesses.advance();
+    handoffs.tick();
     if (!condition.isOk()) {
       condition.look();
     }
@@ -149,9 +151,12 @@ public final class Cluster {
 
   /** A packet has come. */
   public void received(Link link, Packet packet) {
-    if (!link.isClosed() && packet.type() != passedOver) {
+    if (packet.type() == PacketType.HANDOVER && handoffs.isActive()) {
+      handoffs.postpone(() -> received(link, packet));
+    } else if (!link.isClosed() && packet.type() != passedOver) {
       traffic.received(packet.type());
       packetHandler.take(link, packet);
+      handoffs.heard(packet.header());
       settle();
     }
   }
@@ -208,6 +213,16 @@ public final class Cluster {
 
   public MasterData masterData() {
     return known.masterData;
+  }
+
+  /** The last step of atomic slot migrations; {@link #settle} follows. */
+  public Handoffs handoffs() {
+    return handoffs;
+  }
+
+  /** The slots that this node's master is migrating key by key. */
+  public OpenSlots openSlots() {
+    return known.openSlots;
   }
 
   public NodesText text() {

@@ -10,6 +10,10 @@ final class Knowledge {
   final Nodes nodes;
   final SlotTable slots;
   final MasterData masterData;
+  final OpenSlots openSlots;
+
+  /** An import is unconfirmed: a greater epoch would defeat its fencing ({@link Handoffs}). */
+  boolean hasReservedEpoch;
 
   /** The greatest epoch that anybody has spoken of. */
   long currentEpoch;
@@ -24,6 +28,7 @@ final class Knowledge {
     nodes = new Nodes(world);
     masterData = new MasterData(nodes);
     slots = new SlotTable(nodes, host::leftShard);
+    openSlots = new OpenSlots(nodes, slots);
   }
 
   Node self() {

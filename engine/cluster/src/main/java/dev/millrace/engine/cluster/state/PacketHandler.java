@@ -314,6 +314,7 @@ final class PacketHandler {
     if (self.isMaster()
         && from.isMaster()
         && header.configEpoch() == self.configEpoch
+        && !known.hasReservedEpoch
         && self.id().compareTo(from.id()) < 0) {
       known.takeNextEpoch();
       LOG.info("configEpoch collision with node {}. configEpoch set to {}", from, self.configEpoch);

@@ -37,6 +37,7 @@ final class Roles {
       return;
     }
     if (node.master() != null) {
+      known.openSlots.promoted(node, node.master());
       node.follows(null);
       node.set(NodeFlag.TAKES_REPLICAS, node != known.self());
     }
@@ -115,6 +116,7 @@ final class Roles {
     for (int slot = old.slots.nextSetBit(0); slot >= 0; slot = old.slots.nextSetBit(slot + 1)) {
       known.slots.give(slot, self);
     }
+    known.openSlots.adopt();
     durable.promised();
     durable.whenKept(this::takeWrites);
     condition.look();

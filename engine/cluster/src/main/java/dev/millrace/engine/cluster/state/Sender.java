@@ -51,6 +51,10 @@ final class Sender {
     isOk = value;
   }
 
+  boolean isPaused() {
+    return isPaused;
+  }
+
   void paused(boolean value) {
     isPaused = value;
   }

@@ -19,7 +19,6 @@ public final class SlotChanges {
   private final Roles roles;
   private final Sender sender;
   private final DurableState durable;
-  private final Echoes echoes;
 
   SlotChanges(
       Host host,
@@ -27,15 +26,13 @@ public final class SlotChanges {
       Knowledge known,
       Roles roles,
       Sender sender,
-      DurableState durable,
-      Echoes echoes) {
+      DurableState durable) {
     this.host = host;
     this.settings = settings;
     this.known = known;
     this.roles = roles;
     this.sender = sender;
     this.durable = durable;
-    this.echoes = echoes;
   }
 
   private static CommandError refused(String text) {
@@ -154,28 +151,6 @@ public final class SlotChanges {
       known.slots.take(slot, null);
       sender.tellAll();
     }
-  }
-
-  /**
-   * Slots of another master have been copied whole: they are this one's from now on, by the next
-   * epoch. All are told once that is on disk.
-   *
-   * @param told run when they are
-   * @param heard run when their old master knows, and has it on disk
-   */
-  public void takeOver(BitSet slots, Node from, Runnable told, Runnable heard) {
-    known.takeNextEpoch();
-    for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-      known.slots.take(slot, null);
-      known.slots.give(slot, known.self());
-    }
-    LOG.info(
-        "Imported {} slots: configEpoch set to {}", slots.cardinality(), known.self().configEpoch);
-    durable.promised();
-    sender.tellAll();
-    durable.whenKept(told);
-    // Each packet tells of our slots.
-    echoes.await(from, () -> {}, heard);
   }
 
   // Epochs

@@ -74,6 +74,28 @@ class BaseFilterTest {
     assertThat(target.bytesMost).isLessThan(3 * CommandWriter.BYTES);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 700})
+  void shouldKeepThePendingEntriesOfATrimmedStream(int kept) throws IOException {
+    SplittableRandom random = new SplittableRandom(kept);
+    stream(random, "s", LARGE);
+    source.done("XREADGROUP", "GROUP", "busy", "one", "STREAMS", "s", ">");
+    source.done("XGROUP", "CREATECONSUMER", "s", "busy", "n".repeat(70_000));
+    source.done("XREADGROUP", "GROUP", "idle", "one", "COUNT", "900", "STREAMS", "s", ">");
+    source.done("XTRIM", "s", "MAXLEN", kept);
+    for (int i = LARGE; kept > 1 && i > LARGE - kept; i -= 1 + random.nextInt(20)) {
+      source.done("XDEL", "s", i + "-" + i % 3);
+    }
+    source.done("XGROUP", "CREATE", "empty", "g", "0", "MKSTREAM");
+    source.done("XGROUP", "CREATECONSUMER", "empty", "g", "n".repeat(70_000));
+    BitSet all = new BitSet();
+    all.set(0, SlotHashing.SLOTS);
+
+    move(all);
+
+    assertThat(target.content(all)).isEqualTo(source.content(all));
+  }
+
   private long move(BitSet wanted) throws IOException {
     try (CommandWriter out = target.writer();
         BaseFilter filter = new BaseFilter(wanted, out, new Config().encodings);

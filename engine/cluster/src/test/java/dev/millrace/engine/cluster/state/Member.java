@@ -39,8 +39,7 @@ final class Member implements Settings {
   final Candidacy candidacy =
       new Candidacy(world, host, this, known, sender, durable, handover, roles);
   final Echoes echoes = new Echoes(known, sender);
-  final SlotChanges slotChanges =
-      new SlotChanges(host, this, known, roles, sender, durable, echoes);
+  final SlotChanges slotChanges = new SlotChanges(host, this, known, roles, sender, durable);
   final Changes changes =
       new Changes(world, host, known, roles, handover, candidacy, durable, slotChanges);
   final PacketHandler packetHandler =

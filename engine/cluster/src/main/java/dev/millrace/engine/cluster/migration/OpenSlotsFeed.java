@@ -1,0 +1,128 @@
+package dev.millrace.engine.cluster.migration;
+
+import static dev.millrace.engine.cluster.migration.CommandWriter.ascii;
+
+import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.Node;
+import dev.millrace.engine.cluster.state.OpenSlots;
+import dev.millrace.engine.cluster.state.SlotTable;
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.CommandHandler;
+import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.replication.Replica;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Replicates the MIGRATING and IMPORTING states ({@link OpenSlots}). They travel in the replication
+ * stream, so a replica knows a slot's state before it applies the first DEL of a MIGRATE.
+ *
+ * <p>Valkey replicates CLUSTER SETSLOT itself, which a Redis replica logs as a critical error. So
+ * the state is sent as the argument of a PING, which every reader of the stream ignores.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class OpenSlotsFeed {
+  private static final String PREFIX = "millrace:setslot ";
+  private static final String ALL_STABLE = PREFIX + "all stable";
+  private static final Pattern ONE_SLOT = Pattern.compile(PREFIX + "(\\d{1,5}) (\\w+) ?(\\w*)");
+  private static final byte[] PING = ascii("PING");
+
+  private final Cluster cluster;
+  private final PartContext server;
+
+  /** The slots that replicas were told are open. */
+  private final BitSet announced = new BitSet();
+
+  private List<Replica> informed = List.of();
+  private boolean everAnnounced;
+  private boolean sending;
+
+  /** Has sent nothing yet. */
+  public OpenSlotsFeed(Cluster cluster, PartContext server) {
+    this.cluster = cluster;
+    this.server = server;
+  }
+
+  /** CLUSTER SETSLOT has changed a slot on this master. */
+  public void changed(int slot) {
+    if (server.replication().replicas().haveComeBefore()) {
+      announce(slot);
+    }
+  }
+
+  /** Repeats all states for a replica that has connected, because an RDB does not hold them. */
+  public void tick() {
+    if (server.role().link() != null || server.clients().holdsWrites()) {
+      return;
+    }
+    List<Replica> online =
+        server.replication().replicas().attached().stream()
+            .filter(replica -> replica.state() == Replica.State.ONLINE)
+            .toList();
+    if (!informed.containsAll(online)) {
+      if (everAnnounced) {
+        send(ALL_STABLE);
+      }
+      announced.clear();
+      for (int slot = 0; slot < SlotTable.SLOTS; slot++) {
+        announce(slot);
+      }
+    }
+    informed = online;
+  }
+
+  private void announce(int slot) {
+    Node target = cluster.slots().movingTo(slot);
+    Node source = cluster.slots().comingFrom(slot);
+    if (target != null) {
+      send(PREFIX + slot + " migrating " + target.id());
+    } else if (source != null) {
+      send(PREFIX + slot + " importing " + source.id());
+    } else if (announced.get(slot)) {
+      send(PREFIX + slot + " stable");
+    }
+    announced.set(slot, target != null || source != null);
+  }
+
+  private void send(String message) {
+    everAnnounced = true;
+    sending = true;
+    try {
+      server.commands().run(0, List.of(PING, ascii(message)));
+    } finally {
+      sending = false;
+    }
+  }
+
+  /** Runs a PING, which may be this master's message or that of this node's master. */
+  public void ping(Call call, CommandHandler ordinary) {
+    if (sending) {
+      call.effect(2).argument(PING).argument(call.address(1), call.length(1));
+    } else if (call.argc() == 2 && call.client().isMasterOrInternal()) {
+      received(call.text(1));
+    }
+    ordinary.run(call);
+  }
+
+  private void received(String message) {
+    Matcher one = ONE_SLOT.matcher(message);
+    if (message.equals(ALL_STABLE)) {
+      cluster.openSlots().masterClosedAll();
+    } else if (one.matches() && Integer.parseInt(one.group(1)) < SlotTable.SLOTS) {
+      masterSet(Integer.parseInt(one.group(1)), one.group(2), one.group(3));
+    }
+  }
+
+  /** This node's master has run CLUSTER SETSLOT with these arguments. */
+  public void masterSet(int slot, String state, String id) {
+    switch (state.toLowerCase(Locale.ROOT)) {
+      case "migrating" -> cluster.openSlots().masterMigrates(slot, id);
+      case "importing" -> cluster.openSlots().masterImports(slot, id);
+      default -> cluster.openSlots().masterClosed(slot);
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package dev.millrace.engine.cluster.migration;
+
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when an import stops retrying and fails.
+ *
+ * <p>Owned by: the move's thread.
+ */
+final class Retries {
+  static final int COPIES_MAX = 5;
+  static final long STALLED_MILLIS_MAX = 60_000;
+
+  /** Errors that only an operator can repair. */
+  private static final Pattern PERMANENT =
+      Pattern.compile("NOPERM|NOAUTH|WRONGPASS|Unable to AUTH|does not support");
+
+  private long progressMillis;
+  private long smallestLag = Long.MAX_VALUE;
+
+  Retries(long nowMillis) {
+    progressMillis = nowMillis;
+  }
+
+  /** A full sync is running, or the source has changed. */
+  void progressed(long nowMillis) {
+    progressMillis = nowMillis;
+    smallestLag = Long.MAX_VALUE;
+  }
+
+  /** The target is this many bytes behind the source. */
+  void lags(long bytes, long nowMillis) {
+    if (bytes < smallestLag) {
+      smallestLag = bytes;
+      progressMillis = nowMillis;
+    }
+  }
+
+  /**
+   * Returns why the import fails, or null if it continues.
+   *
+   * @param copies how many full copies were started
+   */
+  @Nullable String failure(String lastError, int copies, long nowMillis) {
+    if (PERMANENT.matcher(lastError).find()) {
+      return lastError;
+    }
+    if (copies > COPIES_MAX) {
+      return "giving up after " + COPIES_MAX + " full copies: " + lastError;
+    }
+    if (nowMillis - progressMillis >= STALLED_MILLIS_MAX) {
+      return "no progress for " + STALLED_MILLIS_MAX / 1000 + " seconds: " + lastError;
+    }
+    return null;
+  }
+}

@@ -1,0 +1,209 @@
+package dev.millrace.engine.cluster.state;
+
+import dev.millrace.engine.cluster.wire.Header;
+import dev.millrace.engine.command.CommandError;
+import java.util.BitSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The last step of an atomic slot migration: ownership passes from the source to the target, and at
+ * no time do both accept writes.
+ *
+ * <pre>
+ *   target                                       source
+ *                                   pause   ───► pauses writes to the slots, for one importer
+ *   applies the source's last write
+ *                                   reserve ───► returns an epoch greater than its own
+ *   claims the slots with that epoch;
+ *   writes wait here too            claim   ───► gives the slots up
+ *   accepts writes                  ◄─── any packet that no longer lists them
+ * </pre>
+ *
+ * <p>The reserved epoch is a fencing token. A source whose pause expires takes a greater epoch
+ * before it accepts writes again, so a late claim loses, and the target has acknowledged nothing.
+ *
+ * <p>A node takes part in one handoff at a time, and not during a manual failover, because each of
+ * them changes its epoch.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class Handoffs {
+  /** The longest pause that one request may ask for. */
+  public static final long PAUSE_MILLIS_MAX = 1_000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(Handoffs.class);
+
+  /** How a claim has ended. */
+  public enum Outcome {
+    OWNED,
+    /** Another master has the slots under a greater epoch. */
+    LOST
+  }
+
+  private final World world;
+  private final Knowledge known;
+  private final Sender sender;
+  private final DurableState durable;
+  private Runnable resumeWrites = () -> {};
+  private @Nullable SlotExport outgoing;
+  private @Nullable SlotImport incoming;
+  private @Nullable Runnable postponedFailover;
+
+  Handoffs(World world, Knowledge known, Sender sender, DurableState durable) {
+    this.world = world;
+    this.known = known;
+    this.sender = sender;
+    this.durable = durable;
+  }
+
+  /** Sets the callback that resumes paused clients. */
+  public void onResume(Runnable listener) {
+    resumeWrites = listener;
+  }
+
+  /** Whether writes to any slot are paused. */
+  public boolean isActive() {
+    return outgoing != null || incoming != null;
+  }
+
+  /** Whether writes to a slot are paused. */
+  public boolean isPaused(int slot) {
+    return (outgoing != null && outgoing.slots.get(slot))
+        || (incoming != null && incoming.slots.get(slot));
+  }
+
+  // The source
+
+  /**
+   * Pauses writes to slots of this node, or extends the importer's pause.
+   *
+   * @param importer identifies the importer's connection
+   */
+  public void pause(long importer, BitSet slots, long millis) {
+    SlotExport export = exportTo(importer);
+    if (export == null || !export.slots.equals(slots)) {
+      if (isActive() || sender.isPaused() || postponedFailover != null) {
+        throw new CommandError("TRYAGAIN another slot migration or a failover is in progress");
+      }
+      slots.stream().forEach(this::requireStable);
+      export = new SlotExport(importer, slots, known, sender, durable);
+      outgoing = export;
+    }
+    export.extend(world.now() + Math.min(millis, PAUSE_MILLIS_MAX));
+  }
+
+  private void requireStable(int slot) {
+    if (known.slots.owner(slot) != known.self() || known.slots.movingTo(slot) != null) {
+      throw new CommandError(
+          "ERR slot " + slot + " is not owned by this node, or is being migrated with MIGRATE");
+    }
+  }
+
+  /** Extends the importer's pause, and returns the epoch with which it may claim the slots. */
+  public long reserve(long importer, long importersEpoch, long millis) {
+    SlotExport export = exportTo(importer);
+    if (export == null) {
+      throw new CommandError("TRYAGAIN the write pause has expired");
+    }
+    export.extend(world.now() + Math.min(millis, PAUSE_MILLIS_MAX));
+    return export.reserve(importersEpoch);
+  }
+
+  /** Ends the importer's pause, if it has one. */
+  public void resume(long importer) {
+    SlotExport export = exportTo(importer);
+    if (export != null) {
+      export.end(this::exportEnded);
+    }
+  }
+
+  private @Nullable SlotExport exportTo(long importer) {
+    return outgoing != null && outgoing.importer == importer && outgoing.isOpen() ? outgoing : null;
+  }
+
+  private void exportEnded() {
+    outgoing = null;
+    resumeWrites.run();
+  }
+
+  // The target
+
+  /**
+   * Claims slots whose keys are all here. Writes to them wait until the outcome is known.
+   *
+   * @param epoch as reserved by the source
+   * @return false if nothing was claimed, and {@code then} will not be called
+   */
+  public boolean claim(BitSet slots, Node source, long epoch, Consumer<Outcome> then) {
+    Node self = known.self();
+    if (isActive()
+        || sender.isPaused()
+        || !self.isMaster()
+        || epoch <= Math.max(self.configEpoch, source.configEpoch)
+        || slots.stream().anyMatch(slot -> known.slots.owner(slot) != source)) {
+      return false;
+    }
+    known.heardOf(epoch);
+    known.hasReservedEpoch = true;
+    self.configEpoch = epoch;
+    slots.stream().forEach(slot -> known.slots.give(slot, self));
+    LOG.info("Claiming {} imported slots: configEpoch set to {}", slots.cardinality(), epoch);
+    durable.promised();
+    sender.tellAll();
+    incoming = new SlotImport(slots, source, known, world.now(), then);
+    incoming.ask(sender);
+    return true;
+  }
+
+  /** Called after a packet has been processed. */
+  void heard(Header header) {
+    Node from = incoming == null ? null : known.nodes.find(header.sender());
+    if (incoming != null && from != null) {
+      incoming.heard(from, header);
+      decide(incoming);
+    }
+  }
+
+  private void decide(SlotImport claim) {
+    Outcome outcome = claim.outcome(world.now());
+    if (outcome == null) {
+      return;
+    }
+    incoming = null;
+    known.hasReservedEpoch = false;
+    if (outcome == Outcome.OWNED && !claim.isConfirmedBySource()) {
+      // The source may come back with the epoch after the reserved one.
+      known.heardOf(known.currentEpoch + 1);
+      known.takeNextEpoch();
+      durable.promised();
+      sender.tellAll();
+    }
+    claim.then.accept(outcome);
+    resumeWrites.run();
+  }
+
+  // Both
+
+  /** Runs a replica's request for a manual failover after the current handoff. */
+  void postpone(Runnable failover) {
+    postponedFailover = failover;
+  }
+
+  void tick() {
+    if (outgoing != null) {
+      outgoing.expire(world.now(), this::exportEnded);
+    }
+    if (incoming != null) {
+      incoming.ask(sender);
+      decide(incoming);
+    }
+    Runnable failover = postponedFailover;
+    if (failover != null && !isActive()) {
+      postponedFailover = null;
+      failover.run();
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package dev.millrace.engine.cluster.state;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Carries the MIGRATING and IMPORTING states across a failover. Without them the new master would
+ * report migrated keys as missing instead of replying ASK, and create them a second time.
+ *
+ * <p>A replica records its master's states, and adopts them when it is promoted. The node at the
+ * other end of a migration switches to the new master.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class OpenSlots {
+  private final Nodes nodes;
+  private final SlotTable slots;
+
+  // The states of this node's master: the ID of the other node, by slot.
+  private final Map<Integer, String> migrating = new TreeMap<>();
+  private final Map<Integer, String> importing = new TreeMap<>();
+
+  /** For each promoted node, the ID of the master that it followed. */
+  private final Map<String, String> predecessors = new HashMap<>();
+
+  OpenSlots(Nodes nodes, SlotTable slots) {
+    this.nodes = nodes;
+    this.slots = slots;
+  }
+
+  /** This node's master is migrating a slot to that node. */
+  public void masterMigrates(int slot, String id) {
+    masterClosed(slot);
+    migrating.put(slot, id);
+  }
+
+  /** This node's master is importing a slot from that node. */
+  public void masterImports(int slot, String id) {
+    masterClosed(slot);
+    importing.put(slot, id);
+  }
+
+  /** This node's master is neither migrating nor importing a slot. */
+  public void masterClosed(int slot) {
+    migrating.remove(slot);
+    importing.remove(slot);
+  }
+
+  /** This node's master is neither migrating nor importing any slot. */
+  public void masterClosedAll() {
+    migrating.clear();
+    importing.clear();
+  }
+
+  /** This node has been promoted, and has its former master's slots. */
+  void adopt() {
+    Node self = nodes.self();
+    migrating.forEach((slot, id) -> {
+      Node target = nodes.find(id);
+      if (target != null && target.shard() != self && slots.owner(slot) == self) {
+        slots.move(slot, target.shard());
+      }
+    });
+    importing.forEach((slot, id) -> {
+      Node source = nodes.find(id);
+      if (source != null && source.shard() != self && slots.owner(slot) != self) {
+        slots.take(slot, source.shard());
+      }
+    });
+    masterClosedAll();
+  }
+
+  /** A replica reports that it is a master: by a failover, or only by CLUSTER RESET. */
+  void promoted(Node node, Node formerMaster) {
+    predecessors.keySet().removeIf(id -> nodes.find(id) == null);
+    predecessors.put(node.id(), formerMaster.id());
+  }
+
+  /** A master claims slots. If it has replaced a node, it continues that node's migrations. */
+  void claimedBy(Node master) {
+    String predecessor = predecessors.remove(master.id());
+    if (predecessor == null) {
+      return;
+    }
+    migrating.replaceAll((_, id) -> id.equals(predecessor) ? master.id() : id);
+    importing.replaceAll((_, id) -> id.equals(predecessor) ? master.id() : id);
+    Node replaced = nodes.find(predecessor);
+    for (int slot = 0; replaced != null && slot < SlotTable.SLOTS; slot++) {
+      if (slots.movingTo(slot) == replaced) {
+        slots.move(slot, master);
+      }
+      if (slots.comingFrom(slot) == replaced) {
+        slots.take(slot, master);
+      }
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package dev.millrace.engine.cluster.state;
+
+import java.util.BitSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The source's side of one handoff; {@link Handoffs} describes the protocol. */
+final class SlotExport {
+  private static final Logger LOG = LoggerFactory.getLogger(SlotExport.class);
+
+  private enum Stage {
+    PAUSED,
+    /** The importer has an epoch, and may have claimed the slots with it. */
+    RESERVED,
+    /** This node keeps the slots under a greater epoch, which is being written to disk. */
+    FENCING,
+    OVER
+  }
+
+  final long importer;
+  final BitSet slots;
+  private final Knowledge known;
+  private final Sender sender;
+  private final DurableState durable;
+  private Stage stage = Stage.PAUSED;
+  private long deadlineMillis;
+  private long epoch;
+
+  SlotExport(long importer, BitSet slots, Knowledge known, Sender sender, DurableState durable) {
+    this.importer = importer;
+    this.slots = (BitSet) slots.clone();
+    this.known = known;
+    this.sender = sender;
+    this.durable = durable;
+  }
+
+  /** Whether writes have been paused without a gap, and the importer may still have the slots. */
+  boolean isOpen() {
+    return stage == Stage.PAUSED || stage == Stage.RESERVED;
+  }
+
+  void extend(long untilMillis) {
+    deadlineMillis = untilMillis;
+  }
+
+  /** Returns the epoch for the importer's claim: the same one on every call. */
+  long reserve(long importersEpoch) {
+    if (stage == Stage.PAUSED) {
+      stage = Stage.RESERVED;
+      epoch = Math.max(known.currentEpoch, importersEpoch) + 1;
+      known.heardOf(epoch);
+      durable.changed();
+    }
+    return epoch;
+  }
+
+  void expire(long nowMillis, Runnable whenOver) {
+    if (isOpen() && nowMillis >= deadlineMillis) {
+      if (slots.intersects(known.self().slots)) {
+        LOG.warn("Resuming writes to slots paused for migration: no node took them over in time");
+      }
+      end(whenOver);
+    }
+  }
+
+  /** Resumes writes, once no claim with the reserved epoch can succeed any more. */
+  void end(Runnable whenOver) {
+    Runnable over =
+        () -> {
+          stage = Stage.OVER;
+          whenOver.run();
+        };
+    if (stage == Stage.RESERVED && slots.intersects(known.self().slots)) {
+      stage = Stage.FENCING;
+      known.takeNextEpoch();
+      durable.promised();
+      sender.tellAll();
+      durable.whenKept(over);
+    } else if (isOpen()) {
+      over.run();
+    }
+  }
+}

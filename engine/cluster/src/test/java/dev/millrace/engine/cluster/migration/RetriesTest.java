@@ -1,0 +1,30 @@
+package dev.millrace.engine.cluster.migration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class RetriesTest {
+  private final Retries retries = new Retries(0);
+
+  @Test
+  void shouldFailAtOnceOnAnErrorThatOnlyAnOperatorCanRepair() {
+    assertThat(retries.failure("Connection refused", 0, 0)).isNull();
+    assertThat(retries.failure("the source refused: -NOPERM no", 0, 0)).contains("NOPERM");
+  }
+
+  @Test
+  void shouldFailWhenTheCopyRestartsTooOften() {
+    assertThat(retries.failure("why", Retries.COPIES_MAX, 0)).isNull();
+    assertThat(retries.failure("why", Retries.COPIES_MAX + 1, 0)).endsWith("full copies: why");
+  }
+
+  @Test
+  void shouldContinueWhileTheLagShrinksAndFailWhenItNoLongerDoes() {
+    long limit = Retries.STALLED_MILLIS_MAX;
+    retries.lags(100, limit);
+    retries.lags(200, 2 * limit - 1);
+    assertThat(retries.failure("behind", 1, 2 * limit - 1)).isNull();
+    assertThat(retries.failure("behind", 1, 2 * limit)).startsWith("no progress");
+  }
+}

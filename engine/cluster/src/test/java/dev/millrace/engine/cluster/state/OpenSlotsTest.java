@@ -1,0 +1,44 @@
+package dev.millrace.engine.cluster.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** A slot that is being migrated key by key when one of the two masters fails over. */
+class OpenSlotsTest {
+  private final Member member = new Member("a");
+  private final SlotTable slots = member.known.slots;
+  private final Node failed = member.master("b", 5, 1, 2);
+  private final Node other = member.master("c", 6, 3);
+
+  @Test
+  void shouldContinueItsMastersMigrationsWhenPromoted() {
+    member.roles.follow(failed);
+    member.known.openSlots.masterMigrates(1, other.id());
+    member.known.openSlots.masterMigrates(2, other.id());
+    member.known.openSlots.masterClosed(2);
+    member.known.openSlots.masterImports(3, other.id());
+
+    member.roles.replaceMaster();
+
+    assertThat(slots.movingTo(1)).isEqualTo(other);
+    assertThat(slots.movingTo(2)).isNull();
+    assertThat(slots.comingFrom(3)).isEqualTo(other);
+  }
+
+  @Test
+  void shouldContinueWithTheSuccessorOfTheOtherMaster() {
+    member.has(member.self, 1, 7);
+    slots.take(1, failed);
+    slots.move(7, failed);
+    Node successor = member.master("d", 0);
+    member.roles.isReplica(successor, failed);
+
+    member.roles.isMaster(successor);
+    member.claims.heard(successor, 9, Member.slots(1, 2));
+
+    assertThat(slots.owner(1)).isEqualTo(successor);
+    assertThat(slots.comingFrom(1)).isEqualTo(successor);
+    assertThat(slots.movingTo(7)).isEqualTo(successor);
+  }
+}

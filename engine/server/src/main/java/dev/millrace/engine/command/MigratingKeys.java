@@ -1,0 +1,109 @@
+package dev.millrace.engine.command;
+
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.protocol.Request;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys that a MIGRATE is sending. Commands that could use them wait until it has ended, which
+ * makes MIGRATE atomic without blocking the executor. One MIGRATE runs at a time.
+ *
+ * <p>Keys are compared by hash and in every database: a false match only delays a command.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class MigratingKeys {
+  private final Request other = new Request();
+  private @Nullable Keyspace keyspace;
+  private long[] hashes = {};
+  private boolean blockedClientSkipped;
+
+  /** Whether a MIGRATE is running; called before every command. */
+  public boolean any() {
+    return keyspace != null;
+  }
+
+  /** Locks the keys with these hashes, and takes the array over. */
+  public void lock(Keyspace of, long[] keyHashes) {
+    Arrays.sort(keyHashes);
+    keyspace = of;
+    hashes = keyHashes;
+  }
+
+  /** Unlocks all keys, and resumes the clients that waited for them. */
+  public void unlock(Clients clients, KeyWaiters waiters) {
+    keyspace = null;
+    hashes = new long[0];
+    clients.resumePaused();
+    if (blockedClientSkipped) {
+      blockedClientSkipped = false;
+      waiters.replacedAll();
+    }
+  }
+
+  /** Whether a request has to wait; for EXEC, whether any command of its transaction has to. */
+  public boolean delays(Client client, Request request, Command command) {
+    if (!command.has(Trait.RUNS_QUEUE)) {
+      return delays(request, command);
+    }
+    Transaction transaction = client.transaction();
+    for (int i = 0; i < transaction.size(); i++) {
+      transaction.select(i, other);
+      if (other.command() instanceof Command queued && delays(other, queued)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether a blocked client must not be served yet, such as a BLMOVE to a locked key. */
+  public boolean delaysBlocked(Client client, KeyWait wait) {
+    if (!any()) {
+      return false;
+    }
+    client.selectBlocked(other);
+    boolean delayed = namesLockedKey(other, wait.command());
+    blockedClientSkipped |= delayed;
+    return delayed;
+  }
+
+  private boolean delays(Request request, Command declared) {
+    Command command = declared.called(request);
+    if (!command.accepts(request.argc())) {
+      return false;
+    }
+    Command judged = command.judged(request);
+    // A script may write to keys that it has not declared, and FLUSHALL names none.
+    boolean mayWriteAnyKey =
+        command.has(CommandFlag.NO_MANDATORY_KEYS)
+            ? judged.isWrite() || !judged.has(CommandFlag.READONLY)
+            : judged.isWrite() && command.keySpecs().isEmpty();
+    return mayWriteAnyKey || command.name().equals("migrate") || namesLockedKey(request, command);
+  }
+
+  private boolean namesLockedKey(Request request, Command command) {
+    if (command.keySpecs().size() == 1
+        && command.firstKey() > 0
+        && command.firstKey() == command.lastKey()) {
+      return isLocked(request, command.firstKey());
+    }
+    List<KeyFinder.Key> keys;
+    try {
+      keys = KeyFinder.find(command, request, 0);
+    } catch (CommandError malformed) {
+      // The command is going to fail for the same reason.
+      return false;
+    }
+    return keys.stream().anyMatch(key -> isLocked(request, key.argument()));
+  }
+
+  private boolean isLocked(Request request, int argument) {
+    return keyspace != null
+        && argument < request.argc()
+        && Arrays.binarySearch(
+                hashes, keyspace.hash(request.address(argument), request.length(argument)))
+            >= 0;
+  }
+}
