@@ -1,11 +1,15 @@
 package dev.millrace.aof;
 
+import dev.millrace.backlog.ReplicationHistory;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -237,5 +241,33 @@ public final class LogInspector {
         target.replay(name.startOffset(), bytes);
       }
     }
+  }
+
+  /** The ledger's checksums of each segment that has any, by the segment's start offset. */
+  public Map<Long, List<Checksum>> checksums() throws IOException {
+    LedgerState state = LedgerState.of(records);
+    Map<Long, List<Checksum>> all = new HashMap<>();
+    for (SegmentName name : LogFiles.list(store).segments()) {
+      long start = name.startOffset();
+      List<Checksum> sums = new ArrayList<>();
+      state.checkpoints(start).forEach(c -> sums.add(new Checksum(c.from(), c.offset(), c.crc32c())));
+      LedgerRecord.Sealed seal = state.sealed(start);
+      long covered = sums.stream().mapToLong(sum -> sum.to() - sum.from()).sum();
+      all.put(start, seal == null || covered == seal.end() - start ? sums : List.of(new Checksum(start, seal.end(), seal.crc32c())));
+    }
+    return all;
+  }
+
+  /** The replication IDs according to the ledger; null when it has none. */
+  public @Nullable ReplicationHistory history() {
+    return LedgerState.of(records).history();
+  }
+
+  /** The files that the manifest lists and the directory lacks. */
+  public List<Finding> missingFiles() throws IOException {
+    List<Finding> findings = new ArrayList<>();
+    verifyManifest(LogFiles.list(store), findings);
+    // A running server may have created a file, and listed it, since the directory was read.
+    return findings.stream().filter(f -> f.offset() >= 0 && !Files.exists(store.directory().resolve(f.file()))).toList();
   }
 }

@@ -278,6 +278,7 @@ final class LogRecovery {
     ledgerLost = state.isEmpty();
     if (ledgerLost) {
       report.add("the ledger is missing and is being rebuilt from the segments");
+      state = LedgerState.of(BackupIndex.asLedger(store));
     }
   }
 

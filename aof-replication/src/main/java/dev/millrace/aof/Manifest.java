@@ -184,7 +184,7 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
    * 4. force the directory         from here on the new one stands
    * </pre>
    */
-  void write(SegmentStore store, String logName) throws IOException {
+  public void write(SegmentStore store, String logName) throws IOException {
     String temporary = temporaryName(logName);
     store.delete(temporary);
     try (SegmentFile file = store.create(temporary)) {

@@ -129,6 +129,11 @@ public final class SegmentedLog implements AutoCloseable {
     return store.isInMemory();
   }
 
+  /** Where its files are, unless it is kept in memory. Any thread. */
+  public Path directory() {
+    return store.directory();
+  }
+
   /** What {@link #open} found. */
   public Recovery recovery() {
     return recovery;

@@ -4,9 +4,10 @@ import dev.millrace.aof.FileTrouble;
 import dev.millrace.engine.process.OwnProcess;
 import dev.millrace.engine.server.MillraceServer;
 import dev.millrace.tools.aof.AofCommands;
-import dev.millrace.tools.aof.BackupCommand;
 import dev.millrace.tools.aof.HistoryCommand;
 import dev.millrace.tools.aof.RestoreCommand;
+import dev.millrace.tools.backup.BackupCommand;
+import dev.millrace.tools.backup.StatusCommand;
 import dev.millrace.tools.compare.CompareCommand;
 import dev.millrace.tools.demo.ClusterDemoCommand;
 import dev.millrace.tools.demo.DemoCommand;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Unmatched;
 
 /**
@@ -68,14 +70,21 @@ public final class Millrace {
    *     drawn again in its place
    */
   public static CommandLine commandLine(PrintWriter out, PrintWriter err, boolean terminal) {
-    CommandLine line = new CommandLine(new Millrace());
+    CommandLine line = new CommandLine(new Millrace()) {
+      @Override
+      public ParseResult parseArgs(String... arguments) {
+        // For these commands an argument with @ is a key or a Unix time, not a file of arguments.
+        setExpandAtFiles(arguments.length == 0 || !arguments[0].matches("history|restore|aof"));
+        return super.parseArgs(arguments);
+      }
+    };
     line.addSubcommand(new ServerCommand());
     line.addSubcommand(new SentinelCommand());
     line.addSubcommand(new VoterCommand());
     line.addSubcommand(AofCommands.commandLine(out));
-    line.addSubcommand(new BackupCommand(out, terminal));
+    line.addSubcommand(new CommandLine(new BackupCommand(out)).addSubcommand(new StatusCommand(out)));
     line.addSubcommand(new HistoryCommand(out));
-    line.addSubcommand(new RestoreCommand(out, terminal));
+    line.addSubcommand(new RestoreCommand(out));
     line.addSubcommand(new CompareCommand(out));
     line.addSubcommand(new DemoCommand(out, terminal));
     line.addSubcommand(new ClusterDemoCommand(out, terminal));

@@ -1,8 +1,6 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.LogInspector;
-import dev.millrace.aof.OffsetTime;
+import dev.millrace.aof.TimeMark;
 import dev.millrace.engine.offline.StreamKeys;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -10,11 +8,13 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
     name = "history",
     description = {
       "List the commands in an AOF that changed a key, each with its replication offset, the"
-          + " time by which it was written, and its database. Commands appear as they were"
+          + " time at which it was written, and its database. Commands appear as they were"
           + " replicated: an expiry as DEL, a script as the commands it ran.",
       "Pass an offset to `millrace restore --to` to get the key as it was before that command."
     },
@@ -48,8 +48,12 @@ public final class HistoryCommand implements Callable<Integer> {
   @Option(names = "--full", description = "Print values in full, without truncation.")
   private boolean full;
 
+  @Option(names = "--hex", description = "KEY is in hexadecimal, for a binary name.")
+  private boolean hex;
+
   private byte[] name = {};
-  private OffsetTime known = new OffsetTime(0, 0);
+  private @Nullable TimeMark before;
+  private @Nullable TimeMark after;
 
   /** Selected in the stream; not known where that does not begin with its first byte. */
   private String database = "?";
@@ -63,32 +67,20 @@ public final class HistoryCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    name = key.getBytes(StandardCharsets.UTF_8);
-    LogDirectory log = LogDirectory.find(directory);
-    LogInspector inspector = log.inspector(log.notes());
-    CommandText text = new CommandText(full);
-    List<BaseInfo> bases = inspector.bases();
-    if (!bases.isEmpty()) {
-      out.println("# the oldest base to restore from is at offset " + bases.getFirst().offset());
-    }
-    Iterator<OffsetTime> times = inspector.times().iterator();
+    name = hex ? HexFormat.of().parseHex(key) : key.getBytes(StandardCharsets.UTF_8);
+    List<Timeline> timelines = Timeline.ofAllShards(directory);
     try (StreamKeys keys = new StreamKeys()) {
-      inspector.dump((start, bytes) -> {
-        database = start == 0 ? "0" : database;
-        StreamCursor command = new StreamCursor(bytes);
-        while (command.next()) {
-          if (isWanted(command, bytes, keys)) {
-            out.printf(
-                Locale.ROOT,
-                "%14d  %-19s  db %s  %s%n",
-                start + command.start(),
-                writtenBy(times, start + command.end()),
-                database,
-                text.of(command));
-            commands++;
+      for (Timeline timeline : timelines) {
+        for (Branch branch : timeline.branches()) {
+          if (timelines.size() > 1 || timeline.branches().size() > 1) {
+            out.println("# in " + branch.path());
           }
+          out.println("# the oldest offset to restore to is " + branch.start());
+          branch.problems().forEach(problem -> out.println("# incomplete: " + problem));
+          // What a branch repeats is listed with the earlier one, while that exists.
+          list(branch, branch.equals(timeline.branches().getFirst()) ? 0 : branch.ownFrom(), keys);
         }
-      });
+      }
     }
     if (commands == 0) {
       out.println("# no command in the AOF changed this key");
@@ -139,11 +131,34 @@ public final class HistoryCommand implements Callable<Integer> {
         .toArray(ValueLayout.JAVA_BYTE);
   }
 
-  /** Commands come in order, and so do times. */
-  private String writtenBy(Iterator<OffsetTime> times, long end) {
-    while (known.offset() < end && times.hasNext()) {
-      known = times.next();
+  private void list(Branch branch, long from, StreamKeys keys) throws IOException {
+    CommandText text = new CommandText(full);
+    Iterator<TimeMark> times = branch.times().from(0);
+    before = null;
+    after = null;
+    database = "?";
+    branch.read(0, branch.end(), (start, bytes) -> {
+      database = start == 0 ? "0" : database;
+      StreamCursor command = new StreamCursor(bytes);
+      while (command.next()) {
+        if (isWanted(command, bytes, keys) && start + command.start() >= from) {
+          out.printf(Locale.ROOT, "%14d  %-19s  db %s  %s%n", start + command.start(), writtenAt(times, start + command.end()), database, text.of(command));
+          commands++;
+        }
+      }
+    });
+  }
+
+  /** Commands come in order, and so do times. Where only an upper bound is known, it says so. */
+  private String writtenAt(Iterator<TimeMark> times, long end) {
+    while ((after == null || after.offset() < end) && times.hasNext()) {
+      before = after;
+      after = times.next();
     }
-    return known.offset() < end ? "-" : Moment.of(known.millis());
+    if (after == null || after.offset() < end) {
+      return "-";
+    }
+    boolean known = before != null && after.millis() - before.millis() <= BranchTimes.KNOWN_MILLIS;
+    return (known ? "" : "by ") + Moment.of(after.millis());
   }
 }

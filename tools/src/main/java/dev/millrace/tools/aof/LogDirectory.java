@@ -4,7 +4,6 @@ import dev.millrace.aof.FileSegmentStore;
 import dev.millrace.aof.LedgerRecord;
 import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.LogOptions;
-import dev.millrace.aof.OffsetTime;
 import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.SegmentStore;
 import dev.millrace.engine.recovery.UnitScanner;
@@ -51,6 +50,10 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
       }
     }
     found.sort(null);
+    if (found.size() > 1) {
+      // In a backup, the branch that is being written.
+      found.removeIf(one -> String.valueOf(one.getFileName()).matches(Timeline.UNFINISHED + ".*|.*" + Timeline.ENDED + ".*"));
+    }
     if (found.isEmpty()) {
       throw new IOException(
           given
@@ -64,7 +67,7 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
     return open(found.getFirst());
   }
 
-  private static boolean holdsLog(Path directory) throws IOException {
+  static boolean holdsLog(Path directory) throws IOException {
     for (String name : names(directory)) {
       if (isManifest(name) || SegmentName.parse(name).isPresent()) {
         return true;
@@ -133,24 +136,9 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
     return segments.isEmpty() ? 0 : segments.getLast().segment().range().end();
   }
 
-  /** Up to where everything had been written by then, as far as the ledger knows. */
+  /** Up to where everything had been written by then. */
   long writtenBy(long millis) throws IOException {
-    Notes notes = notes();
-    long known = -1;
-    for (OffsetTime next : inspector(notes).times()) {
-      if (next.millis() > millis) {
-        if (known < 0) {
-          throw new IOException("the AOF has no timestamp before " + Moment.of(next.millis()));
-        }
-        return known;
-      }
-      known = next.offset();
-    }
-    if (known < 0) {
-      throw new IOException("the AOF has no timestamps: " + notes.complaint());
-    }
-    // What follows the last time is hardly younger.
-    return end();
+    return new Branch(this).times().at(millis, true).offset();
   }
 
   /**

@@ -79,6 +79,15 @@ final class StreamCursor {
     return lengths[word];
   }
 
+  /** Whether it is the command of this name, which is given in lower case. */
+  boolean isNamed(String name) {
+    boolean same = lengths[0] == name.length();
+    for (int i = 0; same && i < name.length(); i++) {
+      same = (at(0, i) | 0x20) == name.charAt(i);
+    }
+    return same;
+  }
+
   /** One byte of one word. */
   byte at(int word, int index) {
     return bytes.get(BYTE, positions[word] + index);

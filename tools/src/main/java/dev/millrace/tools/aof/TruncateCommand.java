@@ -53,7 +53,7 @@ final class TruncateCommand implements Callable<Integer> {
       paramLabel = "TIME",
       description = {
         "A local time such as \"2026-01-31 18:30:00\", or Unix time in seconds.",
-        "The AOF then ends up to one second earlier, or more for older times."
+        "Takes the same forms as `millrace restore --to`, and keeps that whole second."
       })
   private @Nullable String time;
 
@@ -70,6 +70,9 @@ final class TruncateCommand implements Callable<Integer> {
       throw misunderstood("specify either OFFSET or --time");
     }
     LogDirectory log = LogDirectory.find(directory);
+    if (new Branch(log).kind() == Branch.Kind.BACKUP) {
+      throw new IOException(log.path() + " is a backup, whose files never change: use `millrace restore`");
+    }
     OptionalLong user = LogUsers.of(log.path());
     if (user.isPresent()) {
       throw new IOException(

@@ -1,6 +1,7 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.LogInspector.Finding;
 import dev.millrace.aof.LogInspector.SegmentReport;
@@ -42,7 +43,37 @@ final class VerifyCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    LogDirectory log = LogDirectory.find(directory);
+    int status = CommandLine.ExitCode.OK;
+    for (Timeline timeline : Timeline.ofAllShards(directory)) {
+      for (Branch branch : timeline.branches()) {
+        status = Math.max(status, branch.kind() == Branch.Kind.BACKUP ? verifyBackup(branch) : verify(branch.log()));
+      }
+    }
+    return status;
+  }
+
+  private int verifyBackup(Branch branch) {
+    out.println("Backup  " + branch.path());
+    List<String> problems = new ArrayList<>(branch.problems());
+    branch.bases().forEach(base -> problems.add(RestorePoint.problemOf(branch, base)));
+    for (Branch.Segment segment : branch.segments()) {
+      try {
+        RestorePoint.verify(branch, segment, segment.end());
+      } catch (IOException e) {
+        problems.add(FileTrouble.of(e));
+      }
+    }
+    problems.removeIf(String::isEmpty);
+    branch.notes().forEach(note -> out.println("NOTE     " + note));
+    problems.forEach(problem -> out.println("CORRUPT  " + problem));
+    if (!problems.isEmpty()) {
+      return DAMAGED;
+    }
+    out.println("Intact: replication offsets " + branch.start() + " to " + branch.end() + ".");
+    return CommandLine.ExitCode.OK;
+  }
+
+  private int verify(LogDirectory log) throws IOException {
     LogDirectory.Notes notes = log.notes();
     LogInspector inspector = log.inspector(notes);
     List<SegmentReport> segments = inspector.segments();

@@ -8,7 +8,8 @@ import java.util.Map;
 public final class InfoText {
   private final Map<String, String> fields = new HashMap<>();
 
-  InfoText(String reply) {
+  /** Parses the reply. */
+  public InfoText(String reply) {
     for (String line : reply.lines().toList()) {
       int colon = line.indexOf(':');
       if (colon > 0 && !line.startsWith("#")) {

@@ -1,59 +1,126 @@
 package dev.millrace.tools.resp;
 
+import dev.millrace.engine.tls.ClientTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.ArrayList;
-import java.util.List;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Who asks servers, as a command line says. */
+/** The options by which every tool connects to servers: user, password and TLS. */
 public final class Login {
-  @Option(names = "--user", paramLabel = "NAME", description = "ACL user name.")
-  private @Nullable String user;
+  private static final String PASSWORD_VARIABLE = "REDISCLI_AUTH";
 
-  @Option(names = "--password", paramLabel = "WORD", description = "Password of the ACL user.")
+  @Option(names = "--user", paramLabel = "NAME", description = "ACL user name.")
+  private String user = "";
+
+  @Option(names = "--password", paramLabel = "WORD", description = "Password. It shows in the process list: prefer --password-file or the environment variable REDISCLI_AUTH.")
   private @Nullable String password;
+
+  @Option(names = "--password-file", paramLabel = "FILE", description = "Read the password from the first line of this file, for each connection.")
+  private @Nullable Path passwordFile;
+
+  @Option(names = "--tls", description = "Connect with TLS. Implied by rediss://, --cacert and --cert.")
+  private boolean tls;
+
+  @Option(names = "--cacert", paramLabel = "FILE", description = "CA certificates to verify the server with. Default: the system's.")
+  private @Nullable Path authorities;
+
+  @Option(names = "--cert", paramLabel = "FILE", description = "Client certificate.")
+  private @Nullable Path certificate;
+
+  @Option(names = "--cert-key", paramLabel = "FILE", description = "Private key of the client certificate.")
+  private @Nullable Path key;
+
+  /** As {@link #connect(Address, int)}, to an address as the command line has it. */
+  public RespConnection connect(String address, int replySecondsMax) throws IOException {
+    return connect(Address.parse(address), replySecondsMax);
+  }
 
   /**
    * Connects to a server, and logs in when there is a password.
    *
-   * @param address as {@code HOST:PORT}
-   * @param replySecondsMax how long an answer may take
+   * @param replySecondsMax how long a reply may take
    */
-  public RespConnection connect(String address, int replySecondsMax) throws IOException {
-    int colon = address.lastIndexOf(':');
-    if (colon <= 0 || !address.substring(colon + 1).matches("\\d{1,5}")) {
-      throw new IOException("'" + address + "' is not HOST:PORT");
+  public RespConnection connect(Address address, int replySecondsMax) throws IOException {
+    String secret = passwordFor(address);
+    RespConnection opened = open(address, replySecondsMax);
+    try {
+      greet(opened, user.isEmpty() ? address.user() : user, secret);
+      return opened;
+    } catch (ErrorReply e) {
+      opened.close();
+      throw new IOException(address + " refused the login: " + e.text() + " (set " + PASSWORD_VARIABLE + " or --password-file, and --user)", e);
+    } catch (IOException e) {
+      opened.close();
+      String hint = usesTls(address) ? "it may require a client certificate (--cert)" : "if the port uses TLS, add --tls";
+      throw new IOException("no valid reply from " + address + "; " + hint + ": " + String.valueOf(e.getMessage()).replaceAll("[^ -~]", "?"), e);
     }
-    InetSocketAddress resolved =
-        new InetSocketAddress(
-            address.substring(0, colon), Integer.parseInt(address.substring(colon + 1)));
-    if (resolved.isUnresolved()) {
-      throw new IOException("unknown host '" + resolved.getHostString() + "'");
-    }
-    int millis = Math.toIntExact(TimeUnit.SECONDS.toMillis(replySecondsMax));
-    RespConnection opened = new RespConnection(resolved, millis);
-    if (password != null) {
-      if (user == null) {
-        opened.ask("AUTH", password);
-      } else {
-        opened.ask("AUTH", user, password);
-      }
-    }
-    return opened;
   }
 
-  /** The same for a replica, as directives. */
-  public List<String> directives() {
-    List<String> directives = new ArrayList<>();
-    if (user != null) {
-      directives.addAll(List.of("--masteruser", user));
+  /** The same login with the password of the default user in another file, for Sentinels. */
+  public Login withPasswordFile(Path file) {
+    Login other = new Login();
+    other.user = "default";
+    other.passwordFile = file;
+    other.tls = tls;
+    other.authorities = authorities;
+    other.certificate = certificate;
+    other.key = key;
+    return other;
+  }
+
+  private static void greet(RespConnection server, String name, String secret) throws IOException {
+    ErrorReply refusal = null;
+    try {
+      if (!name.isEmpty()) {
+        server.ask("AUTH", name, secret);
+      } else if (!secret.isEmpty()) {
+        server.ask("AUTH", secret);
+      }
+    } catch (ErrorReply e) {
+      // A server that needs no password, as Sentinels often do not, refuses one too.
+      refusal = e;
     }
+    try {
+      server.ask("PING");
+    } catch (ErrorReply e) {
+      if (e.text().startsWith("NOAUTH") || e.text().startsWith("DENIED")) {
+        throw refusal == null ? e : refusal;
+      }
+    }
+    if (refusal != null && refusal.text().startsWith("WRONGPASS") && !server.isSentinel()) {
+      throw refusal;
+    }
+  }
+
+  private RespConnection open(Address address, int replySecondsMax) throws IOException {
+    InetSocketAddress resolved = new InetSocketAddress(address.host(), address.port());
+    if (resolved.isUnresolved()) {
+      throw new IOException("unknown host '" + address.host() + "'");
+    }
+    ClientTls secure = usesTls(address) ? new ClientTls(authorities, certificate, key) : null;
+    try {
+      return new RespConnection(resolved, Math.toIntExact(TimeUnit.SECONDS.toMillis(replySecondsMax)), socket -> secure == null ? socket : secure.over(socket, address.host()));
+    } catch (IOException e) {
+      throw new IOException("cannot connect to " + address + ": " + e.getMessage(), e);
+    }
+  }
+
+  private boolean usesTls(Address address) {
+    return tls || address.tls() || authorities != null || certificate != null;
+  }
+
+  private String passwordFor(Address address) throws IOException {
     if (password != null) {
-      directives.addAll(List.of("--masterauth", password));
+      return password;
     }
-    return directives;
+    if (passwordFile != null) {
+      return Files.readString(passwordFile).lines().findFirst().orElse("");
+    }
+    return address.password().isEmpty() ? Objects.requireNonNullElse(System.getenv(PASSWORD_VARIABLE), "") : address.password();
   }
 }

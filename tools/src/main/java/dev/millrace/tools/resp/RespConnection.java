@@ -4,13 +4,19 @@ import dev.millrace.engine.client.BlockingClient;
 import dev.millrace.engine.client.Endpoint;
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.client.ReplyLimits;
+import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.client.Transport;
+import dev.millrace.engine.net.SocketLayer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The tools' view of a server: UTF-8 texts in, Java values out, and error replies as exceptions.
@@ -23,6 +29,7 @@ public final class RespConnection implements AutoCloseable {
   private static final int CONNECT_MILLIS_MAX = 2000;
 
   private final BlockingClient client;
+  private @Nullable Socket socket;
 
   /**
    * Connects to a server on this machine.
@@ -41,10 +48,18 @@ public final class RespConnection implements AutoCloseable {
    * @param replyMillisMax how long to wait for a reply before giving up
    */
   public RespConnection(InetSocketAddress address, int replyMillisMax) throws IOException {
+    this(address, replyMillisMax, connected -> connected);
+  }
+
+  RespConnection(InetSocketAddress address, int replyMillisMax, SocketLayer layer) throws IOException {
+    SocketLayer remembering = connected -> {
+      socket = connected;
+      return layer.over(connected);
+    };
     client =
         BlockingClient.connect(
             new Endpoint(address, CONNECT_MILLIS_MAX),
-            Transport.plain(BUFFER_BYTES).withReadTimeout(replyMillisMax),
+            Transport.over(remembering, BUFFER_BYTES).withReadTimeout(replyMillisMax),
             "the server",
             ReplyLimits.LARGE);
   }
@@ -59,6 +74,41 @@ public final class RespConnection implements AutoCloseable {
   public void send(String... words) throws IOException {
     client.requests().command(StandardCharsets.UTF_8, List.of(words));
     flush();
+  }
+
+  /** Sends one command whose reply is an array: texts, numbers, and lists of such. */
+  public List<?> list(String... words) throws IOException {
+    send(words);
+    return value() instanceof List<?> items ? items : List.of();
+  }
+
+  /** Whether the server is a Sentinel or a voter: one that names masters and holds no data. */
+  public boolean isSentinel() throws IOException {
+    try {
+      send("SENTINEL", "MASTERS");
+      return value() instanceof List<?>;
+    } catch (ErrorReply e) {
+      return false;
+    }
+  }
+
+  /** Changes how long a read may wait. */
+  public void readTimeout(int millis) throws IOException {
+    Objects.requireNonNull(socket).setSoTimeout(millis);
+  }
+
+  /** Reads unframed bytes, as replication sends them; returns 0 when the read timeout passes. */
+  public int read(byte[] into, int offset, int length) throws IOException {
+    try {
+      return client.replies().read(into, offset, length);
+    } catch (SocketTimeoutException e) {
+      return 0;
+    }
+  }
+
+  /** For commands that are written piece by piece. */
+  public RequestWriter requests() {
+    return client.requests();
   }
 
   /** Asks {@code INFO} of one section. */

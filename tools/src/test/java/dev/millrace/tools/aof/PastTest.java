@@ -104,7 +104,7 @@ class PastTest {
             "--into",
             "127.0.0.1:" + server.port());
 
-    assertThat(run.out()).contains("replication offset " + deletion + ": 3");
+    assertThat(run.out()).containsPattern("replication offset " + deletion + " \\(20.*\\): 3");
     assertThat(client.hgetAll("user:7")).isEqualTo(Map.of("name", "Ada Lovelace", "born", "1815"));
     assertThat(client.get("user:8")).isEqualTo("Grace");
     assertThat(client.ttl("user:8")).isBetween(900L, 1000L);

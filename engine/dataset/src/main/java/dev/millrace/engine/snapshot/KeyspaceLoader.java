@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Puts what an {@link RdbReader} reads into a keyspace. A key that is there already is replaced.
@@ -37,6 +38,7 @@ public final class KeyspaceLoader implements RdbVisitor {
   private Consumer<byte[]> libraries = source -> {};
   private Runnable afterKey = () -> {};
   private long keysAtMost;
+  private Predicate<RdbEntry> wanted = entry -> true;
 
   /** The entry of the key that was read last; 0 if it was left out. */
   private long lastEntry;
@@ -86,6 +88,17 @@ public final class KeyspaceLoader implements RdbVisitor {
     return this;
   }
 
+  /** Leaves out the keys that fail this test. */
+  public KeyspaceLoader only(Predicate<RdbEntry> test) {
+    wanted = test;
+    return this;
+  }
+
+  @Override
+  public boolean wants(RdbEntry entry) {
+    return wanted.test(entry);
+  }
+
   /** Number of keys put into the keyspace. */
   public long keysLoaded() {
     return keysLoaded;
@@ -114,7 +127,7 @@ public final class KeyspaceLoader implements RdbVisitor {
 
   @Override
   public void string(RdbEntry entry, long valueAddress, long valueLength) {
-    if (isPast(entry)) {
+    if (isLeftOut(entry)) {
       return;
     }
     int length = entry.keyLength();
@@ -127,7 +140,7 @@ public final class KeyspaceLoader implements RdbVisitor {
 
   @Override
   public void integer(RdbEntry entry, long value) {
-    if (isPast(entry)) {
+    if (isLeftOut(entry)) {
       return;
     }
     int length = entry.keyLength();
@@ -144,7 +157,7 @@ public final class KeyspaceLoader implements RdbVisitor {
     }
     int length = entry.keyLength();
     long hash = keyspace.hash(entry.keyAddress(), length);
-    if (isPast(entry)) {
+    if (isLeftOut(entry)) {
       // It has to be read to be passed over.
       Database aside = keyspace.aside();
       long past =
@@ -189,7 +202,10 @@ public final class KeyspaceLoader implements RdbVisitor {
     afterKey.run();
   }
 
-  private boolean isPast(RdbEntry entry) {
+  private boolean isLeftOut(RdbEntry entry) {
+    if (!wants(entry)) {
+      return true;
+    }
     if (entry.expireAtMillis() == RdbEntry.NONE) {
       return false;
     }

@@ -1,45 +1,79 @@
 package dev.millrace.engine.offline;
 
-import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.SegmentedLog;
-import dev.millrace.engine.config.Config;
+import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.core.Dataset;
-import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.part.ServerParts;
-import dev.millrace.engine.persistence.DiskLogSettings;
-import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.snapshot.StoredTypes;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
-import java.util.function.LongConsumer;
+import java.util.Set;
 
 /**
- * All keys as they were where a log ends, for somebody who has the log and no server.
+ * Selected keys as they were at the end of a {@link PastStream}, rebuilt without a server. Only
+ * they and the keys that they depend on are loaded, all outside the heap.
  *
  * <p>Owned by: one thread.
  */
 public final class PastKeys implements AutoCloseable {
-  /** More than anybody has: the log does not say how many its server had. */
+  /** More than servers have: an AOF does not say how many its server had. */
   private static final String DATABASES = "1000";
 
-  /**
-   * A key.
-   *
-   * @param database its number
-   * @param name its bytes
-   * @param expireAtMillis when it expires, or 0 for never
-   * @param payload its value, as DUMP answers and RESTORE takes it
-   */
-  public record PastKey(int database, byte[] name, long expireAtMillis, byte[] payload) {}
+  private static final int CHUNK_BYTES = 64 << 10;
+
+  /** A key; valid until its {@link PastKeys} is closed. */
+  public final class PastKey {
+    private final int database;
+    private final long entry;
+
+    private PastKey(int database, long entry) {
+      this.database = database;
+      this.entry = entry;
+    }
+
+    /** The number of its database. */
+    public int database() {
+      return database;
+    }
+
+    /** A copy of its name. */
+    public byte[] name() {
+      return Memory.bytes(Entry.keyAddress(entry), Entry.keyLength(entry));
+    }
+
+    /** When it expires, in Unix milliseconds; 0 for never. */
+    public long expireAtMillis() {
+      return Entry.hasExpiry(entry) ? Entry.expireAt(entry) : 0;
+    }
+
+    /** Whether its TTL has run out by that time. */
+    public boolean isExpiredAt(long millis) {
+      return Entry.hasExpiry(entry) && Entry.expireAt(entry) < millis;
+    }
+
+    /** Writes its value as an argument of RESTORE, without copying it to the heap. */
+    public void writePayload(RequestWriter out) throws IOException {
+      Dataset dataset = past.dataset();
+      if (!dataset.payload.encode(entry, types, true)) {
+        throw new IOException("a value is too large to send: the limit is 2 GiB");
+      }
+      ByteBuffer payload = Memory.view(dataset.payload.address(), dataset.payload.length());
+      out.beginArgument(payload.remaining());
+      while (payload.hasRemaining()) {
+        int length = Math.min(chunk.length, payload.remaining());
+        payload.get(chunk, 0, length);
+        out.raw(chunk, 0, length);
+      }
+      out.endArgument();
+    }
+  }
 
   /** Is given keys. */
   @FunctionalInterface
@@ -49,89 +83,83 @@ public final class PastKeys implements AutoCloseable {
   }
 
   private final PastDataset past;
+  private final StoredTypes types;
+  private final KeySelection.Filter selected;
+  private final byte[] chunk = new byte[CHUNK_BYTES];
+  private Set<String> skippedCommands = Set.of();
 
-  private PastKeys(PastDataset past) {
-    this.past = past;
+  private PastKeys(KeySelection selection) throws IOException {
+    past = new PastDataset(ConfigOfTool.with(List.of("--databases", DATABASES)), ServerParts.found(), EvictionPolicy.NOEVICTION);
+    types = new StoredTypes(past.dataset().keyspace);
+    selected = selection.new Filter();
   }
 
-  /**
-   * Opens a log as a start does, so that it must be nobody else's, and makes its dataset.
-   *
-   * @param name the log's, from which its manifest has its own
-   * @param read told how many bytes were read so far
-   */
-  public static PastKeys load(Path directory, String name, LongConsumer read) throws IOException {
-    Config config = ConfigOfTool.with(List.of("--databases", DATABASES, "--appendfilename", name));
-    PastDataset past = new PastDataset(config, ServerParts.found(), EvictionPolicy.NOEVICTION);
-    boolean loaded = false;
-    try (SegmentedLog log = DiskLogSettings.open(config, directory)) {
-      List<BaseInfo> bases = log.bases();
-      past.load(
-          log, bases.isEmpty() ? null : bases.getFirst(), log.recovery().end(), progress(read));
-      loaded = true;
-      return new PastKeys(past);
-    } finally {
-      if (!loaded) {
-        past.close();
+  /** Rebuilds the selected keys, including those that have expired since. */
+  public static PastKeys load(PastStream stream, KeySelection selection) throws IOException {
+    PastKeys keys = new PastKeys(selection);
+    try {
+      if (selection.isEverything()) {
+        keys.loadAll(stream);
+      } else {
+        keys.loadNeeded(stream);
       }
+      return keys;
+    } catch (IOException | RuntimeException e) {
+      keys.close();
+      throw e;
     }
   }
 
-  private static LoadProgress progress(LongConsumer read) {
-    return new LoadProgress() {
-      @Override
-      public void read(long bytes) {
-        read.accept(bytes);
+  private void loadAll(PastStream stream) throws IOException {
+    past.load(stream.baseFile(), _ -> true, target -> {
+      for (int part = 0; part < stream.parts(); part++) {
+        stream.read(part, target);
       }
-
-      @Override
-      public void afterEach() {}
-    };
+    });
   }
 
-  /**
-   * Gives the keys whose names match a pattern, as KEYS has them, but for those that have expired
-   * since.
-   */
-  public void forEach(byte[] pattern, Reader reader) throws IOException {
-    try (Region glob = new Region(Math.max(1, pattern.length))) {
-      Memory.put(glob.address(), pattern, 0, pattern.length);
-      boolean all = GlobPattern.isEverything(glob.address(), pattern.length);
-      Dataset dataset = past.dataset();
-      dataset.clock.refresh();
-      for (int i = 0; i < dataset.keyspace.databases(); i++) {
-        Database database = dataset.keyspace.database(i);
-        Queue<Long> found = new ArrayDeque<>();
-        long cursor = 0;
-        do {
-          cursor = database.iteration().scan(cursor, found::add);
-          while (!found.isEmpty()) {
-            long entry = found.remove();
-            long key = Entry.keyAddress(entry);
-            int length = Entry.keyLength(entry);
-            if (all || GlobPattern.matches(glob.address(), pattern.length, key, length)) {
-              reader.take(keyOf(dataset, i, entry));
-            }
+  private void loadNeeded(PastStream stream) throws IOException {
+    NeededKeys needed = new NeededKeys(past.commands(), selected, stream);
+    past.load(stream.baseFile(), key -> needed.isNeeded(key.keyAddress(), key.keyLength(), 0), target -> {
+      for (int part = 0; part < stream.parts(); part++) {
+        stream.read(part, (start, bytes) -> needed.filter(start, bytes, target));
+      }
+    });
+    skippedCommands = needed.skippedCommands();
+  }
+
+  /** The unknown commands that were skipped because they name no needed key. */
+  public Set<String> skippedCommands() {
+    return skippedCommands;
+  }
+
+  /** How much memory the loaded keys take. */
+  public long usedBytes() {
+    return past.usedBytes();
+  }
+
+  /** Passes the selected keys, in order of database. */
+  public void forEach(Reader reader) throws IOException {
+    Dataset dataset = past.dataset();
+    for (int i = 0; i < dataset.keyspace.databases(); i++) {
+      Database database = dataset.keyspace.database(i);
+      Queue<Long> found = new ArrayDeque<>();
+      long cursor = 0;
+      do {
+        cursor = database.iteration().scan(cursor, found::add);
+        while (!found.isEmpty()) {
+          long entry = found.remove();
+          if (selected.matches(Entry.keyAddress(entry), Entry.keyLength(entry))) {
+            reader.take(new PastKey(i, entry));
           }
-        } while (cursor != 0);
-      }
+        }
+      } while (cursor != 0);
     }
-  }
-
-  private static PastKey keyOf(Dataset dataset, int database, long entry) throws IOException {
-    byte[] name = Memory.bytes(Entry.keyAddress(entry), Entry.keyLength(entry));
-    if (!dataset.payload.encode(entry, new StoredTypes(dataset.keyspace), true)) {
-      throw new IOException("a value is too large to send: the limit is 2 GiB");
-    }
-    return new PastKey(
-        database,
-        name,
-        Entry.hasExpiry(entry) ? Entry.expireAt(entry) : 0,
-        Memory.bytes(dataset.payload.address(), dataset.payload.length()));
   }
 
   @Override
   public void close() {
+    selected.close();
     past.close();
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What the tools do with an AOF and no server: follow a master into a backup ({@code
- * StreamBackup}), rebuild the keys of an earlier offset ({@code PastKeys}), and find the commands
+ * What the tools do with an AOF and no server: rebuild the keys of an earlier offset ({@code
+ * PastKeys}), check that its commands are supported ({@code StreamCheck}), and find the commands
  * that name a key ({@code StreamKeys}).
  */
 @NullMarked

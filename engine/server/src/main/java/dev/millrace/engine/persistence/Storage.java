@@ -41,6 +41,7 @@ public final class Storage implements LogAtShutdown {
   private final DiskPressure pressure;
   private final DiskWatch diskWatch;
   private final ReplyGate gate;
+  private final WriteTimes writeTimes;
 
   /**
    * Touches no file and starts no thread.
@@ -119,6 +120,7 @@ public final class Storage implements LogAtShutdown {
 
     JournalProgress progress = new JournalProgress(store, keptLog, keeper, snapshots);
     pressure = new DiskPressure(progress, System::nanoTime);
+    writeTimes = new WriteTimes(store, System::currentTimeMillis, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
     gate = new ReplyGate(progress::crashSafeOffset, keeper::durableOffset);
   }
@@ -143,6 +145,10 @@ public final class Storage implements LogAtShutdown {
 
   public DigestsAtOffset digests() {
     return digests;
+  }
+
+  public WriteTimes writeTimes() {
+    return writeTimes;
   }
 
   public LogKeeper keeper() {
@@ -317,6 +323,8 @@ public final class Storage implements LogAtShutdown {
       }
       TimeUnit.MILLISECONDS.sleep(1);
     }
+    executor.run(writeTimes::end);
+    writeTimes.awaitWritten();
     executor.run(keeper::end);
     store.awaitDrained(executor::submit, whileWaiting);
   }

@@ -35,6 +35,8 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   private long segmentStart;
   private long segmentBytes;
   private long announced;
+  private long restarts;
+  private long restartOffset;
   private boolean following;
 
   // What is selected at the stream's end; unlike the other it is never forgotten.
@@ -123,10 +125,22 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   public void restartAt(long offset, int database) {
     backlog.restartAt(offset);
     ring.restartAt(offset);
+    restarts++;
+    restartOffset = offset;
     segmentStart = offset;
     announced = offset;
     selected = database;
     databaseAtEnd = database;
+  }
+
+  /** How often {@link #restartAt} was called. */
+  public long restarts() {
+    return restarts;
+  }
+
+  /** The offset of the last {@link #restartAt}. */
+  public long restartOffset() {
+    return restartOffset;
   }
 
   /** Whether journal and feeder have taken all there is. */

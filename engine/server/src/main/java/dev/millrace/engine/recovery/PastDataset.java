@@ -1,6 +1,7 @@
 package dev.millrace.engine.recovery;
 
 import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandTable;
@@ -8,10 +9,17 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.Scripting;
 import dev.millrace.engine.keyspace.EvictionPolicy;
+import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.LazyFree;
+import dev.millrace.engine.snapshot.KeyspaceLoader;
+import dev.millrace.engine.snapshot.RdbEntry;
+import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +67,28 @@ public final class PastDataset implements AutoCloseable {
       deleted.slice(Long.MAX_VALUE);
     }
     return database;
+  }
+
+  /** Passes a replication stream on. */
+  @FunctionalInterface
+  public interface Commands {
+    /** Passes all of it, in order. */
+    void giveTo(ReplayTarget target) throws IOException;
+  }
+
+  /** Loads the wanted keys of a base, if there is one, and applies commands. No key expires. */
+  public void load(@Nullable Path base, Predicate<RdbEntry> wanted, Commands stream) throws IOException {
+    new DatasetLoader(config, dataset, commands, LoadProgress.NONE).replay(commands, replay -> {
+      if (base != null) {
+        KeyspaceLoader loader = new KeyspaceLoader(dataset.keyspace, KeyspaceLoader.KEEP_EXPIRED).only(wanted).onFunctionLibrary(dataset::loadLibrary);
+        try (FileChannel file = FileChannel.open(base); RdbReader reader = new RdbReader(file, dataset.keyspace.databases(), true)) {
+          reader.read(loader);
+        }
+        dataset.internal.select(RdbAux.selectedDatabase(loader.aux()));
+      }
+      stream.giveTo(replay);
+    });
+    dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
   }
 
   /** The commands that a log can hold. */

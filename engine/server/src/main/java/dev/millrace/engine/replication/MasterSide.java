@@ -128,6 +128,7 @@ public final class MasterSide implements AutoCloseable {
                 replication,
                 role,
                 storage.digests(),
+                storage.writeTimes(),
                 core.clients(),
                 delayed,
                 core.scripts().once()));

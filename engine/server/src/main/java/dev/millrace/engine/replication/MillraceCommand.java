@@ -22,6 +22,7 @@ import dev.millrace.engine.command.HelpText;
 import dev.millrace.engine.command.once.OnceCommand;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.persistence.DigestsAtOffset;
+import dev.millrace.engine.persistence.WriteTimes;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.Iterator;
 import java.util.Locale;
@@ -44,6 +45,7 @@ public final class MillraceCommand implements CommandGroup {
   private final Replication replication;
   private final Role role;
   private final DigestCommand digest;
+  private final TimesCommand times;
   private final ApplyCommand apply;
   private final OnceCommand once;
 
@@ -52,6 +54,7 @@ public final class MillraceCommand implements CommandGroup {
       Replication replication,
       Role role,
       DigestsAtOffset digests,
+      WriteTimes writeTimes,
       Clients clients,
       Supplier<@Nullable ApplyControl> delayed,
       OnceCommand once) {
@@ -59,6 +62,7 @@ public final class MillraceCommand implements CommandGroup {
     this.replication = replication;
     this.role = role;
     this.apply = new ApplyCommand(delayed);
+    this.times = new TimesCommand(writeTimes, clients);
     this.digest = new DigestCommand(digests, clients);
   }
 
@@ -123,6 +127,7 @@ public final class MillraceCommand implements CommandGroup {
                     .handledBy(_ -> {
                       throw NO_VOTERS;
                     }))
+            .subcommand(times.declaration())
             .subcommand(once.session())
             .subcommand(once.once())
             .subcommand(
@@ -187,7 +192,10 @@ public final class MillraceCommand implements CommandGroup {
         "    AOF, the deciding rule, the setting that would have changed the",
         "    outcome, and the bytes and seconds it took.",
         "SESSION",
-        "    Starts a session for ONCE, which lasts for a day.");
+        "    Starts a session for ONCE, which lasts for a day.",
+ "TIMES <offset>",
+ "    Up to 1000 offsets from this one on, each with the Unix time in",
+ "    milliseconds at which the replication stream ended there.");
   }
 
   private static Command.Builder subcommand(String name, int arity) {

@@ -11,6 +11,7 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.limits.Limits;
 import dev.millrace.engine.persistence.DigestsAtOffset;
 import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.persistence.WriteTimes;
 import dev.millrace.engine.pipeline.Executor;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.replication.Replication;
@@ -30,6 +31,7 @@ final class Rounds {
   private final Subsystems server;
   private final Tracking tracking;
   private final DigestsAtOffset digests;
+  private final WriteTimes writeTimes;
   private final Replication replication;
   private final Following following;
   private final ServerLifecycle lifecycle;
@@ -45,6 +47,7 @@ final class Rounds {
     Storage storage = server.storage();
     tracking = server.clients().tracking();
     digests = storage.digests();
+    writeTimes = storage.writeTimes();
     replication = server.master().replication();
     following = server.following();
     limits = server.limits();
@@ -125,6 +128,7 @@ final class Rounds {
     digests.look();
     replication.endOfRound();
     following.endOfRound();
+    writeTimes.observe();
     lifecycle.endOfRound();
     limits.endOfRound();
   }

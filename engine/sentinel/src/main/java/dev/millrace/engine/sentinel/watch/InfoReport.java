@@ -119,7 +119,8 @@ record InfoReport(
     }
     String host = isOld ? parts[0] : part(value, "ip=");
     String port = isOld ? parts[1] : part(value, "port=");
-    if (!host.isEmpty() && host.length() <= Address.MAX_HOST) {
+    // Port 0 is a backup or another reader of the stream, which cannot be promoted.
+    if (!host.isEmpty() && host.length() <= Address.MAX_HOST && !port.equals("0")) {
       to.add(new Listed(host, Numbers.leadingInt(port)));
     }
   }

@@ -1,0 +1,155 @@
+package dev.millrace.aof;
+
+import dev.millrace.backlog.ReplicationId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+
+/**
+ * The index next to a segment or base of a backup. A backup has these in place of a ledger: they
+ * are only appended to, so any prefix of one is valid, and a backup can be copied while it runs.
+ *
+ * <pre>
+ *   type (4)  a (8)  b (8)  c (8)  d (4)  CRC-32C of these 32 bytes (4)
+ *
+ *   1 header    a: branch, b: ownFrom       4 time    a: offset, b: milliseconds, d: origin
+ *   2 ID        a: offset, b c d: the ID    5 sealed  the next segment exists
+ *   3 checksum  a: from, b: to, d: CRC-32C
+ * </pre>
+ *
+ * @param branch identifies the history that the file belongs to; a later history has a greater one
+ * @param ownFrom the offset before which the branch only repeats an earlier one
+ * @param ids the replication IDs, each by the offset from which the stream was received under it
+ * @param validBytes the length of the index without a torn last record
+ */
+public record BackupIndex(long branch, long ownFrom, NavigableMap<Long, ReplicationId> ids, List<Checksum> checksums, List<TimeMark> marks, boolean sealed, long validBytes) {
+  /** What is added to the name of the indexed file. */
+  public static final String SUFFIX = ".index";
+
+  private static final int RECORD_BYTES = 36;
+  private static final int BODY_BYTES = 32;
+  private static final int HEADER = 1;
+  private static final int ID = 2;
+  private static final int CHECKSUM = 3;
+  private static final int TIME = 4;
+  private static final int SEALED = 5;
+
+  /** The first record of every index. */
+  public static byte[] header(long branch, long ownFrom) {
+    return finish(begin(HEADER, branch).putLong(ownFrom));
+  }
+
+  /** The record of a replication ID. */
+  public static byte[] of(long offset, ReplicationId id) {
+    return finish(begin(ID, offset).put(HexFormat.of().parseHex(id.hex())));
+  }
+
+  /** The record of a checksum. */
+  public static byte[] of(Checksum sum) {
+    return finish(begin(CHECKSUM, sum.from()).putLong(sum.to()).putLong(0).putInt(sum.crc32c()));
+  }
+
+  /** The record of a time. */
+  public static byte[] of(TimeMark mark) {
+    int origin = mark.origin() == TimeMark.Origin.MASTER ? 0 : 1;
+    return finish(begin(TIME, mark.offset()).putLong(mark.millis()).putLong(0).putInt(origin));
+  }
+
+  /** The last record of a finished segment's index. */
+  public static byte[] seal() {
+    return finish(begin(SEALED, 0));
+  }
+
+  private static ByteBuffer begin(int type, long first) {
+    return ByteBuffer.allocate(RECORD_BYTES).putInt(type).putLong(first);
+  }
+
+  private static byte[] finish(ByteBuffer record) {
+    return record.putInt(BODY_BYTES, crc(record.array(), 0)).array();
+  }
+
+  private static int crc(byte[] bytes, int at) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes, at, BODY_BYTES);
+    return (int) crc.getValue();
+  }
+
+  /**
+   * Reads the index of the file of this name.
+   *
+   * @throws IOException also when it is missing or corrupt
+   */
+  public static BackupIndex read(SegmentStore store, String indexed) throws IOException {
+    String name = indexed + SUFFIX;
+    if (!store.exists(name)) {
+      throw new IOException(name + " is missing");
+    }
+    try (SegmentFile file = store.openToRead(name)) {
+      ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
+      if (!file.readFully(bytes, 0)) {
+        throw new IOException(name + " was truncated while it was being read");
+      }
+      return parse(name, bytes.array());
+    }
+  }
+
+  private static BackupIndex parse(String name, byte[] content) throws IOException {
+    ByteBuffer bytes = ByteBuffer.wrap(content);
+    NavigableMap<Long, ReplicationId> ids = new TreeMap<>();
+    List<Checksum> checksums = new ArrayList<>();
+    List<TimeMark> marks = new ArrayList<>();
+    boolean sealed = false;
+    int at = 0;
+    for (; at + RECORD_BYTES <= content.length; at += RECORD_BYTES) {
+      if (bytes.getInt(at + BODY_BYTES) != crc(content, at)) {
+        if (isZeroFrom(content, at + BODY_BYTES)) {
+          // A power cut leaves zeros where the last records were to go.
+          break;
+        }
+        throw new IOException(name + " is corrupt: checksum mismatch at byte " + at);
+      }
+      long a = bytes.getLong(at + 4);
+      long b = bytes.getLong(at + 12);
+      int d = bytes.getInt(at + 28);
+      switch (bytes.getInt(at)) {
+        case HEADER -> {}
+        case ID -> ids.put(a, new ReplicationId(HexFormat.of().formatHex(content, at + 12, at + BODY_BYTES)));
+        case CHECKSUM -> checksums.add(new Checksum(a, b, d));
+        case TIME -> marks.add(new TimeMark(a, b, d == 0 ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT));
+        case SEALED -> sealed = true;
+        default -> throw new IOException(name + " was written by a later version of Millrace");
+      }
+    }
+    if (at == 0 || bytes.getInt(0) != HEADER) {
+      throw new IOException(name + " is corrupt: it has no header");
+    }
+    return new BackupIndex(bytes.getLong(4), bytes.getLong(12), ids, checksums, marks, sealed, at);
+  }
+
+  private static boolean isZeroFrom(byte[] content, int from) {
+    for (int i = from; i < content.length; i++) {
+      if (content[i] != 0) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** The checksums of a backup as a ledger has them, for a server that starts from the backup. */
+  static List<LedgerRecord> asLedger(SegmentStore store) throws IOException {
+    List<LedgerRecord> records = new ArrayList<>();
+    for (SegmentName name : LogFiles.list(store).segments()) {
+      if (store.exists(name.fileName() + SUFFIX)) {
+        for (Checksum sum : read(store, name.fileName()).checksums) {
+          records.add(new LedgerRecord.Checkpoint(name.startOffset(), sum.from(), sum.to(), sum.to(), 0, -1, sum.crc32c()));
+        }
+      }
+    }
+    return records;
+  }
+}

@@ -1,0 +1,59 @@
+package dev.millrace.engine.offline;
+
+import dev.millrace.engine.glob.GlobPattern;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Region;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Key names: those that match a glob pattern, and some exact ones. */
+public final class KeySelection {
+  private final byte @Nullable [] pattern;
+  private final List<byte[]> names;
+
+  /**
+   * A selection.
+   *
+   * @param pattern as for KEYS; null for none
+   */
+  public KeySelection(byte @Nullable [] pattern, List<byte[]> names) {
+    this.pattern = pattern;
+    this.names = names;
+  }
+
+  /** All keys. */
+  public static KeySelection everything() {
+    return new KeySelection(new byte[] {'*'}, List.of());
+  }
+
+  /** Whether it selects all keys. */
+  public boolean isEverything() {
+    return Arrays.equals(pattern, new byte[] {'*'});
+  }
+
+  /** Tests names that are in native memory. Owned by: one thread. */
+  final class Filter implements AutoCloseable {
+    private final Region glob = new Region(pattern == null ? 1 : pattern.length + 1);
+    private final Set<ByteBuffer> exact = new HashSet<>();
+
+    Filter() {
+      if (pattern != null) {
+        Memory.put(glob.address(), pattern, 0, pattern.length);
+      }
+      names.forEach(name -> exact.add(ByteBuffer.wrap(name)));
+    }
+
+    boolean matches(long address, int length) {
+      return isEverything() || (pattern != null && GlobPattern.matches(glob.address(), pattern.length, address, length)) || exact.contains(Memory.view(address, length));
+    }
+
+    @Override
+    public void close() {
+      glob.close();
+    }
+  }
+}

@@ -1,0 +1,173 @@
+package dev.millrace.engine.offline;
+
+import dev.millrace.aof.ReplayTarget;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.KeyFinder;
+import dev.millrace.engine.following.StreamDecoder;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.protocol.Request;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Finds the keys and commands that the selected keys depend on, so that restoring a few keys does
+ * not load the dataset. A key depends on the other keys of each command that names it, such as the
+ * source of a RENAME, up to that command. So the stream is read backwards, a part at a time. Names
+ * count in every database, which covers MOVE, COPY and SWAPDB.
+ *
+ * <p>Owned by: one thread.
+ */
+final class NeededKeys {
+  private static final int CHUNK_BYTES = 64 << 10;
+
+  /** What these do to one key does not depend on their other keys. */
+  private static final Set<String> INDEPENDENT = Set.of("del", "unlink", "mset");
+
+  private static final Set<String> ON_ALL = Set.of("select", "flushall", "flushdb", "swapdb", "function", "script");
+
+  /** A command that has several keys; none if it can read or write keys that it does not name. */
+  private record Link(long offset, List<ByteBuffer> keys) {}
+
+  @FunctionalInterface
+  private interface Visitor {
+    void visit(long offset, Request request) throws IOException;
+  }
+
+  private final CommandTable commands;
+  private final KeySelection.Filter selected;
+  private final Map<ByteBuffer, Long> neededUpTo = new HashMap<>();
+  private final Set<String> skipped = new TreeSet<>();
+  private long allNeededUpTo = -1;
+
+  NeededKeys(CommandTable commands, KeySelection.Filter selected, PastStream stream) throws IOException {
+    this.commands = commands;
+    this.selected = selected;
+    for (int part = stream.parts() - 1; part >= 0; part--) {
+      stream.read(part, this::collect);
+    }
+  }
+
+  private void collect(long start, MemorySegment bytes) throws IOException {
+    List<Link> links = new ArrayList<>();
+    Set<ByteBuffer> chosen = new HashSet<>();
+    decode(start, bytes, (offset, request) -> {
+      if (!(request.command() instanceof Command command) || INDEPENDENT.contains(command.fullName())) {
+        return;
+      }
+      if (usesUndeclaredKeys(command, request)) {
+        links.add(new Link(offset, List.of()));
+      }
+      List<KeyFinder.Key> keys = KeyFinder.find(command.called(request), request, 0);
+      if (keys.size() > 1) {
+        List<ByteBuffer> names = new ArrayList<>();
+        for (KeyFinder.Key key : keys) {
+          long address = request.address(key.argument());
+          int length = request.length(key.argument());
+          names.add(ByteBuffer.wrap(Memory.bytes(address, length)));
+          if (selected.matches(address, length)) {
+            chosen.add(names.getLast());
+          }
+        }
+        links.add(new Link(offset, names));
+      }
+    });
+    for (Link link : links.reversed()) {
+      if (link.keys.isEmpty()) {
+        allNeededUpTo = Math.max(allNeededUpTo, link.offset);
+      } else if (link.keys.stream().anyMatch(key -> chosen.contains(key) || neededUpTo.containsKey(key))) {
+        link.keys.forEach(key -> neededUpTo.putIfAbsent(key, link.offset));
+      }
+    }
+  }
+
+  /** Masters before Redis 7 can replicate a script as it is. */
+  private static boolean usesUndeclaredKeys(Command command, Request request) {
+    if (command.fullName().equals("sort")) {
+      for (int i = 2; i + 1 < request.argc(); i++) {
+        String word = request.text(i);
+        if ((word.equalsIgnoreCase("by") || word.equalsIgnoreCase("get")) && request.text(i + 1).contains("*")) {
+          return true;
+        }
+      }
+    }
+    return command.fullName().startsWith("eval") || command.fullName().startsWith("fcall");
+  }
+
+  /** Whether a key's value at this offset matters. */
+  boolean isNeeded(long address, int length, long offset) {
+    return offset <= allNeededUpTo || selected.matches(address, length) || (!neededUpTo.isEmpty() && offset <= neededUpTo.getOrDefault(Memory.view(address, length), -1L));
+  }
+
+  /** The names of the unknown commands that were left out. */
+  Set<String> skippedCommands() {
+    return skipped;
+  }
+
+  /** Passes on only the needed commands of a part. */
+  void filter(long start, MemorySegment bytes, ReplayTarget target) throws IOException {
+    try (Arena arena = Arena.ofShared()) {
+      MemorySegment kept = arena.allocate(Math.min(bytes.byteSize(), 4L << 20));
+      long[] filled = {0};
+      decode(start, bytes, (offset, request) -> {
+        if (!isNeeded(request, offset)) {
+          return;
+        }
+        MemorySegment command = bytes.asSlice(offset - start, request.wireLength());
+        if (filled[0] > 0 && filled[0] + command.byteSize() > kept.byteSize()) {
+          target.replay(start, kept.asSlice(0, filled[0]));
+          filled[0] = 0;
+        }
+        if (command.byteSize() > kept.byteSize()) {
+          target.replay(offset, command);
+        } else {
+          kept.asSlice(filled[0]).copyFrom(command);
+          filled[0] += command.byteSize();
+        }
+      });
+      if (filled[0] > 0) {
+        target.replay(start, kept.asSlice(0, filled[0]));
+      }
+    }
+  }
+
+  private boolean isNeeded(Request request, long offset) {
+    if (request.command() instanceof Command command) {
+      // MULTI and EXEC are left out: the stream ends between two transactions.
+      return ON_ALL.contains(command.fullName()) || usesUndeclaredKeys(command, request)
+          || KeyFinder.find(command.called(request), request, 0).stream().anyMatch(key -> isNeeded(request.address(key.argument()), request.length(key.argument()), offset));
+    }
+    for (int i = 1; i < request.argc(); i++) {
+      if (isNeeded(request.address(i), request.length(i), offset)) {
+        return true;
+      }
+    }
+    skipped.add(request.text(0));
+    return false;
+  }
+
+  private void decode(long start, MemorySegment bytes, Visitor visitor) throws IOException {
+    byte[] chunk = new byte[CHUNK_BYTES];
+    long[] offset = {start};
+    try (StreamDecoder decoder = new StreamDecoder(commands)) {
+      for (long at = 0; at < bytes.byteSize(); at += CHUNK_BYTES) {
+        int length = (int) Math.min(CHUNK_BYTES, bytes.byteSize() - at);
+        MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, chunk, 0, length);
+        decoder.take(chunk, 0, length, request -> {
+          visitor.visit(offset[0], request);
+          offset[0] += request.wireLength();
+        });
+      }
+    }
+  }
+}

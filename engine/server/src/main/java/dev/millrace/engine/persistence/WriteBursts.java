@@ -1,0 +1,62 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.TimeMark;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Turns the growth of the replication stream into {@link TimeMark}s: one before and one after each
+ * burst of writes. A burst never crosses a wall-clock second, so the offset at the end of every
+ * second is known exactly.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class WriteBursts {
+  /** A pause this long ends a burst, so that a crash soon afterwards does not lose its end. */
+  private static final long PAUSE_MILLIS = 100;
+
+  private static final long NO_BURST = -1;
+
+  private final LongSupplier clockMillis;
+  private final Consumer<TimeMark> marks;
+  private long offset;
+  private long lastWriteMillis = NO_BURST;
+  private TimeMark.Origin origin = TimeMark.Origin.MASTER;
+
+  WriteBursts(LongSupplier clockMillis, Consumer<TimeMark> marks) {
+    this.clockMillis = clockMillis;
+    this.marks = marks;
+  }
+
+  /** The stream ends at {@code end} now. Allocates only when a burst begins or ends. */
+  void observe(long end, TimeMark.Origin by) {
+    if (end == offset && lastWriteMillis == NO_BURST) {
+      return;
+    }
+    long now = clockMillis.getAsLong();
+    if (now / 1000 != lastWriteMillis / 1000 || by != origin || (end == offset && now - lastWriteMillis >= PAUSE_MILLIS)) {
+      endBurst();
+    }
+    if (end != offset) {
+      if (lastWriteMillis == NO_BURST) {
+        origin = by;
+        marks.accept(new TimeMark(offset, now, origin));
+      }
+      offset = end;
+      lastWriteMillis = now;
+    }
+  }
+
+  /** The stream continues at another offset, without a write. */
+  void restartAt(long start) {
+    endBurst();
+    offset = start;
+  }
+
+  void endBurst() {
+    if (lastWriteMillis != NO_BURST) {
+      marks.accept(new TimeMark(offset, lastWriteMillis, origin));
+      lastWriteMillis = NO_BURST;
+    }
+  }
+}

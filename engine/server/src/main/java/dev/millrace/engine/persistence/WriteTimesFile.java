@@ -1,0 +1,154 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.TimeMark;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file {@code ledger/times} of an AOF: {@link TimeMark}s in order of offset. They are never
+ * thinned, and are deleted when the segments that they describe are.
+ *
+ * <pre>
+ *   offset (8)  milliseconds (8)  origin (4)  CRC-32C of these 20 bytes (4)
+ * </pre>
+ *
+ * <p>The file is not fsynced, and a corrupt record is skipped: a lost mark makes a time unknown,
+ * never wrong.
+ *
+ * <p>Threads: one writes; any thread or process may read.
+ */
+public final class WriteTimesFile {
+  private static final int RECORD_BYTES = 24;
+  private static final int BODY_BYTES = 20;
+  private static final int OBSOLETE_RECORDS_MIN = 4096;
+  private static final int PAGE_RECORDS = 4096;
+
+  private final Path path;
+
+  /** The times of the AOF in this directory. */
+  public WriteTimesFile(Path logDirectory) {
+    path = logDirectory.resolve("ledger").resolve("times");
+  }
+
+  /** Up to {@code countMax} marks, starting with the first at or after {@code offset}. */
+  public List<TimeMark> read(long offset, int countMax) throws IOException {
+    List<TimeMark> marks = new ArrayList<>();
+    try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
+      ByteBuffer page = ByteBuffer.allocate(PAGE_RECORDS * RECORD_BYTES);
+      long position = countBefore(file, offset) * RECORD_BYTES;
+      while (marks.size() < countMax && file.read(page.clear(), position) >= RECORD_BYTES) {
+        for (int at = 0; at + RECORD_BYTES <= page.position() && marks.size() < countMax; at += RECORD_BYTES) {
+          TimeMark mark = decode(page, at);
+          if (mark != null && mark.offset() >= offset) {
+            marks.add(mark);
+          }
+          position += RECORD_BYTES;
+        }
+      }
+    } catch (NoSuchFileException e) {
+      return List.of();
+    }
+    return marks;
+  }
+
+  /**
+   * Adds a mark. Marks beyond its offset describe writes that were discarded, and are dropped.
+   *
+   * @param heldFrom where the AOF begins
+   */
+  void append(TimeMark mark, long heldFrom) throws IOException {
+    Path ledger = Objects.requireNonNull(path.getParent());
+    if (!Files.isDirectory(ledger)) {
+      try {
+        Files.createDirectory(ledger);
+      } catch (FileAlreadyExistsException _) {
+        // The ledger's thread has just created it.
+      }
+    }
+    try (FileChannel file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+      long count = countBefore(file, mark.offset() + 1);
+      TimeMark discarded = markAt(file, count);
+      file.truncate(count * RECORD_BYTES);
+      if (discarded != null && discarded.millis() <= mark.millis()) {
+        // What remains of those writes had happened by then too.
+        write(file, count++, new TimeMark(mark.offset(), discarded.millis(), discarded.origin()));
+      }
+      write(file, count++, mark);
+      long obsolete = countBefore(file, heldFrom);
+      if (obsolete >= OBSOLETE_RECORDS_MIN && obsolete > count / 2) {
+        keepFrom(file, obsolete * RECORD_BYTES);
+      }
+    }
+  }
+
+  private void keepFrom(FileChannel file, long position) throws IOException {
+    Path shorter = path.resolveSibling("times.new");
+    try (FileChannel copy = FileChannel.open(shorter, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
+      for (long at = position; at < file.size(); ) {
+        at += file.transferTo(at, file.size() - at, copy);
+      }
+      copy.force(false);
+    }
+    Files.move(shorter, path, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /** How many records precede the first valid one at or after this offset. */
+  private static long countBefore(FileChannel file, long offset) throws IOException {
+    long low = 0;
+    long high = file.size() / RECORD_BYTES;
+    while (low < high) {
+      long middle = (low + high) >>> 1;
+      long probe = middle;
+      TimeMark mark = markAt(file, probe);
+      while (mark == null && ++probe < high) {
+        mark = markAt(file, probe);
+      }
+      if (mark != null && mark.offset() < offset) {
+        low = probe + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
+  }
+
+  private static @Nullable TimeMark markAt(FileChannel file, long index) throws IOException {
+    ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES);
+    return file.read(record, index * RECORD_BYTES) < RECORD_BYTES ? null : decode(record, 0);
+  }
+
+  private static @Nullable TimeMark decode(ByteBuffer bytes, int at) {
+    if (bytes.getInt(at + BODY_BYTES) != crc(bytes, at)) {
+      return null;
+    }
+    TimeMark.Origin origin = bytes.getInt(at + 16) == 0 ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT;
+    return new TimeMark(bytes.getLong(at), bytes.getLong(at + 8), origin);
+  }
+
+  private static void write(FileChannel file, long index, TimeMark mark) throws IOException {
+    ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES).putLong(mark.offset()).putLong(mark.millis());
+    record.putInt(mark.origin() == TimeMark.Origin.MASTER ? 0 : 1);
+    record.putInt(crc(record, 0)).flip();
+    while (record.hasRemaining()) {
+      file.write(record, index * RECORD_BYTES + record.position());
+    }
+  }
+
+  private static int crc(ByteBuffer bytes, int at) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes.array(), at, BODY_BYTES);
+    return (int) crc.getValue();
+  }
+}

@@ -1,0 +1,74 @@
+package dev.millrace.engine.tls;
+
+import dev.millrace.engine.config.ConfigException;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * TLS for the command-line tools, which need no certificate of their own.
+ *
+ * <p>Immutable; any thread.
+ */
+public final class ClientTls {
+  private final SSLContext context;
+  private final boolean publicAuthorities;
+
+  /**
+   * Reads the files.
+   *
+   * @param authorities the CA certificates to trust; null for those of the system
+   * @param certificate the client certificate; null for none
+   * @param key its private key; null if it is in the certificate's file
+   */
+  public ClientTls(@Nullable Path authorities, @Nullable Path certificate, @Nullable Path key) throws IOException {
+    publicAuthorities = authorities == null;
+    try {
+      KeyManager[] identity = certificate == null ? new KeyManager[0] : new KeyManager[] {Identity.read(certificate, key == null ? certificate : key, "")};
+      TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+      trust.init(authorities == null ? null : storeOf(CertificateFiles.read(authorities)));
+      context = SSLContext.getInstance("TLS");
+      context.init(identity, trust.getTrustManagers(), null);
+    } catch (ConfigException | GeneralSecurityException e) {
+      throw new IOException("cannot set up TLS: " + e.getMessage(), e);
+    }
+  }
+
+  private static KeyStore storeOf(List<X509Certificate> authorities) throws GeneralSecurityException, IOException {
+    KeyStore store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    for (int i = 0; i < authorities.size(); i++) {
+      store.setCertificateEntry(Integer.toString(i), authorities.get(i));
+    }
+    return store;
+  }
+
+  /**
+   * Does the handshake. With a private CA any certificate that it signed is accepted, as in
+   * replication. A public CA signs for anyone, so then the certificate must name the host.
+   */
+  public Socket over(Socket connected, String host) throws IOException {
+    SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(connected, host, connected.getPort(), false);
+    if (publicAuthorities) {
+      SSLParameters parameters = socket.getSSLParameters();
+      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+      socket.setSSLParameters(parameters);
+    }
+    try {
+      socket.startHandshake();
+    } catch (IOException e) {
+      throw new IOException("TLS handshake failed (check --cacert, and that the port uses TLS): " + e.getMessage(), e);
+    }
+    return socket;
+  }
+}

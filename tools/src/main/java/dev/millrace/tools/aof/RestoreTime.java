@@ -1,0 +1,82 @@
+package dev.millrace.tools.aof;
+
+import dev.millrace.aof.TimeMark;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+
+/** The options of {@code restore} that say to which moment. */
+final class RestoreTime {
+  private static final long PLAUSIBLE_BEFORE_MILLIS = Duration.ofDays(30).toMillis();
+  private static final long PLAUSIBLE_AFTER_MILLIS = Duration.ofDays(1).toMillis();
+
+  @Option(names = "--to", paramLabel = "MOMENT", description = {
+        "A time: \"2026-01-31 18:30\", 2026-01-31T17:30:00.250Z, \"10 minutes ago\", @1769880600. It includes its whole second.",
+        "Or a replication offset, as `millrace history` prints it; the command that starts there is excluded. Default: the end."})
+  private @Nullable String moment;
+
+  @Option(names = "--to-offset", paramLabel = "OFFSET", description = "As --to, but never read as Unix time.")
+  private @Nullable Long offset;
+
+  /** The point to restore; for the backup of a cluster, one for each shard. */
+  List<RestorePoint> pointsIn(Path directory, CommandLine line) throws IOException {
+    if (moment != null && offset != null) {
+      throw new ParameterException(line, "specify either --to or --to-offset");
+    }
+    List<ShardList.Shard> shards = ShardList.read(directory);
+    if (shards.isEmpty()) {
+      return List.of(pointIn(Timeline.of(directory), line));
+    }
+    if (offset != null || (moment != null && moment.matches("\\d+") && !isRecent(moment, 1_000_000_000_000L))) {
+      throw new ParameterException(line, "each shard has its own offsets: restore by time, or from one shard's subdirectory");
+    }
+    long millis = moment == null ? Long.MAX_VALUE : millisOf(moment, line);
+    List<RestorePoint> points = new ArrayList<>();
+    for (ShardList.Shard shard : shards) {
+      if (shard.existedAt(millis)) {
+        Timeline timeline = Timeline.of(directory.resolve(shard.name()));
+        points.add(moment == null ? timeline.end() : timeline.atTime(millis));
+      }
+    }
+    if (points.isEmpty()) {
+      throw new IOException("the backup has no shard at that time");
+    }
+    return points;
+  }
+
+  private RestorePoint pointIn(Timeline timeline, CommandLine line) throws IOException {
+    if (moment == null) {
+      return offset == null ? timeline.end() : timeline.atOffset(offset);
+    }
+    if (moment.matches("\\d{1,18}")) {
+      TimeMark first = timeline.branches().getFirst().times().first();
+      if (!isRecent(moment, (first == null ? System.currentTimeMillis() : first.millis()) - PLAUSIBLE_BEFORE_MILLIS)) {
+        return timeline.atOffset(Long.parseLong(moment));
+      }
+      if (!timeline.holding(Long.parseLong(moment)).isEmpty()) {
+        throw new ParameterException(line, moment + " is ambiguous: use --to @" + moment + " for the Unix time, or --to-offset " + moment + " for the replication offset");
+      }
+    }
+    return timeline.atTime(millisOf(moment, line));
+  }
+
+  private static boolean isRecent(String digits, long earliestMillis) {
+    long millis = digits.length() > 14 ? 0 : Moment.lastMillisOf(digits);
+    return millis >= earliestMillis && millis <= System.currentTimeMillis() + PLAUSIBLE_AFTER_MILLIS;
+  }
+
+  private static long millisOf(String text, CommandLine line) {
+    try {
+      return Moment.lastMillisOf(text);
+    } catch (DateTimeException e) {
+      throw new ParameterException(line, "--to must be a replication offset or a time such as \"2026-01-31 18:30:00\" or \"10 minutes ago\", not " + text + " (" + e.getMessage() + ")", e);
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package dev.millrace.tools.aof;
+
+import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.BaseName;
+import dev.millrace.aof.FileSegmentStore;
+import dev.millrace.aof.Manifest;
+import dev.millrace.aof.SegmentName;
+import dev.millrace.engine.client.RequestWriter;
+import dev.millrace.engine.offline.KeySelection;
+import dev.millrace.engine.offline.PastKeys;
+import dev.millrace.engine.offline.StreamCheck;
+import dev.millrace.process.ServerProcess;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+
+/**
+ * Writes a {@link RestorePoint} as a data directory. It has no ledger, so a server that starts from
+ * it continues under a replication ID of its own (L5).
+ */
+final class RestoredDirectory {
+  private RestoredDirectory() {}
+
+  /** A server would skip an unsupported command with a warning, and serve another dataset. */
+  static void requireSupported(RestorePoint point) throws IOException {
+    try (StreamCheck check = new StreamCheck()) {
+      for (int part = 0; part < point.parts(); part++) {
+        point.read(part, check);
+      }
+    }
+  }
+
+  /**
+   * Creates it.
+   *
+   * @param keepExpired whether to remove the TTL of the keys that have expired since the point
+   * @return the directives that a server needs for names that are not the default ones
+   */
+  static String write(RestorePoint point, Path data, boolean keepExpired) throws IOException {
+    String name = String.valueOf(point.branch().path().getFileName()).replaceAll(Timeline.ENDED + ".*", "");
+    String logName = point.branch().log().options().name();
+    Files.createDirectories(data);
+    // Until it is complete no server takes it for an AOF.
+    Path unfinished = data.resolve(Timeline.UNFINISHED + name);
+    try {
+      FileSegmentStore store = new FileSegmentStore(unfinished);
+      Manifest manifest = Manifest.EMPTY;
+      BaseInfo base = point.base();
+      if (base != null) {
+        BaseName baseName = new BaseName(base.offset());
+        Files.copy(base.path(), unfinished.resolve(baseName.fileName()));
+        store.sync(baseName.fileName());
+        manifest = manifest.withBase(baseName);
+      }
+      for (Branch.Segment segment : point.segments()) {
+        try (FileChannel copy = FileChannel.open(unfinished.resolve(segment.fileName()), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+          point.branch().copy(segment.start(), segment.end(), copy);
+          if (keepExpired && segment.equals(point.segments().getLast())) {
+            persistExpired(point, copy);
+          }
+          copy.force(false);
+        }
+        manifest = manifest.plus(new SegmentName(segment.start()));
+      }
+      manifest.write(store, logName);
+      Files.move(unfinished, data.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+      FileSegmentStore.syncDirectory(data);
+    } finally {
+      if (Files.exists(unfinished)) {
+        ServerProcess.delete(unfinished);
+      }
+    }
+    return (name.equals("appendonlydir") ? "" : " --appenddirname " + name) + (logName.equals("appendonly.aof") ? "" : " --appendfilename " + logName);
+  }
+
+  private static void persistExpired(RestorePoint point, FileChannel segment) throws IOException {
+    OutputStream out = new BufferedOutputStream(Channels.newOutputStream(segment));
+    try (PastKeys keys = PastKeys.load(point, KeySelection.everything())) {
+      long now = System.currentTimeMillis();
+      keys.forEach(key -> {
+        if (key.isExpiredAt(now) && point.wasAlive(key)) {
+          out.write(RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of("SELECT", Integer.toString(key.database()))));
+          out.write(RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of("PERSIST", new String(key.name(), StandardCharsets.ISO_8859_1))));
+        }
+      });
+    }
+    out.flush();
+  }
+}

@@ -1,0 +1,66 @@
+package dev.millrace.tools.aof;
+
+import dev.millrace.aof.FileSegmentStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * The file {@code shards} in the backup of a cluster: one line for each subdirectory.
+ *
+ * <pre>
+ *   name  absent-until  gone-since  node-id,node-id
+ * </pre>
+ */
+public final class ShardList {
+  private static final String FILE = "shards";
+
+  /**
+   * A master with its replicas.
+   *
+   * @param absentUntil when it was last seen not to exist yet, in Unix milliseconds; 0 for never
+   * @param goneSince when it was first seen without slots; 0 while it has some
+   */
+  public record Shard(String name, long absentUntil, long goneSince, Set<String> nodes) {
+    /** Whether it has left the cluster. */
+    public boolean isGone() {
+      return goneSince != 0;
+    }
+
+    /** Whether it may have had keys at that time. */
+    boolean existedAt(long millis) {
+      return millis > absentUntil && (!isGone() || millis < goneSince);
+    }
+  }
+
+  private ShardList() {}
+
+  /** The shards; none if the directory is not the backup of a cluster. */
+  public static List<Shard> read(Path data) throws IOException {
+    Path file = data.resolve(FILE);
+    List<Shard> shards = new ArrayList<>();
+    for (String line : Files.isRegularFile(file) ? Files.readAllLines(file) : List.<String>of()) {
+      if (!line.matches("shard-\\w+ \\d{1,15} \\d{1,15} [\\w,]*")) {
+        throw new IOException(file + " is corrupt: " + line);
+      }
+      String[] words = line.split(" ", -1);
+      shards.add(new Shard(words[0], Long.parseLong(words[1]), Long.parseLong(words[2]), new TreeSet<>(List.of(words[3].split(",", -1)))));
+    }
+    return shards;
+  }
+
+  /** Replaces the file atomically. */
+  public static void write(Path data, List<Shard> shards) throws IOException {
+    Path draft = data.resolve(Timeline.UNFINISHED + FILE);
+    Files.write(draft, shards.stream().map(shard -> shard.name + " " + shard.absentUntil + " " + shard.goneSince + " " + String.join(",", shard.nodes)).toList(),
+        StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
+    Files.move(draft, data.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
+    FileSegmentStore.syncDirectory(data);
+  }
+}

@@ -1,0 +1,166 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.aof.FileTrouble;
+import dev.millrace.tools.resp.Address;
+import dev.millrace.tools.resp.Login;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code millrace backup}: a server's dataset, and its stream from then on, until it is stopped. */
+@Command(
+    name = "backup",
+    description = {
+      "Back up a server continuously: copy its dataset, then follow its replication stream until stopped, so that the backup lags by less than a second. A restarted backup resumes where it stopped. Works with Millrace, Redis and Valkey, and keeps no dataset in memory.",
+      "`millrace restore` and `history` read the backup; a server can start from a copy of it."
+    },
+    mixinStandardHelpOptions = true,
+    sortOptions = false)
+public final class BackupCommand implements Callable<Integer> {
+  private static final long CHECK_MILLIS = 50;
+  private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final PrintWriter out;
+
+  @Parameters(index = "0", arity = "0..1", paramLabel = "HOST:PORT", description = "A master, a replica, a cluster node, a Sentinel or a voter; also as a redis:// or rediss:// URL. Separate several nodes, Sentinels or voters by commas.")
+  private String servers = "";
+
+  @Parameters(index = "1", arity = "0..1", paramLabel = "DIR", description = "The backup's own directory, new or existing.")
+  private @Nullable Path data;
+
+  @Option(names = "--once", description = "Exit once the backup has caught up with the offset the server had at the start.")
+  private boolean once;
+
+  @Option(names = "--master-name", paramLabel = "NAME", description = "The master's name at the Sentinels or voters, if they know several.")
+  private String masterName = "";
+
+  @Option(names = "--sentinel-password-file", paramLabel = "FILE", description = "The password of the Sentinels, if it differs from the master's.")
+  private @Nullable Path sentinelPasswordFile;
+
+  @Option(names = "--single-node", description = "In a cluster, back up only the given node.")
+  private boolean singleNode;
+
+  @Mixin private final RetentionOptions retention = new RetentionOptions();
+  @Mixin private final Login login = new Login();
+  @Spec private @Nullable CommandSpec spec;
+
+  private final CountDownLatch stop = new CountDownLatch(1);
+  private final CountDownLatch ended = new CountDownLatch(1);
+
+  /** Prints how it goes. */
+  public BackupCommand(PrintWriter out) {
+    this.out = out;
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Path directory = data;
+    if (directory == null) {
+      throw new ParameterException(Objects.requireNonNull(spec).commandLine(), "Missing required parameters: HOST:PORT DIR");
+    }
+    List<Address> given = new ArrayList<>();
+    for (String server : servers.split(",", -1)) {
+      given.add(Address.parse(server));
+    }
+    Files.createDirectories(directory);
+    Topology topology = new Topology(sentinelPasswordFile == null ? login : login.withPasswordFile(sentinelPasswordFile), given, masterName, !singleNode, directory);
+    topology.refresh();
+    Thread atExit = Thread.ofPlatform().unstarted(this::stopAndWait);
+    Runtime.getRuntime().addShutdownHook(atExit);
+    Map<String, Future<?>> running = new HashMap<>();
+    try (ExecutorService threads = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().name("backup").factory())) {
+      try {
+        supervise(topology, directory, threads, running);
+      } finally {
+        if (stop.getCount() > 0) {
+          Runtime.getRuntime().removeShutdownHook(atExit);
+        }
+        stop.countDown();
+      }
+    } finally {
+      ended.countDown();
+    }
+    return CommandLine.ExitCode.OK;
+  }
+
+  /** Keeps one {@link ShardBackup} running for each master. */
+  private void supervise(Topology topology, Path directory, ExecutorService threads, Map<String, Future<?>> running) throws IOException, InterruptedException {
+    BackupPlan plan = new BackupPlan(login, retention, once, stop);
+    if (!topology.shards().contains("")) {
+      say("this is a cluster: backing up " + topology.shards().size() + " shards");
+    }
+    long refreshedNanos = System.nanoTime();
+    String lastTrouble = "";
+    do {
+      for (String shard : topology.shards()) {
+        running.computeIfAbsent(shard, _ -> threads.submit(() -> {
+          new ShardBackup(plan, topology.sourceOf(shard), directory.resolve(shard), line -> say(shard.isEmpty() ? line : shard + ": " + line)).run();
+          return shard;
+        }));
+      }
+      boolean allDone = running.values().stream().allMatch(Future::isDone);
+      for (Future<?> shard : running.values()) {
+        // With --once the other shards are completed first.
+        if (shard.state() == Future.State.FAILED && (allDone || !once)) {
+          throw new IOException(FileTrouble.of(shard.exceptionNow()), shard.exceptionNow());
+        }
+      }
+      if (once && allDone) {
+        return;
+      }
+      if (!once && System.nanoTime() - refreshedNanos >= REFRESH_NANOS) {
+        running.values().removeIf(shard -> shard.state() == Future.State.SUCCESS);
+        lastTrouble = refresh(topology, lastTrouble);
+        refreshedNanos = System.nanoTime();
+      }
+    } while (!stop.await(CHECK_MILLIS, TimeUnit.MILLISECONDS));
+  }
+
+  private String refresh(Topology topology, String lastTrouble) {
+    try {
+      topology.refresh();
+      return "";
+    } catch (IOException e) {
+      if (lastTrouble.isEmpty()) {
+        say("cannot look up the master, continuing with the last known one: " + FileTrouble.of(e));
+      }
+      return FileTrouble.of(e);
+    }
+  }
+
+  /** The JVM is exiting, which waits until what was received is durable. */
+  private void stopAndWait() {
+    stop.countDown();
+    try {
+      ended.await();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized void say(String line) {
+    out.println(line);
+    out.flush();
+  }
+}

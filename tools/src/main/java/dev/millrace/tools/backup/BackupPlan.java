@@ -1,0 +1,25 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.tools.resp.Address;
+import dev.millrace.tools.resp.Login;
+import dev.millrace.tools.resp.RespConnection;
+import java.io.IOException;
+import java.util.concurrent.CountDownLatch;
+
+/**
+ * What the backups of all shards share.
+ *
+ * @param once whether to end when caught up, and to fail instead of retrying
+ * @param stop counted down to end them
+ */
+record BackupPlan(Login login, RetentionOptions retention, boolean once, CountDownLatch stop) {
+  private static final int REPLY_SECONDS_MAX = 10;
+
+  RespConnection connect(Address address) throws IOException {
+    return login.connect(address, REPLY_SECONDS_MAX);
+  }
+
+  boolean isStopped() {
+    return stop.getCount() == 0;
+  }
+}

@@ -1,0 +1,112 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.Checksum;
+import dev.millrace.aof.FileTrouble;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.tools.resp.Address;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes new bases while the stream continues, on a second connection and thread.
+ *
+ * <p>Owned by: the thread that follows the stream.
+ */
+final class BaseRenewal implements AutoCloseable {
+  private static final long RETRY_MILLIS = 60_000;
+
+  private record Download(ReplicationLink link, long offset, FutureTask<Checksum> file, Thread thread) {}
+
+  private final BackupPlan plan;
+  private final BackupDirectory directory;
+  private final BranchWriter writer;
+  private long baseOffset;
+  private long baseBytes;
+  private long baseMillis;
+  private long notBeforeMillis;
+  private @Nullable Download download;
+
+  BaseRenewal(BackupPlan plan, BackupDirectory directory, BranchWriter writer, BaseInfo newest) throws IOException {
+    this.plan = plan;
+    this.directory = directory;
+    this.writer = writer;
+    baseOffset = newest.offset();
+    baseBytes = newest.bytes();
+    baseMillis = Files.getLastModifiedTime(newest.path()).toMillis();
+  }
+
+  boolean isUnderWay() {
+    return download != null;
+  }
+
+  /**
+   * Requests a base if one is due. The stream is not read until the server names the base's offset,
+   * because a segment must begin there.
+   */
+  void startIfDue(Address master, ReplicationId id, ReplicationLink.Pulse pulse) throws IOException {
+    long now = System.currentTimeMillis();
+    if (download != null || now < notBeforeMillis || !plan.retention().isBaseDue(baseBytes, now - baseMillis, writer.received() - baseOffset)) {
+      return;
+    }
+    notBeforeMillis = now + RETRY_MILLIS;
+    ReplicationLink link = new ReplicationLink(plan.connect(master));
+    try {
+      link.configure("rdb-only", "1");
+      ReplicationLink.Sync sync = link.psync(null, 0, pulse);
+      if (sync.id().equals(id) && sync.offset() > baseOffset && writer.cutAt(sync.offset())) {
+        FutureTask<Checksum> file = new FutureTask<>(() -> link.receiveDataset(directory.baseDraft(), () -> {}));
+        download = new Download(link, sync.offset(), file, Thread.ofPlatform().name("backup-base").start(file));
+      }
+    } finally {
+      if (download == null) {
+        link.close();
+      }
+    }
+  }
+
+  /** Adopts the base once it is complete and the stream has reached it; returns whether it did. */
+  boolean adoptIfReady() throws IOException {
+    Download ready = download;
+    if (ready == null || !ready.file.isDone() || writer.committed() < ready.offset) {
+      return false;
+    }
+    try {
+      if (ready.file.state() == Future.State.FAILED) {
+        throw new IOException(FileTrouble.of(ready.file.exceptionNow()));
+      }
+      if (!writer.adopt(directory.baseDraft(), ready.file.resultNow(), ready.offset)) {
+        return false;
+      }
+      baseOffset = ready.offset;
+      baseBytes = ready.file.resultNow().to();
+      baseMillis = System.currentTimeMillis();
+      notBeforeMillis = 0;
+      return true;
+    } finally {
+      close();
+    }
+  }
+
+  long baseOffset() {
+    return baseOffset;
+  }
+
+  @Override
+  public void close() throws IOException {
+    Download ending = download;
+    download = null;
+    if (ending != null) {
+      ending.link.close();
+      try {
+        ending.thread.join();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      Files.deleteIfExists(directory.baseDraft());
+    }
+  }
+}

@@ -1,0 +1,162 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.aof.TimeMark;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.tools.resp.Address;
+import dev.millrace.tools.resp.ErrorReply;
+import dev.millrace.tools.resp.InfoText;
+import dev.millrace.tools.resp.Login;
+import dev.millrace.tools.resp.RespConnection;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Learns when the master wrote what, on a connection beside the stream. Millrace reports its own
+ * record by MILLRACE TIMES, also for the past. Any server's offset is sampled with its clock, which
+ * is all that a stock server offers, and shows that an idle master had no writes.
+ *
+ * <p>Owned by: one thread.
+ */
+final class MasterClock implements AutoCloseable {
+  private static final int REPLY_SECONDS_MAX = 5;
+  private static final int PAGE_MARKS = 1000;
+  private static final int WAITING_MAX = 100_000;
+
+  private final Login login;
+  private final Address address;
+  private final ReplicationId id;
+  private final ArrayDeque<TimeMark> waiting = new ArrayDeque<>();
+  private @Nullable RespConnection connection;
+  private TimeMark last;
+  private @Nullable TimeMark skipped;
+  private long askFrom;
+  private long firstSampledOffset = -1;
+
+  /** Collects the marks after {@code known} of the history {@code id}. */
+  MasterClock(Login login, Address address, ReplicationId id, TimeMark known) {
+    this.login = login;
+    this.address = address;
+    this.id = id;
+    this.last = known;
+    this.askFrom = known.offset();
+  }
+
+  /** The server's offset at the first sample; -1 before that. */
+  long firstSampledOffset() {
+    return firstSampledOffset;
+  }
+
+  /** Asks the server. After a failure the next call connects again. */
+  void poll() throws IOException {
+    try {
+      if (connection == null) {
+        connection = login.connect(address, REPLY_SECONDS_MAX);
+      }
+      TimeMark sample = sample(connection);
+      if (sample != null && readRecorded(connection, sample)) {
+        addSample(sample);
+      }
+    } catch (IOException e) {
+      close();
+      throw e;
+    }
+  }
+
+  private @Nullable TimeMark sample(RespConnection server) throws IOException {
+    // In one packet, so that the server runs both at the same moment.
+    server.requests().command(StandardCharsets.UTF_8, List.of("TIME"));
+    server.send("INFO", "replication");
+    long millis;
+    try {
+      millis = server.value() instanceof List<?> time && time.size() == 2 ? Long.parseLong(time.getFirst().toString()) * 1000 + Long.parseLong(time.getLast().toString()) / 1000 : System.currentTimeMillis();
+    } catch (ErrorReply e) {
+      millis = System.currentTimeMillis();
+    }
+    InfoText info = new InfoText(server.reply());
+    String current = info.text("master_replid");
+    if (info.text("master_link_status").equals("down") || !(current.isEmpty() || current.equals(id.hex()))) {
+      return null;
+    }
+    return new TimeMark(info.number("master_repl_offset"), millis, info.text("role").equals("slave") ? TimeMark.Origin.RECEIPT : TimeMark.Origin.MASTER);
+  }
+
+  /** Adds the server's marks up to the sample; false if there is no room for all of them yet. */
+  private boolean readRecorded(RespConnection server, TimeMark sample) throws IOException {
+    while (waiting.size() < WAITING_MAX) {
+      List<?> page;
+      try {
+        page = server.list("MILLRACE", "TIMES", Long.toString(askFrom));
+      } catch (ErrorReply e) {
+        return true;
+      }
+      for (Object item : page) {
+        if (item instanceof List<?> mark && mark.get(0) instanceof Long offset && mark.get(1) instanceof Long millis) {
+          if (offset > sample.offset() || (offset == sample.offset() && millis > sample.millis())) {
+            return true;
+          }
+          askFrom = offset;
+          if (mark.get(2).equals("written")) {
+            keepSkipped();
+            add(new TimeMark(offset, millis, TimeMark.Origin.MASTER));
+          }
+        }
+      }
+      if (page.size() < PAGE_MARKS) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Keeps the first sample of each second, and the last one if the offset changes around it. */
+  private void addSample(TimeMark sample) {
+    if (firstSampledOffset < 0) {
+      firstSampledOffset = sample.offset();
+    } else if (sample.millis() / 1000 == last.millis() / 1000) {
+      skipped = sample;
+      return;
+    }
+    if (sample.offset() != last.offset()) {
+      keepSkipped();
+    }
+    skipped = null;
+    add(sample);
+  }
+
+  /** Keeps the latest sample too. */
+  void keepSkipped() {
+    if (skipped != null) {
+      add(skipped);
+      skipped = null;
+    }
+  }
+
+  private void add(TimeMark mark) {
+    if (mark.offset() > last.offset() || (mark.offset() == last.offset() && mark.millis() > last.millis())) {
+      waiting.add(mark);
+      last = mark;
+    }
+  }
+
+  /** Removes the marks up to an offset. */
+  List<TimeMark> takeUpTo(long offset) {
+    List<TimeMark> due = new ArrayList<>();
+    while (!waiting.isEmpty() && waiting.getFirst().offset() <= offset) {
+      due.add(waiting.removeFirst());
+    }
+    return due;
+  }
+
+  @Override
+  public void close() throws IOException {
+    RespConnection open = connection;
+    connection = null;
+    if (open != null) {
+      open.close();
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.aof.Checksum;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.tools.resp.ErrorReply;
+import dev.millrace.tools.resp.RespConnection;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection on which a backup is a replica. Whenever it waits, it calls a {@link Pulse} a few
+ * times per second.
+ *
+ * <p>Owned by: one thread at a time; any may close it.
+ */
+final class ReplicationLink implements AutoCloseable {
+  static final int PULSE_MILLIS = 200;
+  private static final int SILENCE_SECONDS_MAX = 60;
+  private static final int LINE_BYTES_MAX = 4096;
+  private static final int MARK_BYTES = 40;
+  private static final int BUFFER_BYTES = 256 << 10;
+
+  /** Periodic work; it cancels the wait by throwing. */
+  @FunctionalInterface
+  interface Pulse {
+    void beat() throws IOException;
+  }
+
+  /**
+   * The reply to PSYNC.
+   *
+   * @param full whether a dataset comes first
+   * @param offset where the stream begins
+   */
+  record Sync(boolean full, ReplicationId id, long offset) {}
+
+  private final RespConnection connection;
+  private long heardNanos = System.nanoTime();
+
+  /** Takes over a connection that has logged in. */
+  ReplicationLink(RespConnection connection) {
+    this.connection = connection;
+  }
+
+  /** Sends a REPLCONF; returns whether the server accepted it. */
+  boolean configure(String option, String value) throws IOException {
+    try {
+      connection.ask("REPLCONF", option, value);
+      return true;
+    } catch (ErrorReply e) {
+      return false;
+    }
+  }
+
+  /** Asks for the stream after {@code offset} of {@code id}; without an ID, for a full sync. */
+  Sync psync(@Nullable ReplicationId id, long offset, Pulse pulse) throws IOException {
+    configure("capa", "eof");
+    configure("capa", "psync2");
+    connection.send("PSYNC", id == null ? "?" : id.hex(), id == null ? "-1" : Long.toString(offset + 1));
+    connection.readTimeout(PULSE_MILLIS);
+    String reply = line(pulse);
+    String[] words = reply.split(" ", -1);
+    if (reply.matches("\\+FULLRESYNC [0-9a-f]{40} \\d{1,18}")) {
+      return new Sync(true, new ReplicationId(words[1]), Long.parseLong(words[2]));
+    }
+    if (id != null && reply.matches("\\+CONTINUE( [0-9a-f]{40})?")) {
+      return new Sync(false, words.length > 1 ? new ReplicationId(words[1]) : id, offset);
+    }
+    throw new IOException("the server refused PSYNC: " + reply.substring(1) + (reply.startsWith("-NOPERM") ? " (the user needs +psync +replconf)" : ""));
+  }
+
+  /** Stores the dataset of a full sync, fsynced, and returns its checksum. */
+  Checksum receiveDataset(Path target, Pulse pulse) throws IOException {
+    String header = line(pulse);
+    if (!header.matches("\\$(\\d{1,18}|EOF:.{40})")) {
+      throw new IOException("the server sent no dataset, but: " + header);
+    }
+    byte[] mark = header.startsWith("$EOF:") ? header.substring(5).getBytes(StandardCharsets.ISO_8859_1) : new byte[0];
+    long left = mark.length > 0 ? Long.MAX_VALUE : Long.parseLong(header.substring(1));
+    // The last bytes are held back until it is clear that they are not the end mark.
+    byte[] buffer = new byte[BUFFER_BYTES + MARK_BYTES];
+    int held = 0;
+    CRC32C crc = new CRC32C();
+    try (FileOutputStream file = new FileOutputStream(target.toFile())) {
+      while (left > 0 && !(held == MARK_BYTES && Arrays.equals(buffer, 0, held, mark, 0, held))) {
+        pulse.beat();
+        int count = read(buffer, held, (int) Math.min(BUFFER_BYTES, left));
+        left -= count;
+        int ready = Math.max(0, held + count - mark.length);
+        file.write(buffer, 0, ready);
+        crc.update(buffer, 0, ready);
+        held += count - ready;
+        System.arraycopy(buffer, ready, buffer, 0, held);
+      }
+      file.getFD().sync();
+    }
+    return new Checksum(0, Files.size(target), (int) crc.getValue());
+  }
+
+  /** The next line that is not empty: a busy master sends empty ones. */
+  private String line(Pulse pulse) throws IOException {
+    StringBuilder line = new StringBuilder();
+    byte[] one = new byte[1];
+    while (line.length() < LINE_BYTES_MAX) {
+      if (read(one, 0, 1) == 0 || (one[0] == '\n' && line.isEmpty())) {
+        pulse.beat();
+      } else if (one[0] == '\n') {
+        break;
+      } else if (one[0] != '\r') {
+        line.append((char) one[0]);
+      }
+    }
+    return line.toString();
+  }
+
+  /** Reads what has arrived; 0 if nothing does before the next pulse is due. */
+  int read(byte[] into, int offset, int length) throws IOException {
+    int count = connection.read(into, offset, length);
+    if (count > 0) {
+      heardNanos = System.nanoTime();
+    } else if (System.nanoTime() - heardNanos > TimeUnit.SECONDS.toNanos(SILENCE_SECONDS_MAX)) {
+      throw new IOException("the server has sent nothing for " + SILENCE_SECONDS_MAX + " s");
+    }
+    return count;
+  }
+
+  void acknowledge(long written, long durable) throws IOException {
+    connection.send("REPLCONF", "ACK", Long.toString(written), "FACK", Long.toString(durable));
+  }
+
+  @Override
+  public void close() throws IOException {
+    connection.close();
+  }
+}

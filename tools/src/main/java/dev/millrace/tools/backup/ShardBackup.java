@@ -1,0 +1,197 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.aof.DirectoryLock;
+import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.TimeMark;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.tools.aof.Branch;
+import dev.millrace.tools.aof.RestorePoint;
+import dev.millrace.tools.resp.Address;
+import dev.millrace.tools.resp.RespConnection;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Backs up one master into one directory, connection after connection. It keeps no dataset and
+ * executes no command.
+ *
+ * <p>Owned by: one thread.
+ */
+final class ShardBackup {
+  private static final int BUFFER_BYTES = 256 << 10;
+  private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(ReplicationLink.PULSE_MILLIS / 2);
+  private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long WAIT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final BackupPlan plan;
+  private final MasterSource source;
+  private final BackupDirectory directory;
+  private final Consumer<String> report;
+  private String lastTrouble = "";
+  private long lastTroubleNanos;
+  private long polledNanos;
+  private long end = -1;
+
+  ShardBackup(BackupPlan plan, MasterSource source, Path data, Consumer<String> report) {
+    this.plan = plan;
+    this.source = source;
+    this.directory = new BackupDirectory(data);
+    this.report = report;
+  }
+
+  /** Returns when it is stopped or, with {@code --once}, has caught up. */
+  void run() throws IOException, InterruptedException {
+    String owner = "process " + ProcessHandle.current().pid() + ", which is writing a backup there";
+    Files.createDirectories(Objects.requireNonNull(directory.current().getParent()));
+    try (DirectoryLock _ = DirectoryLock.take(directory.current(), owner, Duration.ZERO)) {
+      for (Address master = source.master(); master != null && !plan.isStopped(); master = source.master()) {
+        try {
+          connect(master);
+          break;
+        } catch (IOException e) {
+          if (plan.once()) {
+            throw new IOException("the backup of " + master + " is incomplete: " + FileTrouble.of(e), e);
+          }
+          trouble("not backing up " + master + ", retrying every second: " + FileTrouble.of(e));
+          var _ = plan.stop().await(1, TimeUnit.SECONDS);
+        }
+      }
+    }
+    if (end >= 0) {
+      report.accept("the backup ends at replication offset " + end);
+    }
+  }
+
+  /** Reports at once, and then once a minute while it stays the same. */
+  private void trouble(String text) {
+    if (!plan.isStopped() && (!text.equals(lastTrouble) || System.nanoTime() - lastTroubleNanos > MINUTE_NANOS)) {
+      lastTrouble = text;
+      lastTroubleNanos = System.nanoTime();
+      report.accept(text);
+    }
+  }
+
+  private void connect(Address master) throws IOException {
+    RespConnection server = plan.connect(master);
+    try (ReplicationLink link = new ReplicationLink(server)) {
+      Resumption resumption = Resumption.find(directory, server, this::trouble);
+      if (source.isUnderSentinel()) {
+        // A stock Sentinel lists every replica whose address resolves.
+        link.configure("ip-address", "millrace-backup.invalid");
+      }
+      long asked = System.nanoTime();
+      ReplicationLink.Sync sync = link.psync(resumption == null ? null : resumption.id(), resumption == null ? 0 : resumption.offset(), () -> {
+        requireWanted(master);
+        if (System.nanoTime() - asked > WAIT_REPORT_NANOS) {
+          trouble("waiting for " + master + " to reply to PSYNC");
+        }
+      });
+      RestorePoint divergence = resumption == null ? null : resumption.divergence();
+      TimeMark known = sync.full() || divergence != null ? null : directory.branches().getLast().times().lastUpTo(sync.offset());
+      try (MasterClock clock = new MasterClock(plan.login(), master, sync.id(), known != null ? known : new TimeMark(sync.offset(), 0, TimeMark.Origin.MASTER))) {
+        ReplicationLink.Pulse pulse = () -> {
+          requireWanted(master);
+          poll(clock);
+        };
+        if (sync.full()) {
+          report.accept((directory.branches().isEmpty() ? "" : "the server refused a partial resync, so a new backup starts next to the old one: ") + "copying the dataset of " + master);
+          directory.begin(sync, link.receiveDataset(directory.baseDraft(), pulse));
+        } else if (divergence != null) {
+          report.accept("starting a new branch of the backup at offset " + sync.offset() + "; the old one is kept");
+          directory.fork(divergence, Objects.requireNonNull(divergence.base()), sync.id());
+        }
+        report.accept("following " + master + " from replication offset " + sync.offset());
+        lastTrouble = "";
+        Branch branch = directory.branches().getLast();
+        try (BranchWriter writer = new BranchWriter(branch.path(), branch.identity(), branch.ownFrom(), sync.id(), branch.segments().getLast().start(), sync.offset());
+            BaseRenewal renewal = new BaseRenewal(plan, directory, writer, branch.bases().getLast())) {
+          try {
+            follow(new Session(master, sync.id(), link, clock, writer, renewal), pulse);
+          } finally {
+            clock.keepSkipped();
+            writer.commit(clock.takeUpTo(writer.received()));
+            end = writer.committed();
+          }
+        }
+      }
+    }
+  }
+
+  private record Session(Address master, ReplicationId id, ReplicationLink link, MasterClock clock, BranchWriter writer, BaseRenewal renewal) {}
+
+  private void follow(Session session, ReplicationLink.Pulse pulse) throws IOException {
+    BranchWriter writer = session.writer;
+    byte[] buffer = new byte[BUFFER_BYTES];
+    long committedNanos = System.nanoTime() - COMMIT_NANOS;
+    long prunedNanos = System.nanoTime() - MINUTE_NANOS;
+    while (true) {
+      pulse.beat();
+      long wanted = session.clock.firstSampledOffset();
+      boolean caughtUp = plan.once() && wanted >= 0 && writer.received() >= wanted;
+      if (caughtUp || System.nanoTime() - committedNanos >= COMMIT_NANOS) {
+        committedNanos = System.nanoTime();
+        writer.commit(session.clock.takeUpTo(writer.received()));
+        session.link.acknowledge(writer.received(), writer.committed());
+        writer.rollIfOld();
+        if (renewBase(session, pulse) || caughtUp || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
+          prunedNanos = System.nanoTime();
+          directory.prune(plan.retention(), report);
+        }
+        if (caughtUp && !session.renewal.isUnderWay()) {
+          return;
+        }
+      }
+      writer.append(buffer, session.link.read(buffer, 0, buffer.length));
+      if (writer.takeAckRequest()) {
+        session.link.acknowledge(writer.received(), writer.committed());
+      }
+    }
+  }
+
+  /** Returns whether a new base was adopted. The stream continues if taking one fails. */
+  private boolean renewBase(Session session, ReplicationLink.Pulse pulse) throws IOException {
+    try {
+      if (session.renewal.adoptIfReady()) {
+        report.accept("took a new base at replication offset " + session.renewal.baseOffset());
+        return true;
+      }
+      session.renewal.startIfDue(session.master, session.id, pulse);
+    } catch (IOException e) {
+      if (plan.once()) {
+        throw e;
+      }
+      trouble("cannot take a new base, retrying in a minute: " + FileTrouble.of(e));
+    }
+    return false;
+  }
+
+  private void requireWanted(Address master) throws IOException {
+    if (plan.isStopped()) {
+      throw new IOException("it was stopped");
+    }
+    if (!master.equals(source.master())) {
+      throw new IOException("it is no longer the master");
+    }
+  }
+
+  private void poll(MasterClock clock) throws IOException {
+    if (polledNanos != 0 && System.nanoTime() - polledNanos < POLL_NANOS) {
+      return;
+    }
+    try {
+      clock.poll();
+    } catch (IOException e) {
+      if (plan.once()) {
+        throw e;
+      }
+      trouble("cannot read the server's offset and time: " + FileTrouble.of(e));
+    }
+    polledNanos = System.nanoTime();
+  }
+}

@@ -1,0 +1,107 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.aof.TimeMark;
+import dev.millrace.tools.aof.Branch;
+import dev.millrace.tools.aof.BranchTimes;
+import dev.millrace.tools.aof.Moment;
+import dev.millrace.tools.aof.ShardList;
+import dev.millrace.tools.aof.Timeline;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code millrace backup status}: what a backup covers, for people and for monitoring. */
+@Command(
+    name = "status",
+    description = "Print the times that a backup covers, its gaps, its age and its size.",
+    mixinStandardHelpOptions = true,
+    footer = {"", "Exit code: 0 if the backup is recent and no file is missing, 1 otherwise."})
+public final class StatusCommand implements Callable<Integer> {
+  private final PrintWriter out;
+
+  @Parameters(paramLabel = "DIR", description = "The backup's directory.")
+  private Path directory = Path.of("");
+
+  @Option(names = "--max-age", paramLabel = "DURATION", converter = RetentionOptions.DurationText.class, description = "The backup is stale if it ends longer ago than this (default: 5m).")
+  private Duration ageMax = Duration.ofMinutes(5);
+
+  @Option(names = "--prometheus", description = "Print metrics in the Prometheus text format.")
+  private boolean prometheus;
+
+  private final List<String> lines = new ArrayList<>();
+  private long gaps;
+  private long problems;
+
+  /** Prints there. */
+  public StatusCommand(PrintWriter out) {
+    this.out = out;
+  }
+
+  @Override
+  public Integer call() throws IOException {
+    List<String> gone = ShardList.read(directory).stream().filter(ShardList.Shard::isGone).map(ShardList.Shard::name).toList();
+    long endMillis = Long.MAX_VALUE;
+    for (Timeline timeline : Timeline.ofAllShards(directory)) {
+      long end = describe(timeline);
+      if (!gone.contains(String.valueOf(timeline.path().getFileName()))) {
+        endMillis = Math.min(endMillis, end);
+      }
+    }
+    long ageSeconds = Math.max(0, System.currentTimeMillis() - endMillis) / 1000;
+    long bytes = BackupDirectory.bytesIn(directory);
+    String status = problems > 0 ? "incomplete" : ageSeconds > ageMax.toSeconds() ? "stale" : "ok";
+    if (prometheus) {
+      gauge("ok", "1 if the backup is recent and no file is missing.", status.equals("ok") ? 1 : 0);
+      gauge("age_seconds", "Time since the last moment that can be restored.", ageSeconds);
+      gauge("end_timestamp_seconds", "The last moment that can be restored.", endMillis / 1000);
+      gauge("size_bytes", "Size of the backup.", bytes);
+      gauge("gaps", "Periods that cannot be restored by time.", gaps);
+    } else {
+      lines.forEach(out::println);
+      out.println("age     " + (endMillis == 0 ? "unknown" : ageSeconds + " s"));
+      out.println("size    " + bytes + " bytes");
+      out.println("status  " + status);
+    }
+    return status.equals("ok") ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+  }
+
+  /** Returns when the timeline ends; 0 if that is not known. */
+  private long describe(Timeline timeline) throws IOException {
+    long endMillis = 0;
+    for (Branch branch : timeline.branches()) {
+      TimeMark first = branch.times().first();
+      TimeMark last = branch.times().lastUpTo(branch.end());
+      if (first != null && endMillis != 0 && first.millis() / 1000 > endMillis / 1000 + 1) {
+        gap(endMillis, first.millis(), "not backed up");
+      }
+      lines.add("covers  " + Moment.of(first == null ? 0 : first.millis()) + " to " + Moment.of(last == null ? 0 : last.millis()) + "  offsets " + branch.start() + " to " + branch.end() + ", bases: " + branch.bases().size() + "  " + branch.path());
+      for (BranchTimes.Gap gap : branch.times().gaps()) {
+        gap(gap.from().millis(), gap.to().millis(), "times unknown; restore by offset " + gap.from().offset() + " to " + gap.to().offset());
+      }
+      branch.problems().forEach(problem -> lines.add("error   " + problem));
+      problems += branch.problems().size();
+      endMillis = last == null ? endMillis : last.millis();
+    }
+    return endMillis;
+  }
+
+  private void gap(long fromMillis, long toMillis, String why) {
+    gaps++;
+    lines.add("gap     " + Moment.of(fromMillis) + " to " + Moment.of(toMillis) + "  " + why);
+  }
+
+  private void gauge(String name, String help, long value) {
+    String metric = "millrace_backup_" + name;
+    out.println("# HELP " + metric + " " + help);
+    out.println("# TYPE " + metric + " gauge");
+    out.println(metric + " " + value);
+  }
+}

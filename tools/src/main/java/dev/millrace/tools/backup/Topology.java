@@ -1,0 +1,178 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.tools.aof.ShardList;
+import dev.millrace.tools.resp.Address;
+import dev.millrace.tools.resp.Login;
+import dev.millrace.tools.resp.RespConnection;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the masters behind the addresses that a backup was given: a server, Sentinels or voters, or
+ * nodes of a cluster.
+ *
+ * <p>Threads: one refreshes; any may use the {@link MasterSource}s.
+ */
+final class Topology {
+  private static final int REPLY_SECONDS_MAX = 5;
+
+  private enum Kind { UNKNOWN, SERVER, SENTINEL, CLUSTER }
+
+  /** A line of CLUSTER NODES. */
+  private record Node(String id, String address, String masterId, boolean hasSlots) {}
+
+  private final Login login;
+  private final Path data;
+  private final boolean allShards;
+  private final Set<Address> contacts = new LinkedHashSet<>();
+  private String masterName;
+  private long refreshedMillis;
+  private volatile Kind kind = Kind.UNKNOWN;
+
+  /** The masters by the name of their subdirectory, which is empty outside a cluster. */
+  private volatile Map<String, Address> masters = Map.of();
+
+  Topology(Login login, List<Address> given, String masterName, boolean allShards, Path data) {
+    this.login = login;
+    this.masterName = masterName;
+    this.allShards = allShards;
+    this.data = data;
+    contacts.addAll(given);
+  }
+
+  Set<String> shards() {
+    return masters.keySet();
+  }
+
+  MasterSource sourceOf(String shard) {
+    return new MasterSource() {
+      @Override
+      public @Nullable Address master() {
+        return masters.get(shard);
+      }
+
+      @Override
+      public boolean isUnderSentinel() {
+        return kind == Kind.SENTINEL;
+      }
+    };
+  }
+
+  /** Asks the first contact that replies. */
+  void refresh() throws IOException {
+    IOException failure = null;
+    for (Address contact : kind == Kind.SERVER ? List.<Address>of() : List.copyOf(contacts)) {
+      try (RespConnection server = login.connect(contact, REPLY_SECONDS_MAX)) {
+        ask(contact, server);
+        return;
+      } catch (IOException e) {
+        failure = failure == null ? e : failure;
+        contacts.remove(contact);
+        contacts.add(contact);
+      }
+    }
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  private void ask(Address contact, RespConnection server) throws IOException {
+    if (kind == Kind.UNKNOWN) {
+      kind = server.isSentinel() ? Kind.SENTINEL : allShards && server.info("cluster").text("cluster_enabled").equals("1") ? Kind.CLUSTER : Kind.SERVER;
+    }
+    if (kind != Kind.CLUSTER && !ShardList.read(data).isEmpty()) {
+      throw new IOException(data + " is the backup of a whole cluster; use another directory");
+    }
+    if (kind != Kind.SENTINEL && !masterName.isEmpty()) {
+      throw new IOException("--master-name needs a Sentinel or a voter, and " + contact + " is neither");
+    }
+    switch (kind) {
+      case SENTINEL -> askSentinel(contact, server);
+      case CLUSTER -> askCluster(contact, server);
+      default -> masters = Map.of("", contact);
+    }
+  }
+
+  private void askSentinel(Address contact, RespConnection sentinel) throws IOException {
+    if (masterName.isEmpty()) {
+      List<String> names = sentinel.list("SENTINEL", "MASTERS").stream().map(master -> field(master, "name")).toList();
+      if (names.size() != 1) {
+        throw new IOException(contact + " monitors the masters " + names + "; choose one with --master-name");
+      }
+      masterName = names.getFirst();
+    }
+    List<?> address = sentinel.list("SENTINEL", "GET-MASTER-ADDR-BY-NAME", masterName);
+    if (address.size() != 2) {
+      throw new IOException(contact + " knows no master named " + masterName);
+    }
+    masters = Map.of("", contact.peer(address.getFirst() + ":" + address.getLast()));
+    for (Object other : sentinel.list("SENTINEL", "SENTINELS", masterName)) {
+      contacts.add(contact.peer(field(other, "ip") + ":" + field(other, "port")));
+    }
+  }
+
+  private static String field(Object reply, String name) {
+    List<?> pairs = reply instanceof List<?> list ? list : List.of();
+    for (int i = 0; i + 1 < pairs.size(); i += 2) {
+      if (pairs.get(i).equals(name)) {
+        return pairs.get(i + 1).toString();
+      }
+    }
+    return "";
+  }
+
+  /** A shard keeps its subdirectory through failovers, because its nodes are remembered. */
+  private void askCluster(Address contact, RespConnection server) throws IOException {
+    long now = System.currentTimeMillis();
+    List<Node> nodes = new ArrayList<>();
+    for (String line : server.ask("CLUSTER", "NODES").lines().toList()) {
+      String[] words = line.split(" ", -1);
+      if (words.length >= 8 && !words[2].contains("handshake")) {
+        nodes.add(new Node(words[0], words[1].replaceAll("@.*", ""), words[3], words.length > 8 && !words[8].isEmpty()));
+      }
+    }
+    List<ShardList.Shard> before = ShardList.read(data);
+    List<ShardList.Shard> unmatched = new ArrayList<>(before);
+    List<ShardList.Shard> shards = new ArrayList<>();
+    Map<String, Address> found = new TreeMap<>();
+    for (Node master : nodes.stream().filter(Node::hasSlots).toList()) {
+      Set<String> members = new TreeSet<>();
+      for (Node node : nodes) {
+        if (node.id.equals(master.id) || node.masterId.equals(master.id)) {
+          members.add(node.id);
+          contacts.add(contact.peer(node.address));
+        }
+      }
+      ShardList.Shard known = before.stream().filter(shard -> shard.nodes().contains(master.id)).findFirst()
+          .or(() -> unmatched.stream().filter(shard -> !shard.isGone() && members.containsAll(shard.nodes())).findFirst())
+          .filter(unmatched::remove)
+          .orElse(new ShardList.Shard(newName(master, before), refreshedMillis, 0, members));
+      shards.add(new ShardList.Shard(known.name(), known.absentUntil(), 0, members));
+      found.put(known.name(), contact.peer(master.address));
+    }
+    if (found.isEmpty()) {
+      throw new IOException(contact + " is a cluster node that knows no master with slots");
+    }
+    unmatched.forEach(gone -> shards.add(new ShardList.Shard(gone.name(), gone.absentUntil(), gone.isGone() ? gone.goneSince() : now, gone.nodes())));
+    shards.sort(Comparator.comparing(ShardList.Shard::name));
+    if (!shards.equals(before)) {
+      ShardList.write(data, shards);
+    }
+    masters = found;
+    refreshedMillis = now;
+  }
+
+  private static String newName(Node master, List<ShardList.Shard> taken) {
+    String name = "shard-" + master.id.substring(0, 8);
+    return taken.stream().anyMatch(shard -> shard.name().equals(name)) ? name + "_" + taken.size() : name;
+  }
+}
