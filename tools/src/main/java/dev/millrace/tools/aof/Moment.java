@@ -5,9 +5,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
+import java.time.format.ResolverStyle;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
@@ -21,7 +24,7 @@ public final class Moment {
   private static final Pattern AMOUNT = Pattern.compile("\\G\\s*(\\d{1,6}|an?(?=\\s))\\s*([a-z]+)");
   private static final Pattern WALL_CLOCK =
       Pattern.compile("(?i)(?:(\\d{4}-\\d\\d-\\d\\d)|(?:[a-z]{3}, )?(\\d{1,2} [a-z]{3} \\d{4}))?[T ]?(?:(\\d{1,2}):(\\d\\d)(?::(\\d\\d)(?:[.,](\\d{1,9}))?)?)? ?(z|utc|gmt|[+-]\\d\\d(?::?\\d\\d)?|[a-z]+/[a-z_/-]+)?");
-  private static final DateTimeFormatter DAY_MONTH_YEAR = new DateTimeFormatterBuilder().parseCaseInsensitive().appendPattern("d MMM uuuu").toFormatter(Locale.ENGLISH).withResolverStyle(java.time.format.ResolverStyle.STRICT);
+  private static final DateTimeFormatter DAY_MONTH_YEAR = new DateTimeFormatterBuilder().parseCaseInsensitive().appendPattern("d MMM uuuu").toFormatter(Locale.ENGLISH).withResolverStyle(ResolverStyle.STRICT);
   private static final int SECONDS_DIGITS_MAX = 11;
 
   private Moment() {}

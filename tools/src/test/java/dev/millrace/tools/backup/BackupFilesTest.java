@@ -1,0 +1,192 @@
+package dev.millrace.tools.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.aof.Checksum;
+import dev.millrace.aof.TimeMark;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.client.RequestWriter;
+import dev.millrace.engine.offline.KeySelection;
+import dev.millrace.engine.offline.PastKeys;
+import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.aof.RestorePoint;
+import dev.millrace.tools.aof.Timeline;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a backup's files restore, without a server: whole, corrupt, or copied while they grow. */
+class BackupFilesTest {
+  private static final ReplicationId ID = new ReplicationId("a".repeat(40));
+  private static final long START = 1_700_000_000L;
+  private static final long MILLIS = START * 1000;
+
+  @TempDir Path root;
+  private Path backup;
+  private BranchWriter writer;
+  private final SplittableRandom random = new SplittableRandom(11);
+
+  @BeforeEach
+  void begin() throws IOException {
+    backup = Files.createDirectory(root.resolve("backup"));
+    BackupDirectory directory = new BackupDirectory(backup);
+    Files.write(directory.baseDraft(), Arrays.copyOf("REDIS0010\u00ff".getBytes(StandardCharsets.ISO_8859_1), 18));
+    try (FileChannel base = FileChannel.open(directory.baseDraft())) {
+      directory.begin(new ReplicationLink.Sync(true, ID, START), Checksum.of(base, 0, 0, 18));
+    }
+    writer = new BranchWriter(directory.current(), directory.branches().getLast().identity(), 0, ID, START, START);
+    mark(0);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    writer.close();
+  }
+
+  /** Appends commands in pieces of random size. */
+  private void write(String... commands) throws IOException {
+    for (String command : commands) {
+      byte[] bytes = RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of(command.split(" ", -1)));
+      for (int at = 0, length; at < bytes.length; at += length) {
+        length = 1 + random.nextInt(bytes.length - at);
+        writer.append(Arrays.copyOfRange(bytes, at, at + length), length);
+      }
+    }
+    writer.commit(List.of());
+  }
+
+  private void mark(long millis) throws IOException {
+    writer.commit(List.of(new TimeMark(writer.received(), MILLIS + millis, TimeMark.Origin.MASTER)));
+  }
+
+  private CommandLineRun dryRun(Object... options) {
+    return CommandLineRun.of(Stream.concat(Stream.of("restore", backup, "--dry-run"), Stream.of(options)).toArray());
+  }
+
+  private static List<Path> files(Path directory) throws IOException {
+    try (Stream<Path> all = Files.list(directory.resolve("appendonlydir"))) {
+      return all.filter(file -> !file.toString().endsWith("manifest")).sorted().toList();
+    }
+  }
+
+  @Test
+  void shouldRefuseAChangedByteInAnyFile() throws IOException {
+    write("SET balance EUR-100");
+    writer.cutAt(writer.received());
+    write("SET other 1");
+    for (Path file : files(backup)) {
+      byte[] intact = Files.readAllBytes(file);
+      byte[] changed = intact.clone();
+      changed[random.nextInt(changed.length)] ^= 8;
+      Files.write(file, changed);
+      assertThat(dryRun().status()).as("%s", file).isOne();
+      assertThat(CommandLineRun.of("aof", "verify", backup).out()).as("%s", file).contains("CORRUPT");
+      Files.write(file, intact);
+    }
+    assertThat(dryRun().out()).contains("db 0  balance");
+  }
+
+  @Test
+  void shouldRestoreOnlyTimesThatAreKnown() throws IOException {
+    write("SET a 1");
+    mark(900);
+    write("PING");
+    mark(60_000);
+    write("SET b 1");
+    mark(120_000);
+
+    assertThat(dryRun("--to", "@" + (START + 30)).out()).contains("db 0  a").doesNotContain("db 0  b");
+    assertThat(dryRun("--to", "@" + (START + 90)).err()).contains("are not known");
+    assertThat(dryRun("--to", "@" + (START + 121)).err()).contains("after the end of the backup");
+    assertThat(dryRun("--to", "@" + (START - 1)).err()).contains("no timestamp before");
+    assertThat(dryRun("--to", START + 30).err()).contains("is ambiguous");
+    CommandLineRun status = CommandLineRun.of("backup", "status", backup);
+    assertThat(status.out()).contains("times unknown", "status  stale");
+    assertThat(status.status()).isOne();
+  }
+
+  @Test
+  void shouldStoreUnknownCommandsAndNeverHalfATransaction() throws IOException {
+    write("SET a 1", "VFUTURE v 1");
+    long end = writer.committed();
+    write("MULTI", "SET b 1");
+
+    assertThat(writer.committed()).isEqualTo(end);
+    assertThat(dryRun("--key", "a").out()).contains("skipped the unknown command VFUTURE", "db 0  a");
+    assertThat(dryRun("--key", "v").err()).contains("unknown command 'VFUTURE'");
+  }
+
+  @Test
+  void shouldChooseKeysExactlyOrSayWhatIsAmbiguous() throws IOException {
+    write("SET cart[7] 1", "SET cart7 1", "SET A\\B 1", "SET @team 1", "SET \u00ff 1", "SET gone 1 PXAT " + (MILLIS + 5000), "SET both 0", "SELECT 1", "SET both 1");
+
+    assertThat(dryRun("--key", "cart[7]", "--key", "@team", "--key-hex", "ff").out()).contains("db 0  cart[7]", "db 0  @team", "db 0  \\xff").doesNotContain("cart7");
+    assertThat(dryRun("--keys", "A\\B", "--prefix", "old:").out()).contains("db 0  old:A\\B");
+    assertThat(dryRun("--keys", "cart[7]").err()).contains("use --key");
+    assertThat(dryRun("--keys", "both").err()).contains("add --db");
+    assertThat(dryRun("--keys", "both", "--db", 1).out()).contains("db 1  both").doesNotContain("db 0");
+    assertThat(dryRun("--keys", "nothing*").status()).isOne();
+    assertThat(dryRun("--key", "gone").err()).contains("--keep-expired");
+    assertThat(dryRun("--key", "gone", "--keep-expired").out()).contains("db 0  gone");
+  }
+
+  @Test
+  void shouldLoadOnlyTheKeysThatAKeyDependsOn() throws IOException {
+    write("SADD a x", "RENAME a b", "SETRANGE large 20000000 x", "MOVE b 1", "SELECT 1", "SUNIONSTORE wanted b c", "DEL b large");
+    RestorePoint point = RestorePoint.verified(Timeline.of(backup).newest(), writer.committed(), null);
+    List<Integer> databases = new ArrayList<>();
+
+    try (PastKeys keys = PastKeys.load(point, new KeySelection(null, List.of("wanted".getBytes(StandardCharsets.UTF_8))))) {
+      keys.forEach(key -> databases.add(key.database()));
+      assertThat(keys.usedBytes()).isLessThan(10_000_000);
+    }
+    assertThat(databases).containsExactly(1);
+  }
+
+  @Test
+  void shouldRestoreACopyTakenInAnyOrderOrSayWhatItLacks() throws IOException {
+    List<Long> ends = new ArrayList<>(List.of(START));
+    Map<Path, byte[]> finished = new HashMap<>();
+    int restored = 0;
+    for (int round = 0; round < 12; round++) {
+      Path copy = Files.createDirectories(root.resolve("copy" + round).resolve("appendonlydir"));
+      List<Path> order = new ArrayList<>(files(backup));
+      Collections.shuffle(order, random);
+      for (Path file : order) {
+        write("SET k" + ends.size() + " v");
+        ends.add(writer.committed());
+        if (round % 4 == 1 && random.nextInt(3) == 0) {
+          List<Path> complete = files(backup);
+          writer.cutAt(writer.received());
+          for (Path each : complete) {
+            finished.putIfAbsent(each, Files.readAllBytes(each));
+          }
+        }
+        Files.copy(file, copy.resolve(file.getFileName()));
+      }
+      CommandLineRun run = CommandLineRun.of("restore", copy, "--dry-run");
+      if (run.status() == 0) {
+        restored++;
+        assertThat(run.out()).contains("offset " + ends.get((int) run.lines().stream().filter(line -> line.startsWith("db 0")).count()) + " ");
+      } else {
+        assertThat(run.err()).containsPattern("stream-\\d+.aof.* is (missing|shorter)");
+      }
+    }
+    assertThat(restored).isBetween(9, 11);
+    finished.forEach((file, bytes) -> assertThat(file).hasBinaryContent(bytes));
+  }
+}

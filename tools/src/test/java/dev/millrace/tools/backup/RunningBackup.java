@@ -1,0 +1,42 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.aof.TimeMark;
+import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.aof.Timeline;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+
+/** A continuous backup inside the test. */
+final class RunningBackup implements AutoCloseable {
+  private final Thread thread;
+  private final Path directory;
+
+  RunningBackup(int port, Path directory, Object... options) {
+    this.directory = directory;
+    Object[] arguments = Stream.concat(Stream.of("backup", "127.0.0.1:" + port, directory), Stream.of(options)).toArray();
+    thread = Thread.ofPlatform().start(() -> CommandLineRun.of(arguments));
+  }
+
+  /** Waits until the backup covers the present. */
+  void awaitCaughtUp() {
+    long now = System.currentTimeMillis();
+    Awaitility.await().atMost(Duration.ofSeconds(40)).ignoreExceptions().until(() -> {
+      TimeMark last = Timeline.of(directory).newest().times().lastUpTo(Long.MAX_VALUE);
+      return last != null && last.millis() >= now;
+    });
+  }
+
+  @Override
+  public void close() throws IOException {
+    thread.interrupt();
+    try {
+      thread.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted", e);
+    }
+  }
+}
