@@ -27,7 +27,14 @@ import java.util.zip.CRC32C;
  * @param ids the replication IDs, each by the offset from which the stream was received under it
  * @param validBytes the length of the index without a torn last record
  */
-public record BackupIndex(long branch, long ownFrom, NavigableMap<Long, ReplicationId> ids, List<Checksum> checksums, List<TimeMark> marks, boolean sealed, long validBytes) {
+public record BackupIndex(
+    long branch,
+    long ownFrom,
+    NavigableMap<Long, ReplicationId> ids,
+    List<Checksum> checksums,
+    List<TimeMark> marks,
+    boolean sealed,
+    long validBytes) {
   /** What is added to the name of the indexed file. */
   public static final String SUFFIX = ".index";
 
@@ -118,9 +125,13 @@ public record BackupIndex(long branch, long ownFrom, NavigableMap<Long, Replicat
       int d = bytes.getInt(at + 28);
       switch (bytes.getInt(at)) {
         case HEADER -> {}
-        case ID -> ids.put(a, new ReplicationId(HexFormat.of().formatHex(content, at + 12, at + BODY_BYTES)));
+        case ID ->
+            ids.put(
+                a, new ReplicationId(HexFormat.of().formatHex(content, at + 12, at + BODY_BYTES)));
         case CHECKSUM -> checksums.add(new Checksum(a, b, d));
-        case TIME -> marks.add(new TimeMark(a, b, d == 0 ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT));
+        case TIME ->
+            marks.add(
+                new TimeMark(a, b, d == 0 ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT));
         case SEALED -> sealed = true;
         default -> throw new IOException(name + " was written by a later version of Millrace");
       }
@@ -146,7 +157,9 @@ public record BackupIndex(long branch, long ownFrom, NavigableMap<Long, Replicat
     for (SegmentName name : LogFiles.list(store).segments()) {
       if (store.exists(name.fileName() + SUFFIX)) {
         for (Checksum sum : read(store, name.fileName()).checksums) {
-          records.add(new LedgerRecord.Checkpoint(name.startOffset(), sum.from(), sum.to(), sum.to(), 0, -1, sum.crc32c()));
+          records.add(
+              new LedgerRecord.Checkpoint(
+                  name.startOffset(), sum.from(), sum.to(), sum.to(), 0, -1, sum.crc32c()));
         }
       }
     }

@@ -16,7 +16,8 @@ public record Checksum(long from, long to, int crc32c) {
    * @param fileStart the offset of the file's first byte
    * @throws EOFException when the file ends before {@code to}
    */
-  public static Checksum of(FileChannel file, long fileStart, long from, long to) throws IOException {
+  public static Checksum of(FileChannel file, long fileStart, long from, long to)
+      throws IOException {
     CRC32C crc = new CRC32C();
     ByteBuffer piece = ByteBuffer.allocate((int) Math.min(PIECE_BYTES, to - from));
     for (long at = from; at < to; at += piece.limit()) {

@@ -250,10 +250,16 @@ public final class LogInspector {
     for (SegmentName name : LogFiles.list(store).segments()) {
       long start = name.startOffset();
       List<Checksum> sums = new ArrayList<>();
-      state.checkpoints(start).forEach(c -> sums.add(new Checksum(c.from(), c.offset(), c.crc32c())));
+      state
+          .checkpoints(start)
+          .forEach(c -> sums.add(new Checksum(c.from(), c.offset(), c.crc32c())));
       LedgerRecord.Sealed seal = state.sealed(start);
       long covered = sums.stream().mapToLong(sum -> sum.to() - sum.from()).sum();
-      all.put(start, seal == null || covered == seal.end() - start ? sums : List.of(new Checksum(start, seal.end(), seal.crc32c())));
+      all.put(
+          start,
+          seal == null || covered == seal.end() - start
+              ? sums
+              : List.of(new Checksum(start, seal.end(), seal.crc32c())));
     }
     return all;
   }
@@ -268,6 +274,8 @@ public final class LogInspector {
     List<Finding> findings = new ArrayList<>();
     verifyManifest(LogFiles.list(store), findings);
     // A running server may have created a file, and listed it, since the directory was read.
-    return findings.stream().filter(f -> f.offset() >= 0 && !Files.exists(store.directory().resolve(f.file()))).toList();
+    return findings.stream()
+        .filter(f -> f.offset() >= 0 && !Files.exists(store.directory().resolve(f.file())))
+        .toList();
   }
 }

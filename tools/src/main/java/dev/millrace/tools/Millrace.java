@@ -70,19 +70,22 @@ public final class Millrace {
    *     drawn again in its place
    */
   public static CommandLine commandLine(PrintWriter out, PrintWriter err, boolean terminal) {
-    CommandLine line = new CommandLine(new Millrace()) {
-      @Override
-      public ParseResult parseArgs(String... arguments) {
-        // For these commands an argument with @ is a key or a Unix time, not a file of arguments.
-        setExpandAtFiles(arguments.length == 0 || !arguments[0].matches("history|restore|aof"));
-        return super.parseArgs(arguments);
-      }
-    };
+    CommandLine line =
+        new CommandLine(new Millrace()) {
+          @Override
+          public ParseResult parseArgs(String... arguments) {
+            // For these commands an argument with @ is a key or a Unix time, not a file of
+            // arguments.
+            setExpandAtFiles(arguments.length == 0 || !arguments[0].matches("history|restore|aof"));
+            return super.parseArgs(arguments);
+          }
+        };
     line.addSubcommand(new ServerCommand());
     line.addSubcommand(new SentinelCommand());
     line.addSubcommand(new VoterCommand());
     line.addSubcommand(AofCommands.commandLine(out));
-    line.addSubcommand(new CommandLine(new BackupCommand(out)).addSubcommand(new StatusCommand(out)));
+    line.addSubcommand(
+        new CommandLine(new BackupCommand(out)).addSubcommand(new StatusCommand(out)));
     line.addSubcommand(new HistoryCommand(out));
     line.addSubcommand(new RestoreCommand(out));
     line.addSubcommand(new CompareCommand(out));

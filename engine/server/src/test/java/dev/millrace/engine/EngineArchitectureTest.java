@@ -167,7 +167,8 @@ class EngineArchitectureTest {
             "process",
                 List.of(
                     "OwnProcess", "Supervision", "StopSignals", "OomScore", "StandardOutputLog"),
-            "offline", List.of("KeySelection", "PastStream", "PastKeys", "StreamCheck", "StreamKeys"),
+            "offline",
+                List.of("KeySelection", "PastStream", "PastKeys", "StreamCheck", "StreamKeys"),
             "server", List.of("Server", "MillraceServer", "OrderlyEnd"));
     shown.forEach(
         (name, expected) ->

@@ -68,7 +68,9 @@ public final class Branch {
     this.log = log;
     List<String> names = log.store().list();
     // A server that was started in a backup has written on without the indexes.
-    boolean indexed = names.stream().anyMatch(name -> name.endsWith(BackupIndex.SUFFIX)) && !Files.exists(log.path().resolve("ledger"));
+    boolean indexed =
+        names.stream().anyMatch(name -> name.endsWith(BackupIndex.SUFFIX))
+            && !Files.exists(log.path().resolve("ledger"));
     kind = indexed ? Kind.BACKUP : Kind.AOF;
     LogDirectory.Notes ledger = indexed ? new LogDirectory.Notes(List.of(), "") : log.notes();
     inspector = log.inspector(ledger);
@@ -86,12 +88,14 @@ public final class Branch {
     ledgerChecksums = inspector.checksums();
     bases.addAll(inspector.bases());
     for (LogInspector.SegmentReport report : inspector.segments()) {
-      segments.add(new Segment(report.segment().range().start(), report.segment().range().end(), ""));
+      segments.add(
+          new Segment(report.segment().range().start(), report.segment().range().end(), ""));
     }
     for (LogInspector.Finding finding : inspector.missingFiles()) {
       missingEnd = finding.file() + " " + finding.problem();
     }
-    if (!segments.isEmpty() && checksums(segments.getLast()).stream().anyMatch(sum -> sum.to() > end())) {
+    if (!segments.isEmpty()
+        && checksums(segments.getLast()).stream().anyMatch(sum -> sum.to() > end())) {
       missingEnd = segments.getLast().fileName() + " is shorter than the ledger says";
     }
     ReplicationHistory history = inspector.history();
@@ -103,7 +107,8 @@ public final class Branch {
   private void readIndexes(List<String> names) throws IOException {
     TreeSet<Long> starts = new TreeSet<>();
     for (String name : names) {
-      SegmentName.parse(name.replace(BackupIndex.SUFFIX, "")).ifPresent(segment -> starts.add(segment.startOffset()));
+      SegmentName.parse(name.replace(BackupIndex.SUFFIX, ""))
+          .ifPresent(segment -> starts.add(segment.startOffset()));
     }
     starts.forEach(this::readIndex);
     for (BaseInfo base : inspector.bases()) {
@@ -129,11 +134,22 @@ public final class Branch {
       ownFrom = index.ownFrom();
       ids.putAll(index.ids());
       long fileEnd = start + (log.store().exists(name) ? Files.size(path().resolve(name)) : 0);
-      long end = index.checksums().stream().mapToLong(Checksum::to).filter(to -> to <= fileEnd).max().orElse(start);
+      long end =
+          index.checksums().stream()
+              .mapToLong(Checksum::to)
+              .filter(to -> to <= fileEnd)
+              .max()
+              .orElse(start);
       boolean isShort = !index.checksums().isEmpty() && index.checksums().getLast().to() > fileEnd;
-      String problem = !isShort ? "" : name + (fileEnd == start ? " is missing or empty" : " is shorter than its index");
+      String problem =
+          !isShort
+              ? ""
+              : name + (fileEnd == start ? " is missing or empty" : " is shorter than its index");
       segments.add(new Segment(start, end, problem));
-      missingEnd = !index.sealed() ? "" : isShort ? problem : new SegmentName(end).fileName() + " is missing";
+      missingEnd =
+          !index.sealed()
+              ? ""
+              : isShort ? problem : new SegmentName(end).fileName() + " is missing";
     } catch (IOException e) {
       missingEnd = FileTrouble.of(e);
       segments.add(new Segment(start, start, missingEnd));
@@ -182,7 +198,11 @@ public final class Branch {
 
   /** Whether its stream begins with an empty dataset, and needs no base. */
   boolean startsEmpty() {
-    return kind == Kind.AOF && !segments.isEmpty() && segments.getFirst().start() == 0 && bases.stream().noneMatch(base -> base.offset() == 0) && !missingEnd.startsWith(new BaseName(0).fileName());
+    return kind == Kind.AOF
+        && !segments.isEmpty()
+        && segments.getFirst().start() == 0
+        && bases.stream().noneMatch(base -> base.offset() == 0)
+        && !missingEnd.startsWith(new BaseName(0).fileName());
   }
 
   /** The last offset that can be restored. */
@@ -202,7 +222,8 @@ public final class Branch {
       problems.add("the base (base-*.rdb) or its first segment is missing");
     }
     for (int i = 1; i < segments.size(); i++) {
-      if (segments.get(i).start() > start() && segments.get(i - 1).end() != segments.get(i).start()) {
+      if (segments.get(i).start() > start()
+          && segments.get(i - 1).end() != segments.get(i).start()) {
         problems.add(holeAfter(segments.get(i - 1)));
       }
     }
@@ -213,14 +234,23 @@ public final class Branch {
   }
 
   static String holeAfter(Segment segment) {
-    return segment.problem().isEmpty() ? "the stream from offset " + segment.end() + " on is missing (after " + segment.fileName() + ", or at the end of its index)" : segment.problem();
+    return segment.problem().isEmpty()
+        ? "the stream from offset "
+            + segment.end()
+            + " on is missing (after "
+            + segment.fileName()
+            + ", or at the end of its index)"
+        : segment.problem();
   }
 
   /** What a reader should know, although it prevents nothing. */
   List<String> notes() {
     List<String> all = new ArrayList<>(notes);
     if (missingEnd.isEmpty() && !segments.isEmpty() && !segments.getLast().problem().isEmpty()) {
-      all.add(segments.getLast().problem() + ", as in a copy of a running backup: it ends at offset " + end());
+      all.add(
+          segments.getLast().problem()
+              + ", as in a copy of a running backup: it ends at offset "
+              + end());
     }
     return all;
   }
@@ -234,7 +264,9 @@ public final class Branch {
   }
 
   List<Checksum> checksums(Segment segment) throws IOException {
-    return kind == Kind.BACKUP ? BackupIndex.read(log.store(), segment.fileName()).checksums() : ledgerChecksums.getOrDefault(segment.start(), List.of());
+    return kind == Kind.BACKUP
+        ? BackupIndex.read(log.store(), segment.fileName()).checksums()
+        : ledgerChecksums.getOrDefault(segment.start(), List.of());
   }
 
   /** Passes the bytes of {@code [from, to)}, mapped, a segment at a time. Skips what is missing. */
@@ -243,8 +275,12 @@ public final class Branch {
       long first = Math.max(from, segment.start());
       long last = Math.min(to, segment.end());
       if (first < last) {
-        try (FileChannel file = FileChannel.open(path().resolve(segment.fileName())); Arena arena = Arena.ofShared()) {
-          target.replay(first, file.map(FileChannel.MapMode.READ_ONLY, first - segment.start(), last - first, arena));
+        try (FileChannel file = FileChannel.open(path().resolve(segment.fileName()));
+            Arena arena = Arena.ofShared()) {
+          target.replay(
+              first,
+              file.map(
+                  FileChannel.MapMode.READ_ONLY, first - segment.start(), last - first, arena));
         }
       }
     }
@@ -260,12 +296,15 @@ public final class Branch {
     long pieceBytes = 8 << 20;
     // In pieces, so that only one is mapped at a time.
     for (long at = from; at < to; at += pieceBytes) {
-      read(at, Math.min(to, at + pieceBytes), (start, bytes) -> {
-        ByteBuffer piece = bytes.asByteBuffer();
-        while (piece.hasRemaining()) {
-          file.write(piece);
-        }
-      });
+      read(
+          at,
+          Math.min(to, at + pieceBytes),
+          (start, bytes) -> {
+            ByteBuffer piece = bytes.asByteBuffer();
+            while (piece.hasRemaining()) {
+              file.write(piece);
+            }
+          });
     }
   }
 }

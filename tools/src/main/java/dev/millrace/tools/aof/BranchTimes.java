@@ -37,7 +37,10 @@ public final class BranchTimes {
 
   /** The marks from {@code offset} on, in order. */
   Iterator<TimeMark> from(long offset) throws IOException {
-    Stream<TimeMark> all = branch.kind() == Branch.Kind.BACKUP ? branch.segments().stream().flatMap(segment -> marksOf(segment).stream()) : marksOfServer().stream();
+    Stream<TimeMark> all =
+        branch.kind() == Branch.Kind.BACKUP
+            ? branch.segments().stream().flatMap(segment -> marksOf(segment).stream())
+            : marksOfServer().stream();
     return all.filter(mark -> mark.offset() >= offset && mark.offset() <= branch.end()).iterator();
   }
 
@@ -52,13 +55,20 @@ public final class BranchTimes {
 
   private List<TimeMark> marksOfServer() throws IOException {
     List<TimeMark> exact = new WriteTimesFile(branch.path()).read(0, Integer.MAX_VALUE);
-    List<TimeMark> marks = marksOfLedger(exact.isEmpty() ? Long.MAX_VALUE : exact.getFirst().offset());
+    List<TimeMark> marks =
+        marksOfLedger(exact.isEmpty() ? Long.MAX_VALUE : exact.getFirst().offset());
     marks.addAll(exact);
     marks.removeIf(mark -> mark.offset() > branch.end());
     if (!exact.isEmpty() && !marks.isEmpty() && marks.getLast().offset() < branch.end()) {
       // The last burst of writes is under way, or a crash ended it.
-      long modified = Files.getLastModifiedTime(branch.path().resolve(branch.segments().getLast().fileName())).toMillis();
-      marks.add(new TimeMark(branch.end(), Math.max(modified, marks.getLast().millis()), marks.getLast().origin()));
+      long modified =
+          Files.getLastModifiedTime(branch.path().resolve(branch.segments().getLast().fileName()))
+              .toMillis();
+      marks.add(
+          new TimeMark(
+              branch.end(),
+              Math.max(modified, marks.getLast().millis()),
+              marks.getLast().origin()));
     }
     return marks;
   }
@@ -66,15 +76,19 @@ public final class BranchTimes {
   /** For what an earlier release wrote. A master added a checkpoint within a second of a write. */
   private List<TimeMark> marksOfLedger(long upTo) {
     ReplicationHistory history = branch.inspector().history();
-    TimeMark.Origin origin = history != null && history.idIsOwn() ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT;
+    TimeMark.Origin origin =
+        history != null && history.idIsOwn() ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT;
     List<OffsetTime> known = branch.inspector().times();
     List<TimeMark> marks = new ArrayList<>();
     for (OffsetTime time : known) {
       if (time.offset() > upTo) {
         break;
       }
-      long earliest = time.millis() - Math.max(1000, (known.getLast().millis() - time.millis()) / LEDGER_PARTS);
-      if (origin == TimeMark.Origin.MASTER && !marks.isEmpty() && earliest > marks.getLast().millis()) {
+      long earliest =
+          time.millis() - Math.max(1000, (known.getLast().millis() - time.millis()) / LEDGER_PARTS);
+      if (origin == TimeMark.Origin.MASTER
+          && !marks.isEmpty()
+          && earliest > marks.getLast().millis()) {
         marks.add(new TimeMark(marks.getLast().offset(), earliest, origin));
       }
       marks.add(new TimeMark(time.offset(), time.millis(), origin));
@@ -116,9 +130,20 @@ public final class BranchTimes {
           throw new IOException("the AOF has no timestamp before " + Moment.of(next.millis()));
         }
         if (isGap(before, next)) {
-          throw new IOException("the times of the writes between " + Moment.of(before.millis()) + " (offset " + before.offset() + ") and " + Moment.of(next.millis()) + " (offset " + next.offset() + ") are not known. Choose a time outside that period, or an offset; `millrace history` lists a key's offsets");
+          throw new IOException(
+              "the times of the writes between "
+                  + Moment.of(before.millis())
+                  + " (offset "
+                  + before.offset()
+                  + ") and "
+                  + Moment.of(next.millis())
+                  + " (offset "
+                  + next.offset()
+                  + ") are not known. Choose a time outside that period, or an offset; `millrace history` lists a key's offsets");
         }
-        return before.offset() == next.offset() || next.millis() - before.millis() > KNOWN_MILLIS ? new TimeMark(before.offset(), millis, before.origin()) : before;
+        return before.offset() == next.offset() || next.millis() - before.millis() > KNOWN_MILLIS
+            ? new TimeMark(before.offset(), millis, before.origin())
+            : before;
       }
       before = next;
     }
@@ -126,9 +151,22 @@ public final class BranchTimes {
       throw new IOException("the AOF has no timestamps; restore to an offset");
     }
     // A master's own AOF lacks nothing that happened later. A backup or a replica may.
-    boolean isComplete = isNewest && branch.kind() == Branch.Kind.AOF && before.origin() == TimeMark.Origin.MASTER && branch.missingEnd().isEmpty();
+    boolean isComplete =
+        isNewest
+            && branch.kind() == Branch.Kind.AOF
+            && before.origin() == TimeMark.Origin.MASTER
+            && branch.missingEnd().isEmpty();
     if (!isComplete && millis / 1000 > before.millis() / 1000) {
-      throw new IOException(Moment.of(millis) + (isNewest ? " is after the end of the backup" : " is in a gap of the backup") + ": " + branch.path() + " ends at " + Moment.of(before.millis()) + " (offset " + before.offset() + "). `millrace backup status` lists the times covered");
+      throw new IOException(
+          Moment.of(millis)
+              + (isNewest ? " is after the end of the backup" : " is in a gap of the backup")
+              + ": "
+              + branch.path()
+              + " ends at "
+              + Moment.of(before.millis())
+              + " (offset "
+              + before.offset()
+              + "). `millrace backup status` lists the times covered");
     }
     return before;
   }
@@ -152,12 +190,19 @@ public final class BranchTimes {
       return false;
     }
     long[] neutralBytes = {0};
-    branch.read(before.offset(), next.offset(), (start, bytes) -> {
-      StreamCursor command = new StreamCursor(bytes);
-      while (command.next() && (command.isNamed("ping") || command.isNamed("select") || command.isNamed("replconf") || command.isNamed("publish"))) {
-        neutralBytes[0] += command.end() - command.start();
-      }
-    });
+    branch.read(
+        before.offset(),
+        next.offset(),
+        (start, bytes) -> {
+          StreamCursor command = new StreamCursor(bytes);
+          while (command.next()
+              && (command.isNamed("ping")
+                  || command.isNamed("select")
+                  || command.isNamed("replconf")
+                  || command.isNamed("publish"))) {
+            neutralBytes[0] += command.end() - command.start();
+          }
+        });
     return neutralBytes[0] < next.offset() - before.offset();
   }
 }

@@ -137,16 +137,25 @@ public final class HistoryCommand implements Callable<Integer> {
     before = null;
     after = null;
     database = "?";
-    branch.read(0, branch.end(), (start, bytes) -> {
-      database = start == 0 ? "0" : database;
-      StreamCursor command = new StreamCursor(bytes);
-      while (command.next()) {
-        if (isWanted(command, bytes, keys) && start + command.start() >= from) {
-          out.printf(Locale.ROOT, "%14d  %-19s  db %s  %s%n", start + command.start(), writtenAt(times, start + command.end()), database, text.of(command));
-          commands++;
-        }
-      }
-    });
+    branch.read(
+        0,
+        branch.end(),
+        (start, bytes) -> {
+          database = start == 0 ? "0" : database;
+          StreamCursor command = new StreamCursor(bytes);
+          while (command.next()) {
+            if (isWanted(command, bytes, keys) && start + command.start() >= from) {
+              out.printf(
+                  Locale.ROOT,
+                  "%14d  %-19s  db %s  %s%n",
+                  start + command.start(),
+                  writtenAt(times, start + command.end()),
+                  database,
+                  text.of(command));
+              commands++;
+            }
+          }
+        });
   }
 
   /** Commands come in order, and so do times. Where only an upper bound is known, it says so. */

@@ -19,22 +19,37 @@ import picocli.CommandLine.ParameterException;
 final class KeyChoice {
   private static final String ALL = "all";
 
-  @Option(names = "--keys", paramLabel = "PATTERN", description = "Glob pattern of the keys to restore, as for KEYS. Default: all keys.")
+  @Option(
+      names = "--keys",
+      paramLabel = "PATTERN",
+      description = "Glob pattern of the keys to restore, as for KEYS. Default: all keys.")
   private @Nullable String pattern;
 
   @Option(names = "--key", paramLabel = "NAME", description = "An exact key name. Can be repeated.")
   private List<String> names = new ArrayList<>();
 
-  @Option(names = "--key-hex", paramLabel = "HEX", description = "An exact key name in hexadecimal, for binary names. Can be repeated.")
+  @Option(
+      names = "--key-hex",
+      paramLabel = "HEX",
+      description = "An exact key name in hexadecimal, for binary names. Can be repeated.")
   private List<String> hexNames = new ArrayList<>();
 
-  @Option(names = "--db", paramLabel = "N|all", description = "The database. Required if the chosen keys exist in more than one.")
+  @Option(
+      names = "--db",
+      paramLabel = "N|all",
+      description = "The database. Required if the chosen keys exist in more than one.")
   private @Nullable String database;
 
-  @Option(names = "--as", paramLabel = "NAME", description = "Restore a single key under this name.")
+  @Option(
+      names = "--as",
+      paramLabel = "NAME",
+      description = "Restore a single key under this name.")
   private @Nullable String newName;
 
-  @Option(names = "--prefix", paramLabel = "TEXT", description = "Put this in front of the name of each restored key.")
+  @Option(
+      names = "--prefix",
+      paramLabel = "TEXT",
+      description = "Put this in front of the name of each restored key.")
   private String prefix = "";
 
   /** Whether anything but all keys under their own names was asked for. */
@@ -96,19 +111,28 @@ final class KeyChoice {
 
     void requireUnambiguous() throws IOException {
       if (count == 0) {
-        throw new IOException("no key matched at that point, so nothing was restored; `millrace history` shows when a key existed");
+        throw new IOException(
+            "no key matched at that point, so nothing was restored; `millrace history` shows when a key existed");
       }
       if (!unmatched.isEmpty()) {
-        throw new IOException("the key '" + new String(unmatched.getFirst(), StandardCharsets.UTF_8) + "' did not exist at that point, so nothing was restored");
+        throw new IOException(
+            "the key '"
+                + new String(unmatched.getFirst(), StandardCharsets.UTF_8)
+                + "' did not exist at that point, so nothing was restored");
       }
       if (database == null && databases.size() > 1 && !selection().isEverything()) {
-        throw new IOException("the keys exist in databases " + databases + "; add --db N, or --db all");
+        throw new IOException(
+            "the keys exist in databases " + databases + "; add --db N, or --db all");
       }
       if (namedAsPattern > 0 && namedAsPattern < count) {
-        throw new IOException("'" + pattern + "' is the name of a key, and matches others as a pattern; use --key for the exact name");
+        throw new IOException(
+            "'"
+                + pattern
+                + "' is the name of a key, and matches others as a pattern; use --key for the exact name");
       }
       if (newName != null && count > 1) {
-        throw new IOException("--as requires a single key, but " + count + " matched; use --prefix");
+        throw new IOException(
+            "--as requires a single key, but " + count + " matched; use --prefix");
       }
     }
   }

@@ -61,12 +61,14 @@ final class KeySender implements AutoCloseable {
     try {
       deliver(first, batch, false, 0);
     } catch (IOException e) {
-      throw new IOException("the restore is incomplete after " + restored + " keys: " + e.getMessage(), e);
+      throw new IOException(
+          "the restore is incomplete after " + restored + " keys: " + e.getMessage(), e);
     }
     batch.clear();
   }
 
-  private void deliver(Address address, List<Item> items, boolean asking, int redirections) throws IOException {
+  private void deliver(Address address, List<Item> items, boolean asking, int redirections)
+      throws IOException {
     RespConnection server = connection(address);
     for (Item item : items) {
       if (asking) {
@@ -85,14 +87,24 @@ final class KeySender implements AutoCloseable {
         restored++;
       } catch (ErrorReply e) {
         if (!e.text().matches("(MOVED|ASK) \\d+ \\S+") || redirections == REDIRECTIONS_MAX) {
-          throw new IOException(address + " refused the key '" + new String(item.name, StandardCharsets.UTF_8) + "': " + e.text(), e);
+          throw new IOException(
+              address
+                  + " refused the key '"
+                  + new String(item.name, StandardCharsets.UTF_8)
+                  + "': "
+                  + e.text(),
+              e);
         }
         String[] words = e.text().split(" ", -1);
         redirected.computeIfAbsent(List.of(words[0], words[2]), _ -> new ArrayList<>()).add(item);
       }
     }
     for (Map.Entry<List<String>, List<Item>> next : redirected.entrySet()) {
-      deliver(address.peer(next.getKey().getLast()), next.getValue(), next.getKey().getFirst().equals("ASK"), redirections + 1);
+      deliver(
+          address.peer(next.getKey().getLast()),
+          next.getValue(),
+          next.getKey().getFirst().equals("ASK"),
+          redirections + 1);
     }
   }
 

@@ -52,7 +52,9 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
     found.sort(null);
     if (found.size() > 1) {
       // In a backup, the branch that is being written.
-      found.removeIf(one -> String.valueOf(one.getFileName()).matches(Timeline.UNFINISHED + ".*|.*" + Timeline.ENDED + ".*"));
+      found.removeIf(one ->
+          String.valueOf(one.getFileName())
+              .matches(Timeline.UNFINISHED + ".*|.*" + Timeline.ENDED + ".*"));
     }
     if (found.isEmpty()) {
       throw new IOException(

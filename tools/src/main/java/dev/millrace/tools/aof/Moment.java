@@ -19,19 +19,28 @@ import org.jspecify.annotations.Nullable;
 
 /** Times and durations as people type them, and times as the tools print them. */
 public final class Moment {
-  private static final DateTimeFormatter PRINTED = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
+  private static final DateTimeFormatter PRINTED =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
   private static final Pattern UNIX = Pattern.compile("@?(\\d{1,14})(?:\\.(\\d{1,9}))?");
   private static final Pattern AMOUNT = Pattern.compile("\\G\\s*(\\d{1,6}|an?(?=\\s))\\s*([a-z]+)");
   private static final Pattern WALL_CLOCK =
-      Pattern.compile("(?i)(?:(\\d{4}-\\d\\d-\\d\\d)|(?:[a-z]{3}, )?(\\d{1,2} [a-z]{3} \\d{4}))?[T ]?(?:(\\d{1,2}):(\\d\\d)(?::(\\d\\d)(?:[.,](\\d{1,9}))?)?)? ?(z|utc|gmt|[+-]\\d\\d(?::?\\d\\d)?|[a-z]+/[a-z_/-]+)?");
-  private static final DateTimeFormatter DAY_MONTH_YEAR = new DateTimeFormatterBuilder().parseCaseInsensitive().appendPattern("d MMM uuuu").toFormatter(Locale.ENGLISH).withResolverStyle(ResolverStyle.STRICT);
+      Pattern.compile(
+          "(?i)(?:(\\d{4}-\\d\\d-\\d\\d)|(?:[a-z]{3}, )?(\\d{1,2} [a-z]{3} \\d{4}))?[T ]?(?:(\\d{1,2}):(\\d\\d)(?::(\\d\\d)(?:[.,](\\d{1,9}))?)?)? ?(z|utc|gmt|[+-]\\d\\d(?::?\\d\\d)?|[a-z]+/[a-z_/-]+)?");
+  private static final DateTimeFormatter DAY_MONTH_YEAR =
+      new DateTimeFormatterBuilder()
+          .parseCaseInsensitive()
+          .appendPattern("d MMM uuuu")
+          .toFormatter(Locale.ENGLISH)
+          .withResolverStyle(ResolverStyle.STRICT);
   private static final int SECONDS_DIGITS_MAX = 11;
 
   private Moment() {}
 
   /** The local time, or {@code -} for 0, which stands for unknown. */
   public static String of(long millis) {
-    return millis == 0 ? "-" : PRINTED.format(Instant.ofEpochMilli(millis).atZone(ZoneId.systemDefault()));
+    return millis == 0
+        ? "-"
+        : PRINTED.format(Instant.ofEpochMilli(millis).atZone(ZoneId.systemDefault()));
   }
 
   static long lastMillisOf(String text) {
@@ -48,18 +57,33 @@ public final class Moment {
     Matcher unix = UNIX.matcher(text);
     if (unix.matches()) {
       long number = Long.parseLong(unix.group(1));
-      return unix.group(1).length() > SECONDS_DIGITS_MAX ? number : number * 1000 + millis(unix.group(2));
+      return unix.group(1).length() > SECONDS_DIGITS_MAX
+          ? number
+          : number * 1000 + millis(unix.group(2));
     }
     if (text.toLowerCase(Locale.ROOT).endsWith(" ago")) {
       return now.minus(duration(text.substring(0, text.length() - 4))).toInstant().toEpochMilli();
     }
     Matcher wall = WALL_CLOCK.matcher(text);
-    if (!wall.matches() || (wall.group(1) == null && wall.group(2) == null && wall.group(3) == null)) {
+    if (!wall.matches()
+        || (wall.group(1) == null && wall.group(2) == null && wall.group(3) == null)) {
       throw new DateTimeException("unknown form");
     }
-    ZoneId zone = wall.group(7) == null ? now.getZone() : ZoneId.of(wall.group(7).contains("/") ? wall.group(7) : wall.group(7).toUpperCase(Locale.ROOT));
-    LocalDate day = wall.group(1) != null ? LocalDate.parse(wall.group(1)) : wall.group(2) != null ? LocalDate.parse(wall.group(2), DAY_MONTH_YEAR) : now.withZoneSameInstant(zone).toLocalDate();
-    LocalDateTime local = day.atTime(number(wall.group(3)), number(wall.group(4)), number(wall.group(5)));
+    ZoneId zone =
+        wall.group(7) == null
+            ? now.getZone()
+            : ZoneId.of(
+                wall.group(7).contains("/")
+                    ? wall.group(7)
+                    : wall.group(7).toUpperCase(Locale.ROOT));
+    LocalDate day =
+        wall.group(1) != null
+            ? LocalDate.parse(wall.group(1))
+            : wall.group(2) != null
+                ? LocalDate.parse(wall.group(2), DAY_MONTH_YEAR)
+                : now.withZoneSameInstant(zone).toLocalDate();
+    LocalDateTime local =
+        day.atTime(number(wall.group(3)), number(wall.group(4)), number(wall.group(5)));
     List<ZoneOffset> offsets = zone.getRules().getValidOffsets(local);
     if (offsets.size() != 1) {
       throw new DateTimeException("daylight saving time skips or repeats it; add a zone offset");
@@ -87,14 +111,16 @@ public final class Moment {
     int end = 0;
     while (amount.find()) {
       long count = amount.group(1).startsWith("a") ? 1 : Long.parseLong(amount.group(1));
-      sum = sum.plus(switch (amount.group(2)) {
-        case "s", "sec", "secs", "second", "seconds" -> Duration.ofSeconds(count);
-        case "m", "min", "mins", "minute", "minutes" -> Duration.ofMinutes(count);
-        case "h", "hour", "hours" -> Duration.ofHours(count);
-        case "d", "day", "days" -> Duration.ofDays(count);
-        case "w", "week", "weeks" -> Duration.ofDays(7 * count);
-        default -> throw new DateTimeException("unknown unit '" + amount.group(2) + "'");
-      });
+      sum =
+          sum.plus(
+              switch (amount.group(2)) {
+                case "s", "sec", "secs", "second", "seconds" -> Duration.ofSeconds(count);
+                case "m", "min", "mins", "minute", "minutes" -> Duration.ofMinutes(count);
+                case "h", "hour", "hours" -> Duration.ofHours(count);
+                case "d", "day", "days" -> Duration.ofDays(count);
+                case "w", "week", "weeks" -> Duration.ofDays(7 * count);
+                default -> throw new DateTimeException("unknown unit '" + amount.group(2) + "'");
+              });
       end = amount.end();
     }
     if (end == 0 || end < text.length()) {

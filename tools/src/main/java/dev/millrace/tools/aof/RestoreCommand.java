@@ -31,29 +31,45 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "restore",
-    description = "Point-in-time recovery: restore the dataset as of any moment since the oldest base, after verifying checksums. Restores everything into a new data directory, or selected keys into a running server, whose other keys are left unchanged.",
+    description =
+        "Point-in-time recovery: restore the dataset as of any moment since the oldest base, after verifying checksums. Restores everything into a new data directory, or selected keys into a running server, whose other keys are left unchanged.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 public final class RestoreCommand implements Callable<Integer> {
   private final PrintWriter out;
 
-  @Parameters(index = "0", paramLabel = "DIR", description = "A backup, a server's data directory, or its AOF directory (appendonlydir).")
+  @Parameters(
+      index = "0",
+      paramLabel = "DIR",
+      description = "A backup, a server's data directory, or its AOF directory (appendonlydir).")
   private Path directory = Path.of("");
 
-  @Parameters(index = "1", arity = "0..1", paramLabel = "NEW", description = "The data directory to create. It must be empty or not exist.")
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "NEW",
+      description = "The data directory to create. It must be empty or not exist.")
   private @Nullable Path made;
 
   @Mixin private final RestoreTime time = new RestoreTime();
 
-  @Option(names = "--into", paramLabel = "HOST:PORT", description = "Restore the keys into this running server or its cluster, replacing keys of the same name. Also a redis:// or rediss:// URL.")
+  @Option(
+      names = "--into",
+      paramLabel = "HOST:PORT",
+      description =
+          "Restore the keys into this running server or its cluster, replacing keys of the same name. Also a redis:// or rediss:// URL.")
   private @Nullable String server;
 
   @Mixin private final KeyChoice choice = new KeyChoice();
 
-  @Option(names = "--keep-expired", description = "Restore keys that were alive then and have expired since, without a TTL.")
+  @Option(
+      names = "--keep-expired",
+      description = "Restore keys that were alive then and have expired since, without a TTL.")
   private boolean keepExpired;
 
-  @Option(names = "--dry-run", description = "Verify, and print what would be restored. Changes nothing.")
+  @Option(
+      names = "--dry-run",
+      description = "Verify, and print what would be restored. Changes nothing.")
   private boolean dryRun;
 
   @Mixin private final Login login = new Login();
@@ -72,7 +88,8 @@ public final class RestoreCommand implements Callable<Integer> {
       throw new ParameterException(line, "specify either NEW or --into");
     }
     if (made != null && choice.isGiven()) {
-      throw new ParameterException(line, "--keys requires --into, and so do --key, --db, --as and --prefix");
+      throw new ParameterException(
+          line, "--keys requires --into, and so do --key, --db, --as and --prefix");
     }
     List<RestorePoint> points = time.pointsIn(directory, line);
     points.forEach(point -> point.branch().notes().forEach(note -> out.println("note: " + note)));
@@ -97,7 +114,10 @@ public final class RestoreCommand implements Callable<Integer> {
       RestoredDirectory.requireSupported(point);
     }
     if (points.size() > 1) {
-      out.println("This is the backup of a cluster: each of its " + points.size() + " shards gets a data directory. To fill a running cluster, use --into.");
+      out.println(
+          "This is the backup of a cluster: each of its "
+              + points.size()
+              + " shards gets a data directory. To fill a running cluster, use --into.");
     }
     for (RestorePoint point : points) {
       Path shard = Objects.requireNonNull(point.branch().path().getParent());
@@ -115,12 +135,18 @@ public final class RestoreCommand implements Callable<Integer> {
   /** Loads all shards before it sends a key, so that a refusal changes nothing. */
   private void restoreKeys(List<RestorePoint> points) throws IOException {
     List<PastKeys> loaded = new ArrayList<>();
-    try (KeySender sender = server == null || dryRun ? null : new KeySender(login, Address.parse(server))) {
+    try (KeySender sender =
+        server == null || dryRun ? null : new KeySender(login, Address.parse(server))) {
       KeyChoice.Matches matches = choice.new Matches();
       for (RestorePoint point : points) {
         PastKeys keys = PastKeys.load(point, choice.selection());
         loaded.add(keys);
-        keys.skippedCommands().forEach(name -> out.println("note: skipped the unknown command " + name + ", which names none of the chosen keys"));
+        keys.skippedCommands()
+            .forEach(name ->
+                out.println(
+                    "note: skipped the unknown command "
+                        + name
+                        + ", which names none of the chosen keys"));
         keys.forEach(key -> {
           if (choice.includesDatabase(key.database()) && point.wasAlive(key)) {
             matches.add(key.database(), key.name());
@@ -140,7 +166,8 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private long send(RestorePoint point, PastKeys keys, @Nullable KeySender sender) throws IOException {
+  private long send(RestorePoint point, PastKeys keys, @Nullable KeySender sender)
+      throws IOException {
     AtomicLong sent = new AtomicLong();
     AtomicLong expired = new AtomicLong();
     keys.forEach(key -> {
@@ -163,7 +190,12 @@ public final class RestoreCommand implements Callable<Integer> {
     if (sender != null) {
       sender.flush();
     }
-    out.println((sender == null ? "keys that would be restored" : "keys restored") + " as of " + point.describe() + ": " + sent);
+    out.println(
+        (sender == null ? "keys that would be restored" : "keys restored")
+            + " as of "
+            + point.describe()
+            + ": "
+            + sent);
     if (expired.get() > 0) {
       out.println("keys left out because they have expired since (see --keep-expired): " + expired);
     }
@@ -173,7 +205,10 @@ public final class RestoreCommand implements Callable<Integer> {
   private static String printable(byte[] name) {
     StringBuilder text = new StringBuilder();
     for (byte octet : name) {
-      text.append(octet >= ' ' && octet < 0x7f ? String.valueOf((char) octet) : "\\x" + HexFormat.of().toHexDigits(octet));
+      text.append(
+          octet >= ' ' && octet < 0x7f
+              ? String.valueOf((char) octet)
+              : "\\x" + HexFormat.of().toHexDigits(octet));
     }
     return text.toString();
   }

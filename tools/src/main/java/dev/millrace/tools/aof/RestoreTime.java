@@ -17,12 +17,19 @@ final class RestoreTime {
   private static final long PLAUSIBLE_BEFORE_MILLIS = Duration.ofDays(30).toMillis();
   private static final long PLAUSIBLE_AFTER_MILLIS = Duration.ofDays(1).toMillis();
 
-  @Option(names = "--to", paramLabel = "MOMENT", description = {
+  @Option(
+      names = "--to",
+      paramLabel = "MOMENT",
+      description = {
         "A time: \"2026-01-31 18:30\", 2026-01-31T17:30:00.250Z, \"10 minutes ago\", @1769880600. It includes its whole second.",
-        "Or a replication offset, as `millrace history` prints it; the command that starts there is excluded. Default: the end."})
+        "Or a replication offset, as `millrace history` prints it; the command that starts there is excluded. Default: the end."
+      })
   private @Nullable String moment;
 
-  @Option(names = "--to-offset", paramLabel = "OFFSET", description = "As --to, but never read as Unix time.")
+  @Option(
+      names = "--to-offset",
+      paramLabel = "OFFSET",
+      description = "As --to, but never read as Unix time.")
   private @Nullable Long offset;
 
   /** The point to restore; for the backup of a cluster, one for each shard. */
@@ -34,8 +41,11 @@ final class RestoreTime {
     if (shards.isEmpty()) {
       return List.of(pointIn(Timeline.of(directory), line));
     }
-    if (offset != null || (moment != null && moment.matches("\\d+") && !isRecent(moment, 1_000_000_000_000L))) {
-      throw new ParameterException(line, "each shard has its own offsets: restore by time, or from one shard's subdirectory");
+    if (offset != null
+        || (moment != null && moment.matches("\\d+") && !isRecent(moment, 1_000_000_000_000L))) {
+      throw new ParameterException(
+          line,
+          "each shard has its own offsets: restore by time, or from one shard's subdirectory");
     }
     long millis = moment == null ? Long.MAX_VALUE : millisOf(moment, line);
     List<RestorePoint> points = new ArrayList<>();
@@ -57,11 +67,21 @@ final class RestoreTime {
     }
     if (moment.matches("\\d{1,18}")) {
       TimeMark first = timeline.branches().getFirst().times().first();
-      if (!isRecent(moment, (first == null ? System.currentTimeMillis() : first.millis()) - PLAUSIBLE_BEFORE_MILLIS)) {
+      if (!isRecent(
+          moment,
+          (first == null ? System.currentTimeMillis() : first.millis())
+              - PLAUSIBLE_BEFORE_MILLIS)) {
         return timeline.atOffset(Long.parseLong(moment));
       }
       if (!timeline.holding(Long.parseLong(moment)).isEmpty()) {
-        throw new ParameterException(line, moment + " is ambiguous: use --to @" + moment + " for the Unix time, or --to-offset " + moment + " for the replication offset");
+        throw new ParameterException(
+            line,
+            moment
+                + " is ambiguous: use --to @"
+                + moment
+                + " for the Unix time, or --to-offset "
+                + moment
+                + " for the replication offset");
       }
     }
     return timeline.atTime(millisOf(moment, line));
@@ -69,14 +89,22 @@ final class RestoreTime {
 
   private static boolean isRecent(String digits, long earliestMillis) {
     long millis = digits.length() > 14 ? 0 : Moment.lastMillisOf(digits);
-    return millis >= earliestMillis && millis <= System.currentTimeMillis() + PLAUSIBLE_AFTER_MILLIS;
+    return millis >= earliestMillis
+        && millis <= System.currentTimeMillis() + PLAUSIBLE_AFTER_MILLIS;
   }
 
   private static long millisOf(String text, CommandLine line) {
     try {
       return Moment.lastMillisOf(text);
     } catch (DateTimeException e) {
-      throw new ParameterException(line, "--to must be a replication offset or a time such as \"2026-01-31 18:30:00\" or \"10 minutes ago\", not " + text + " (" + e.getMessage() + ")", e);
+      throw new ParameterException(
+          line,
+          "--to must be a replication offset or a time such as \"2026-01-31 18:30:00\" or \"10 minutes ago\", not "
+              + text
+              + " ("
+              + e.getMessage()
+              + ")",
+          e);
     }
   }
 }

@@ -45,7 +45,8 @@ final class RestoredDirectory {
    * @return the directives that a server needs for names that are not the default ones
    */
   static String write(RestorePoint point, Path data, boolean keepExpired) throws IOException {
-    String name = String.valueOf(point.branch().path().getFileName()).replaceAll(Timeline.ENDED + ".*", "");
+    String name =
+        String.valueOf(point.branch().path().getFileName()).replaceAll(Timeline.ENDED + ".*", "");
     String logName = point.branch().log().options().name();
     Files.createDirectories(data);
     // Until it is complete no server takes it for an AOF.
@@ -61,7 +62,11 @@ final class RestoredDirectory {
         manifest = manifest.withBase(baseName);
       }
       for (Branch.Segment segment : point.segments()) {
-        try (FileChannel copy = FileChannel.open(unfinished.resolve(segment.fileName()), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        try (FileChannel copy =
+            FileChannel.open(
+                unfinished.resolve(segment.fileName()),
+                StandardOpenOption.CREATE_NEW,
+                StandardOpenOption.WRITE)) {
           point.branch().copy(segment.start(), segment.end(), copy);
           if (keepExpired && segment.equals(point.segments().getLast())) {
             persistExpired(point, copy);
@@ -78,7 +83,8 @@ final class RestoredDirectory {
         ServerProcess.delete(unfinished);
       }
     }
-    return (name.equals("appendonlydir") ? "" : " --appenddirname " + name) + (logName.equals("appendonly.aof") ? "" : " --appendfilename " + logName);
+    return (name.equals("appendonlydir") ? "" : " --appenddirname " + name)
+        + (logName.equals("appendonly.aof") ? "" : " --appendfilename " + logName);
   }
 
   private static void persistExpired(RestorePoint point, FileChannel segment) throws IOException {
@@ -87,8 +93,14 @@ final class RestoredDirectory {
       long now = System.currentTimeMillis();
       keys.forEach(key -> {
         if (key.isExpiredAt(now) && point.wasAlive(key)) {
-          out.write(RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of("SELECT", Integer.toString(key.database()))));
-          out.write(RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of("PERSIST", new String(key.name(), StandardCharsets.ISO_8859_1))));
+          out.write(
+              RequestWriter.encode(
+                  StandardCharsets.ISO_8859_1,
+                  List.of("SELECT", Integer.toString(key.database()))));
+          out.write(
+              RequestWriter.encode(
+                  StandardCharsets.ISO_8859_1,
+                  List.of("PERSIST", new String(key.name(), StandardCharsets.ISO_8859_1))));
         }
       });
     }

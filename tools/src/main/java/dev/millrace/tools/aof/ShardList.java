@@ -50,7 +50,12 @@ public final class ShardList {
         throw new IOException(file + " is corrupt: " + line);
       }
       String[] words = line.split(" ", -1);
-      shards.add(new Shard(words[0], Long.parseLong(words[1]), Long.parseLong(words[2]), new TreeSet<>(List.of(words[3].split(",", -1)))));
+      shards.add(
+          new Shard(
+              words[0],
+              Long.parseLong(words[1]),
+              Long.parseLong(words[2]),
+              new TreeSet<>(List.of(words[3].split(",", -1)))));
     }
     return shards;
   }
@@ -58,8 +63,21 @@ public final class ShardList {
   /** Replaces the file atomically. */
   public static void write(Path data, List<Shard> shards) throws IOException {
     Path draft = data.resolve(Timeline.UNFINISHED + FILE);
-    Files.write(draft, shards.stream().map(shard -> shard.name + " " + shard.absentUntil + " " + shard.goneSince + " " + String.join(",", shard.nodes)).toList(),
-        StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.SYNC);
+    Files.write(
+        draft,
+        shards.stream()
+            .map(shard ->
+                shard.name
+                    + " "
+                    + shard.absentUntil
+                    + " "
+                    + shard.goneSince
+                    + " "
+                    + String.join(",", shard.nodes))
+            .toList(),
+        StandardOpenOption.CREATE,
+        StandardOpenOption.TRUNCATE_EXISTING,
+        StandardOpenOption.SYNC);
     Files.move(draft, data.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
     FileSegmentStore.syncDirectory(data);
   }

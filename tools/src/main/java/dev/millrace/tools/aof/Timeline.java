@@ -28,8 +28,13 @@ public record Timeline(Path path, List<Branch> branches) {
    * @throws IOException when it holds no AOF
    */
   public static Timeline of(Path given) throws IOException {
-    Timeline found = Files.isDirectory(given) && !LogDirectory.holdsLog(given) ? below(given) : new Timeline(given, List.of());
-    return found.branches.isEmpty() ? new Timeline(given, List.of(new Branch(LogDirectory.find(given)))) : found;
+    Timeline found =
+        Files.isDirectory(given) && !LogDirectory.holdsLog(given)
+            ? below(given)
+            : new Timeline(given, List.of());
+    return found.branches.isEmpty()
+        ? new Timeline(given, List.of(new Branch(LogDirectory.find(given))))
+        : found;
   }
 
   /** The branches in a directory's subdirectories; none if they hold several unrelated AOFs. */
@@ -49,7 +54,13 @@ public record Timeline(Path path, List<Branch> branches) {
         } else if (branch.kind() == Branch.Kind.BACKUP) {
           ended.add(new Dated(branch, branch.identity()));
         } else {
-          ended.add(new Dated(branch, branch.inspector().records().stream().mapToLong(LedgerRecord::millis).min().orElse(0)));
+          ended.add(
+              new Dated(
+                  branch,
+                  branch.inspector().records().stream()
+                      .mapToLong(LedgerRecord::millis)
+                      .min()
+                      .orElse(0)));
         }
       }
     }
@@ -58,8 +69,11 @@ public record Timeline(Path path, List<Branch> branches) {
     }
     ended.sort(Comparator.comparingLong(Dated::millis));
     // In a copy of a running backup, the name of the current branch can still hold an earlier one.
-    current.removeIf(stale -> stale.identity() != 0 && ended.stream().anyMatch(one -> one.branch.identity() > stale.identity()));
-    return new Timeline(data, Stream.concat(ended.stream().map(Dated::branch), current.stream()).toList());
+    current.removeIf(stale ->
+        stale.identity() != 0
+            && ended.stream().anyMatch(one -> one.branch.identity() > stale.identity()));
+    return new Timeline(
+        data, Stream.concat(ended.stream().map(Dated::branch), current.stream()).toList());
   }
 
   /** The timeline of each shard if the directory is the backup of a cluster, or else its one. */
@@ -83,7 +97,13 @@ public record Timeline(Path path, List<Branch> branches) {
   RestorePoint end() throws IOException {
     Branch branch = newest();
     if (!branch.missingEnd().isEmpty()) {
-      throw new IOException(branch.path() + " is incomplete: " + branch.missingEnd() + ". Copy the missing files, or restore with --to-offset " + branch.end() + " or earlier");
+      throw new IOException(
+          branch.path()
+              + " is incomplete: "
+              + branch.missingEnd()
+              + ". Copy the missing files, or restore with --to-offset "
+              + branch.end()
+              + " or earlier");
     }
     return RestorePoint.verified(branch, branch.end(), null);
   }
@@ -109,14 +129,22 @@ public record Timeline(Path path, List<Branch> branches) {
   RestorePoint atOffset(long offset) throws IOException {
     List<Branch> holding = holding(offset);
     if (holding.size() > 1) {
-      throw new IOException("offset " + offset + " exists in several histories; restore by time, or from one of these directories: " + holding.stream().map(Branch::path).toList());
+      throw new IOException(
+          "offset "
+              + offset
+              + " exists in several histories; restore by time, or from one of these directories: "
+              + holding.stream().map(Branch::path).toList());
     }
     return RestorePoint.verified(holding.isEmpty() ? newest() : holding.getFirst(), offset, null);
   }
 
   List<Branch> holding(long offset) {
-    List<Branch> all = branches.stream().filter(branch -> branch.start() <= offset && offset <= branch.end()).toList();
-    List<Branch> own = all.stream().filter(branch -> branch.ownFrom() == 0 || offset > branch.ownFrom()).toList();
+    List<Branch> all =
+        branches.stream()
+            .filter(branch -> branch.start() <= offset && offset <= branch.end())
+            .toList();
+    List<Branch> own =
+        all.stream().filter(branch -> branch.ownFrom() == 0 || offset > branch.ownFrom()).toList();
     return own.isEmpty() && !all.isEmpty() ? List.of(all.getLast()) : own;
   }
 }

@@ -71,7 +71,8 @@ final class TruncateCommand implements Callable<Integer> {
     }
     LogDirectory log = LogDirectory.find(directory);
     if (new Branch(log).kind() == Branch.Kind.BACKUP) {
-      throw new IOException(log.path() + " is a backup, whose files never change: use `millrace restore`");
+      throw new IOException(
+          log.path() + " is a backup, whose files never change: use `millrace restore`");
     }
     OptionalLong user = LogUsers.of(log.path());
     if (user.isPresent()) {

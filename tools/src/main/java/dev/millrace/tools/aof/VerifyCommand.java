@@ -46,7 +46,10 @@ final class VerifyCommand implements Callable<Integer> {
     int status = CommandLine.ExitCode.OK;
     for (Timeline timeline : Timeline.ofAllShards(directory)) {
       for (Branch branch : timeline.branches()) {
-        status = Math.max(status, branch.kind() == Branch.Kind.BACKUP ? verifyBackup(branch) : verify(branch.log()));
+        status =
+            Math.max(
+                status,
+                branch.kind() == Branch.Kind.BACKUP ? verifyBackup(branch) : verify(branch.log()));
       }
     }
     return status;

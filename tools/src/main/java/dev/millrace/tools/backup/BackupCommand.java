@@ -28,7 +28,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code millrace backup}: a server's dataset, and its stream from then on, until it is stopped. */
+/**
+ * {@code millrace backup}: a server's dataset, and its stream from then on, until it is stopped.
+ */
 @Command(
     name = "backup",
     description = {
@@ -43,19 +45,37 @@ public final class BackupCommand implements Callable<Integer> {
 
   private final PrintWriter out;
 
-  @Parameters(index = "0", arity = "0..1", paramLabel = "HOST:PORT", description = "A master, a replica, a cluster node, a Sentinel or a voter; also as a redis:// or rediss:// URL. Separate several nodes, Sentinels or voters by commas.")
+  @Parameters(
+      index = "0",
+      arity = "0..1",
+      paramLabel = "HOST:PORT",
+      description =
+          "A master, a replica, a cluster node, a Sentinel or a voter; also as a redis:// or rediss:// URL. Separate several nodes, Sentinels or voters by commas.")
   private String servers = "";
 
-  @Parameters(index = "1", arity = "0..1", paramLabel = "DIR", description = "The backup's own directory, new or existing.")
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "DIR",
+      description = "The backup's own directory, new or existing.")
   private @Nullable Path data;
 
-  @Option(names = "--once", description = "Exit once the backup has caught up with the offset the server had at the start.")
+  @Option(
+      names = "--once",
+      description =
+          "Exit once the backup has caught up with the offset the server had at the start.")
   private boolean once;
 
-  @Option(names = "--master-name", paramLabel = "NAME", description = "The master's name at the Sentinels or voters, if they know several.")
+  @Option(
+      names = "--master-name",
+      paramLabel = "NAME",
+      description = "The master's name at the Sentinels or voters, if they know several.")
   private String masterName = "";
 
-  @Option(names = "--sentinel-password-file", paramLabel = "FILE", description = "The password of the Sentinels, if it differs from the master's.")
+  @Option(
+      names = "--sentinel-password-file",
+      paramLabel = "FILE",
+      description = "The password of the Sentinels, if it differs from the master's.")
   private @Nullable Path sentinelPasswordFile;
 
   @Option(names = "--single-node", description = "In a cluster, back up only the given node.")
@@ -77,19 +97,27 @@ public final class BackupCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     Path directory = data;
     if (directory == null) {
-      throw new ParameterException(Objects.requireNonNull(spec).commandLine(), "Missing required parameters: HOST:PORT DIR");
+      throw new ParameterException(
+          Objects.requireNonNull(spec).commandLine(), "Missing required parameters: HOST:PORT DIR");
     }
     List<Address> given = new ArrayList<>();
     for (String server : servers.split(",", -1)) {
       given.add(Address.parse(server));
     }
     Files.createDirectories(directory);
-    Topology topology = new Topology(sentinelPasswordFile == null ? login : login.withPasswordFile(sentinelPasswordFile), given, masterName, !singleNode, directory);
+    Topology topology =
+        new Topology(
+            sentinelPasswordFile == null ? login : login.withPasswordFile(sentinelPasswordFile),
+            given,
+            masterName,
+            !singleNode,
+            directory);
     topology.refresh();
     Thread atExit = Thread.ofPlatform().unstarted(this::stopAndWait);
     Runtime.getRuntime().addShutdownHook(atExit);
     Map<String, Future<?>> running = new HashMap<>();
-    try (ExecutorService threads = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().name("backup").factory())) {
+    try (ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(Thread.ofPlatform().name("backup").factory())) {
       try {
         supervise(topology, directory, threads, running);
       } finally {
@@ -105,7 +133,9 @@ public final class BackupCommand implements Callable<Integer> {
   }
 
   /** Keeps one {@link ShardBackup} running for each master. */
-  private void supervise(Topology topology, Path directory, ExecutorService threads, Map<String, Future<?>> running) throws IOException, InterruptedException {
+  private void supervise(
+      Topology topology, Path directory, ExecutorService threads, Map<String, Future<?>> running)
+      throws IOException, InterruptedException {
     BackupPlan plan = new BackupPlan(login, retention, once, stop);
     if (!topology.shards().contains("")) {
       say("this is a cluster: backing up " + topology.shards().size() + " shards");
@@ -114,10 +144,18 @@ public final class BackupCommand implements Callable<Integer> {
     String lastTrouble = "";
     do {
       for (String shard : topology.shards()) {
-        running.computeIfAbsent(shard, _ -> threads.submit(() -> {
-          new ShardBackup(plan, topology.sourceOf(shard), directory.resolve(shard), line -> say(shard.isEmpty() ? line : shard + ": " + line)).run();
-          return shard;
-        }));
+        running.computeIfAbsent(
+            shard,
+            _ ->
+                threads.submit(() -> {
+                  new ShardBackup(
+                          plan,
+                          topology.sourceOf(shard),
+                          directory.resolve(shard),
+                          line -> say(shard.isEmpty() ? line : shard + ": " + line))
+                      .run();
+                  return shard;
+                }));
       }
       boolean allDone = running.values().stream().allMatch(Future::isDone);
       for (Future<?> shard : running.values()) {

@@ -51,7 +51,10 @@ final class BackupDirectory {
 
   /** Whether a writer can append to the branch as it is. */
   boolean isContinuable(Branch branch) {
-    return branch.kind() == Branch.Kind.BACKUP && branch.path().endsWith(CURRENT) && branch.problems().isEmpty() && branch.segments().getLast().problem().isEmpty();
+    return branch.kind() == Branch.Kind.BACKUP
+        && branch.path().endsWith(CURRENT)
+        && branch.problems().isEmpty()
+        && branch.segments().getLast().problem().isEmpty();
   }
 
   /** Begins a branch with the dataset in {@link #baseDraft}. */
@@ -66,7 +69,9 @@ final class BackupDirectory {
   void fork(RestorePoint divergence, BaseInfo base, ReplicationId id) throws IOException {
     Files.deleteIfExists(baseDraft());
     Files.copy(base.path(), baseDraft());
-    try (BranchWriter writer = draft(divergence.offset(), id, base.offset()); FileChannel copy = FileChannel.open(baseDraft(), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+    try (BranchWriter writer = draft(divergence.offset(), id, base.offset());
+        FileChannel copy =
+            FileChannel.open(baseDraft(), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       copy.force(false);
       writer.adopt(baseDraft(), Checksum.of(copy, 0, 0, copy.size()), base.offset());
       for (Branch.Segment segment : divergence.segments()) {
@@ -76,26 +81,41 @@ final class BackupDirectory {
     install();
   }
 
-  private BranchWriter draft(long ownFrom, ReplicationId id, long offset) throws IOException {
+  /** The name of a branch that is being created or deleted, without what a crash left there. */
+  private Path clearedDraft() throws IOException {
     Path draft = data.resolve(Timeline.UNFINISHED + CURRENT);
     if (Files.exists(draft)) {
       ServerProcess.delete(draft);
     }
+    return draft;
+  }
+
+  private BranchWriter draft(long ownFrom, ReplicationId id, long offset) throws IOException {
+    Path draft = clearedDraft();
     long previous = branches().stream().mapToLong(Branch::identity).max().orElse(0);
-    return new BranchWriter(draft, Math.max(System.currentTimeMillis(), previous + 1), ownFrom, id, offset, offset);
+    return new BranchWriter(
+        draft, Math.max(System.currentTimeMillis(), previous + 1), ownFrom, id, offset, offset);
   }
 
   /** After a crash between the two renames, the next run continues from the branch that ended. */
   private void install() throws IOException {
     if (Files.exists(current())) {
-      String name = CURRENT + Timeline.ENDED + branches().stream().filter(branch -> branch.path().endsWith(CURRENT)).mapToLong(Branch::end).max().orElse(0);
+      String name =
+          CURRENT
+              + Timeline.ENDED
+              + branches().stream()
+                  .filter(branch -> branch.path().endsWith(CURRENT))
+                  .mapToLong(Branch::end)
+                  .max()
+                  .orElse(0);
       Path ended = data.resolve(name);
       for (int n = 2; Files.exists(ended); n++) {
         ended = data.resolve(name + "-" + n);
       }
       Files.move(current(), ended, StandardCopyOption.ATOMIC_MOVE);
     }
-    Files.move(data.resolve(Timeline.UNFINISHED + CURRENT), current(), StandardCopyOption.ATOMIC_MOVE);
+    Files.move(
+        data.resolve(Timeline.UNFINISHED + CURRENT), current(), StandardCopyOption.ATOMIC_MOVE);
     FileSegmentStore.syncDirectory(data);
   }
 
@@ -110,12 +130,13 @@ final class BackupDirectory {
       }
       long upTo = whole ? oldest.end() : oldest.bases().get(1).offset();
       TimeMark newest = oldest.times().lastUpTo(upTo);
-      long millis = newest == null ? Files.getLastModifiedTime(oldest.path()).toMillis() : newest.millis();
+      long millis =
+          newest == null ? Files.getLastModifiedTime(oldest.path()).toMillis() : newest.millis();
       if (!limits.isExceeded(System.currentTimeMillis() - millis, bytesIn(data))) {
         return;
       }
       if (whole) {
-        Path gone = data.resolve(Timeline.UNFINISHED + CURRENT);
+        Path gone = clearedDraft();
         Files.move(oldest.path(), gone, StandardCopyOption.ATOMIC_MOVE);
         ServerProcess.delete(gone);
       } else {

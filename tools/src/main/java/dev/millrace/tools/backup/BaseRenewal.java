@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 final class BaseRenewal implements AutoCloseable {
   private static final long RETRY_MILLIS = 60_000;
 
-  private record Download(ReplicationLink link, long offset, FutureTask<Checksum> file, Thread thread) {}
+  private record Download(
+      ReplicationLink link, long offset, FutureTask<Checksum> file, Thread thread) {}
 
   private final BackupPlan plan;
   private final BackupDirectory directory;
@@ -30,7 +31,8 @@ final class BaseRenewal implements AutoCloseable {
   private long notBeforeMillis;
   private @Nullable Download download;
 
-  BaseRenewal(BackupPlan plan, BackupDirectory directory, BranchWriter writer, BaseInfo newest) throws IOException {
+  BaseRenewal(BackupPlan plan, BackupDirectory directory, BranchWriter writer, BaseInfo newest)
+      throws IOException {
     this.plan = plan;
     this.directory = directory;
     this.writer = writer;
@@ -47,9 +49,13 @@ final class BaseRenewal implements AutoCloseable {
    * Requests a base if one is due. The stream is not read until the server names the base's offset,
    * because a segment must begin there.
    */
-  void startIfDue(Address master, ReplicationId id, ReplicationLink.Pulse pulse) throws IOException {
+  void startIfDue(Address master, ReplicationId id, ReplicationLink.Pulse pulse)
+      throws IOException {
     long now = System.currentTimeMillis();
-    if (download != null || now < notBeforeMillis || !plan.retention().isBaseDue(baseBytes, now - baseMillis, writer.received() - baseOffset)) {
+    if (download != null
+        || now < notBeforeMillis
+        || !plan.retention()
+            .isBaseDue(baseBytes, now - baseMillis, writer.received() - baseOffset)) {
       return;
     }
     notBeforeMillis = now + RETRY_MILLIS;
@@ -58,8 +64,11 @@ final class BaseRenewal implements AutoCloseable {
       link.configure("rdb-only", "1");
       ReplicationLink.Sync sync = link.psync(null, 0, pulse);
       if (sync.id().equals(id) && sync.offset() > baseOffset && writer.cutAt(sync.offset())) {
-        FutureTask<Checksum> file = new FutureTask<>(() -> link.receiveDataset(directory.baseDraft(), () -> {}));
-        download = new Download(link, sync.offset(), file, Thread.ofPlatform().name("backup-base").start(file));
+        FutureTask<Checksum> file =
+            new FutureTask<>(() -> link.receiveDataset(directory.baseDraft(), () -> {}));
+        download =
+            new Download(
+                link, sync.offset(), file, Thread.ofPlatform().name("backup-base").start(file));
       }
     } finally {
       if (download == null) {

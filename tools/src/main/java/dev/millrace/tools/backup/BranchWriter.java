@@ -58,7 +58,8 @@ final class BranchWriter implements AutoCloseable {
    *
    * @param end where its checksums end
    */
-  BranchWriter(Path directory, long identity, long ownFrom, ReplicationId id, long start, long end) throws IOException {
+  BranchWriter(Path directory, long identity, long ownFrom, ReplicationId id, long start, long end)
+      throws IOException {
     this.store = new FileSegmentStore(directory);
     this.identity = identity;
     this.ownFrom = ownFrom;
@@ -78,7 +79,8 @@ final class BranchWriter implements AutoCloseable {
       createIndex(name, BackupIndex.of(start, id));
     }
     long valid = BackupIndex.read(store, name).validBytes();
-    FileChannel file = FileChannel.open(store.path(name + BackupIndex.SUFFIX), StandardOpenOption.WRITE);
+    FileChannel file =
+        FileChannel.open(store.path(name + BackupIndex.SUFFIX), StandardOpenOption.WRITE);
     write(file.truncate(valid).position(valid), ByteBuffer.wrap(BackupIndex.of(committed, id)));
     return file;
   }
@@ -93,7 +95,12 @@ final class BranchWriter implements AutoCloseable {
   }
 
   private FileChannel openSegment(long start) throws IOException {
-    FileChannel file = FileChannel.open(store.path(new SegmentName(start).fileName()), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+    FileChannel file =
+        FileChannel.open(
+            store.path(new SegmentName(start).fileName()),
+            StandardOpenOption.CREATE,
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE);
     store.syncDirectory();
     return file.truncate(committed - start).position(committed - start);
   }
@@ -101,7 +108,9 @@ final class BranchWriter implements AutoCloseable {
   /** Appends the next bytes of the stream. */
   void append(byte[] bytes, int length) throws IOException {
     int from = 0;
-    for (int end = framer.nextUnitEnd(bytes, 0, length); end >= 0; end = framer.nextUnitEnd(bytes, end, length)) {
+    for (int end = framer.nextUnitEnd(bytes, 0, length);
+        end >= 0;
+        end = framer.nextUnitEnd(bytes, end, length)) {
       long offset = written + end - from;
       if (offset == cutAt || offset - segmentStart >= SEGMENT_BYTES) {
         write(segment, ByteBuffer.wrap(bytes, from, end - from));
@@ -163,7 +172,8 @@ final class BranchWriter implements AutoCloseable {
     }
     commit(List.of());
     FileChannel next = openIndex(committed);
-    try (FileChannel finished = index; FileChannel _ = segment) {
+    try (FileChannel finished = index;
+        FileChannel _ = segment) {
       index = next;
       segment = openSegment(committed);
       segmentStart = committed;
@@ -189,7 +199,8 @@ final class BranchWriter implements AutoCloseable {
   private void writeManifest() throws IOException {
     List<String> names = store.list();
     Manifest manifest = Manifest.EMPTY;
-    for (SegmentName name : names.stream().flatMap(one -> SegmentName.parse(one).stream()).sorted().toList()) {
+    for (SegmentName name :
+        names.stream().flatMap(one -> SegmentName.parse(one).stream()).sorted().toList()) {
       BaseName base = new BaseName(name.startOffset());
       manifest = (store.exists(base.fileName()) ? manifest.withBase(base) : manifest).plus(name);
     }
@@ -219,7 +230,8 @@ final class BranchWriter implements AutoCloseable {
   /** Cuts off what was not committed. */
   @Override
   public void close() throws IOException {
-    try (FileChannel _ = index; FileChannel last = segment) {
+    try (FileChannel _ = index;
+        FileChannel last = segment) {
       last.truncate(committed - segmentStart);
     }
   }

@@ -72,16 +72,24 @@ final class MasterClock implements AutoCloseable {
     server.send("INFO", "replication");
     long millis;
     try {
-      millis = server.value() instanceof List<?> time && time.size() == 2 ? Long.parseLong(time.getFirst().toString()) * 1000 + Long.parseLong(time.getLast().toString()) / 1000 : System.currentTimeMillis();
+      millis =
+          server.value() instanceof List<?> time && time.size() == 2
+              ? Long.parseLong(time.getFirst().toString()) * 1000
+                  + Long.parseLong(time.getLast().toString()) / 1000
+              : System.currentTimeMillis();
     } catch (ErrorReply e) {
       millis = System.currentTimeMillis();
     }
     InfoText info = new InfoText(server.reply());
     String current = info.text("master_replid");
-    if (info.text("master_link_status").equals("down") || !(current.isEmpty() || current.equals(id.hex()))) {
+    if (info.text("master_link_status").equals("down")
+        || !(current.isEmpty() || current.equals(id.hex()))) {
       return null;
     }
-    return new TimeMark(info.number("master_repl_offset"), millis, info.text("role").equals("slave") ? TimeMark.Origin.RECEIPT : TimeMark.Origin.MASTER);
+    return new TimeMark(
+        info.number("master_repl_offset"),
+        millis,
+        info.text("role").equals("slave") ? TimeMark.Origin.RECEIPT : TimeMark.Origin.MASTER);
   }
 
   /** Adds the server's marks up to the sample; false if there is no room for all of them yet. */
@@ -94,7 +102,9 @@ final class MasterClock implements AutoCloseable {
         return true;
       }
       for (Object item : page) {
-        if (item instanceof List<?> mark && mark.get(0) instanceof Long offset && mark.get(1) instanceof Long millis) {
+        if (item instanceof List<?> mark
+            && mark.get(0) instanceof Long offset
+            && mark.get(1) instanceof Long millis) {
           if (offset > sample.offset() || (offset == sample.offset() && millis > sample.millis())) {
             return true;
           }
@@ -136,7 +146,8 @@ final class MasterClock implements AutoCloseable {
   }
 
   private void add(TimeMark mark) {
-    if (mark.offset() > last.offset() || (mark.offset() == last.offset() && mark.millis() > last.millis())) {
+    if (mark.offset() > last.offset()
+        || (mark.offset() == last.offset() && mark.millis() > last.millis())) {
       waiting.add(mark);
       last = mark;
     }

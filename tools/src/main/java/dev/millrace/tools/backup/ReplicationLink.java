@@ -63,7 +63,8 @@ final class ReplicationLink implements AutoCloseable {
   Sync psync(@Nullable ReplicationId id, long offset, Pulse pulse) throws IOException {
     configure("capa", "eof");
     configure("capa", "psync2");
-    connection.send("PSYNC", id == null ? "?" : id.hex(), id == null ? "-1" : Long.toString(offset + 1));
+    connection.send(
+        "PSYNC", id == null ? "?" : id.hex(), id == null ? "-1" : Long.toString(offset + 1));
     connection.readTimeout(PULSE_MILLIS);
     String reply = line(pulse);
     String[] words = reply.split(" ", -1);
@@ -73,7 +74,10 @@ final class ReplicationLink implements AutoCloseable {
     if (id != null && reply.matches("\\+CONTINUE( [0-9a-f]{40})?")) {
       return new Sync(false, words.length > 1 ? new ReplicationId(words[1]) : id, offset);
     }
-    throw new IOException("the server refused PSYNC: " + reply.substring(1) + (reply.startsWith("-NOPERM") ? " (the user needs +psync +replconf)" : ""));
+    throw new IOException(
+        "the server refused PSYNC: "
+            + reply.substring(1)
+            + (reply.startsWith("-NOPERM") ? " (the user needs +psync +replconf)" : ""));
   }
 
   /** Stores the dataset of a full sync, fsynced, and returns its checksum. */
@@ -82,7 +86,10 @@ final class ReplicationLink implements AutoCloseable {
     if (!header.matches("\\$(\\d{1,18}|EOF:.{40})")) {
       throw new IOException("the server sent no dataset, but: " + header);
     }
-    byte[] mark = header.startsWith("$EOF:") ? header.substring(5).getBytes(StandardCharsets.ISO_8859_1) : new byte[0];
+    byte[] mark =
+        header.startsWith("$EOF:")
+            ? header.substring(5).getBytes(StandardCharsets.ISO_8859_1)
+            : new byte[0];
     long left = mark.length > 0 ? Long.MAX_VALUE : Long.parseLong(header.substring(1));
     // The last bytes are held back until it is clear that they are not the end mark.
     byte[] buffer = new byte[BUFFER_BYTES + MARK_BYTES];

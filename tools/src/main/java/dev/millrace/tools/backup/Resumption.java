@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergence) {
 
   /** Compares the newest branch with the server's history; null if only a full sync can help. */
-  static @Nullable Resumption find(BackupDirectory directory, RespConnection server, Consumer<String> report) throws IOException {
+  static @Nullable Resumption find(
+      BackupDirectory directory, RespConnection server, Consumer<String> report)
+      throws IOException {
     InfoText info = server.info("replication");
     List<Branch> branches = directory.branches();
     if (branches.isEmpty() || branches.getLast().ids().isEmpty()) {
@@ -32,7 +34,9 @@ record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergen
     Branch branch = branches.getLast();
     Map<String, Long> validUpTo = historyOf(server, info);
     ReplicationId id = branch.ids().lastEntry().getValue();
-    if (info.text("role").equals("slave") && id.hex().equals(info.text("master_replid")) && info.number("master_repl_offset") < branch.end()) {
+    if (info.text("role").equals("slave")
+        && id.hex().equals(info.text("master_replid"))
+        && info.number("master_repl_offset") < branch.end()) {
       throw new IOException("the server is a replica that is behind this backup");
     }
     long shared = -1;
@@ -61,7 +65,8 @@ record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergen
   }
 
   /** Up to which offset the server's stream is that of each replication ID. */
-  private static Map<String, Long> historyOf(RespConnection server, InfoText info) throws IOException {
+  private static Map<String, Long> historyOf(RespConnection server, InfoText info)
+      throws IOException {
     Map<String, Long> validUpTo = new HashMap<>();
     validUpTo.put(info.text("master_replid"), info.number("master_repl_offset"));
     if (!info.text("second_repl_offset").isEmpty()) {

@@ -16,13 +16,28 @@ final class RetentionOptions {
   private static final long STREAM_BYTES_MIN = 64L << 20;
   private static final Pattern SIZE = Pattern.compile("(\\d{1,12})(?:([kmgt])(b?))?");
 
-  @Option(names = "--keep-for", paramLabel = "DURATION", converter = DurationText.class, description = "Prune what is not needed to restore any time in this period, such as 7d. Default: keep everything.")
+  @Option(
+      names = "--keep-for",
+      paramLabel = "DURATION",
+      converter = DurationText.class,
+      description =
+          "Prune what is not needed to restore any time in this period, such as 7d. Default: keep everything.")
   private @Nullable Duration keepFor;
 
-  @Option(names = "--keep-size", paramLabel = "SIZE", converter = SizeText.class, description = "Prune the oldest data beyond this size per shard, such as 50gb. The newest base and the stream after it are always kept.")
+  @Option(
+      names = "--keep-size",
+      paramLabel = "SIZE",
+      converter = SizeText.class,
+      description =
+          "Prune the oldest data beyond this size per shard, such as 50gb. The newest base and the stream after it are always kept.")
   private long keepBytes = Long.MAX_VALUE;
 
-  @Option(names = "--base-every", paramLabel = "DURATION", converter = DurationText.class, description = "Take a new base at least this often (default: 1d). One is also taken when the stream since the last has outgrown it.")
+  @Option(
+      names = "--base-every",
+      paramLabel = "DURATION",
+      converter = DurationText.class,
+      description =
+          "Take a new base at least this often (default: 1d). One is also taken when the stream since the last has outgrown it.")
   private Duration baseEvery = Duration.ofDays(1);
 
   boolean hasLimit() {
@@ -35,8 +50,11 @@ final class RetentionOptions {
 
   /** A base is due when replaying the stream since the last one costs more than loading it. */
   boolean isBaseDue(long baseBytes, long baseAgeMillis, long streamBytes) {
-    long ageMax = Math.min(baseEvery.toMillis(), keepFor == null ? Long.MAX_VALUE : keepFor.toMillis() / 2);
-    return streamBytes > 0 && (baseAgeMillis >= ageMax || streamBytes >= Math.max(baseBytes, Math.min(STREAM_BYTES_MIN, keepBytes / 4)));
+    long ageMax =
+        Math.min(baseEvery.toMillis(), keepFor == null ? Long.MAX_VALUE : keepFor.toMillis() / 2);
+    return streamBytes > 0
+        && (baseAgeMillis >= ageMax
+            || streamBytes >= Math.max(baseBytes, Math.min(STREAM_BYTES_MIN, keepBytes / 4)));
   }
 
   /** Reads a duration. */
@@ -59,7 +77,10 @@ final class RetentionOptions {
       if (!size.matches()) {
         throw new TypeConversionException("expected a size such as 500mb or 50gb");
       }
-      double unit = size.group(2) == null ? 1 : Math.pow(size.group(3).isEmpty() ? 1000 : 1024, "kmgt".indexOf(size.group(2)) + 1);
+      double unit =
+          size.group(2) == null
+              ? 1
+              : Math.pow(size.group(3).isEmpty() ? 1000 : 1024, "kmgt".indexOf(size.group(2)) + 1);
       return (long) (Long.parseLong(size.group(1)) * unit);
     }
   }

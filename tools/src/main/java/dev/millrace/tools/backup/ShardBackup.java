@@ -25,7 +25,8 @@ import java.util.function.Consumer;
 final class ShardBackup {
   private static final int BUFFER_BYTES = 256 << 10;
   private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(ReplicationLink.PULSE_MILLIS / 2);
+  private static final long POLL_NANOS =
+      TimeUnit.MILLISECONDS.toNanos(ReplicationLink.PULSE_MILLIS / 2);
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long WAIT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -50,13 +51,16 @@ final class ShardBackup {
     String owner = "process " + ProcessHandle.current().pid() + ", which is writing a backup there";
     Files.createDirectories(Objects.requireNonNull(directory.current().getParent()));
     try (DirectoryLock _ = DirectoryLock.take(directory.current(), owner, Duration.ZERO)) {
-      for (Address master = source.master(); master != null && !plan.isStopped(); master = source.master()) {
+      for (Address master = source.master();
+          master != null && !plan.isStopped();
+          master = source.master()) {
         try {
           connect(master);
           break;
         } catch (IOException e) {
           if (plan.once()) {
-            throw new IOException("the backup of " + master + " is incomplete: " + FileTrouble.of(e), e);
+            throw new IOException(
+                "the backup of " + master + " is incomplete: " + FileTrouble.of(e), e);
           }
           trouble("not backing up " + master + ", retrying every second: " + FileTrouble.of(e));
           var _ = plan.stop().await(1, TimeUnit.SECONDS);
@@ -70,7 +74,8 @@ final class ShardBackup {
 
   /** Reports at once, and then once a minute while it stays the same. */
   private void trouble(String text) {
-    if (!plan.isStopped() && (!text.equals(lastTrouble) || System.nanoTime() - lastTroubleNanos > MINUTE_NANOS)) {
+    if (!plan.isStopped()
+        && (!text.equals(lastTrouble) || System.nanoTime() - lastTroubleNanos > MINUTE_NANOS)) {
       lastTrouble = text;
       lastTroubleNanos = System.nanoTime();
       report.accept(text);
@@ -86,31 +91,60 @@ final class ShardBackup {
         link.configure("ip-address", "millrace-backup.invalid");
       }
       long asked = System.nanoTime();
-      ReplicationLink.Sync sync = link.psync(resumption == null ? null : resumption.id(), resumption == null ? 0 : resumption.offset(), () -> {
-        requireWanted(master);
-        if (System.nanoTime() - asked > WAIT_REPORT_NANOS) {
-          trouble("waiting for " + master + " to reply to PSYNC");
-        }
-      });
+      ReplicationLink.Sync sync =
+          link.psync(
+              resumption == null ? null : resumption.id(),
+              resumption == null ? 0 : resumption.offset(),
+              () -> {
+                requireWanted(master);
+                if (System.nanoTime() - asked > WAIT_REPORT_NANOS) {
+                  trouble("waiting for " + master + " to reply to PSYNC");
+                }
+              });
       RestorePoint divergence = resumption == null ? null : resumption.divergence();
-      TimeMark known = sync.full() || divergence != null ? null : directory.branches().getLast().times().lastUpTo(sync.offset());
-      try (MasterClock clock = new MasterClock(plan.login(), master, sync.id(), known != null ? known : new TimeMark(sync.offset(), 0, TimeMark.Origin.MASTER))) {
-        ReplicationLink.Pulse pulse = () -> {
-          requireWanted(master);
-          poll(clock);
-        };
+      TimeMark known =
+          sync.full() || divergence != null
+              ? null
+              : directory.branches().getLast().times().lastUpTo(sync.offset());
+      try (MasterClock clock =
+          new MasterClock(
+              plan.login(),
+              master,
+              sync.id(),
+              known != null ? known : new TimeMark(sync.offset(), 0, TimeMark.Origin.MASTER))) {
+        ReplicationLink.Pulse pulse =
+            () -> {
+              requireWanted(master);
+              poll(clock);
+            };
         if (sync.full()) {
-          report.accept((directory.branches().isEmpty() ? "" : "the server refused a partial resync, so a new backup starts next to the old one: ") + "copying the dataset of " + master);
+          report.accept(
+              (directory.branches().isEmpty()
+                      ? ""
+                      : "the server refused a partial resync, so a new backup starts next to the old one: ")
+                  + "copying the dataset of "
+                  + master);
           directory.begin(sync, link.receiveDataset(directory.baseDraft(), pulse));
         } else if (divergence != null) {
-          report.accept("starting a new branch of the backup at offset " + sync.offset() + "; the old one is kept");
+          report.accept(
+              "starting a new branch of the backup at offset "
+                  + sync.offset()
+                  + "; the old one is kept");
           directory.fork(divergence, Objects.requireNonNull(divergence.base()), sync.id());
         }
         report.accept("following " + master + " from replication offset " + sync.offset());
         lastTrouble = "";
         Branch branch = directory.branches().getLast();
-        try (BranchWriter writer = new BranchWriter(branch.path(), branch.identity(), branch.ownFrom(), sync.id(), branch.segments().getLast().start(), sync.offset());
-            BaseRenewal renewal = new BaseRenewal(plan, directory, writer, branch.bases().getLast())) {
+        try (BranchWriter writer =
+                new BranchWriter(
+                    branch.path(),
+                    branch.identity(),
+                    branch.ownFrom(),
+                    sync.id(),
+                    branch.segments().getLast().start(),
+                    sync.offset());
+            BaseRenewal renewal =
+                new BaseRenewal(plan, directory, writer, branch.bases().getLast())) {
           try {
             follow(new Session(master, sync.id(), link, clock, writer, renewal), pulse);
           } finally {
@@ -123,7 +157,13 @@ final class ShardBackup {
     }
   }
 
-  private record Session(Address master, ReplicationId id, ReplicationLink link, MasterClock clock, BranchWriter writer, BaseRenewal renewal) {}
+  private record Session(
+      Address master,
+      ReplicationId id,
+      ReplicationLink link,
+      MasterClock clock,
+      BranchWriter writer,
+      BaseRenewal renewal) {}
 
   private void follow(Session session, ReplicationLink.Pulse pulse) throws IOException {
     BranchWriter writer = session.writer;
@@ -139,7 +179,9 @@ final class ShardBackup {
         writer.commit(session.clock.takeUpTo(writer.received()));
         session.link.acknowledge(writer.received(), writer.committed());
         writer.rollIfOld();
-        if (renewBase(session, pulse) || caughtUp || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
+        if (renewBase(session, pulse)
+            || caughtUp
+            || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
           prunedNanos = System.nanoTime();
           directory.prune(plan.retention(), report);
         }

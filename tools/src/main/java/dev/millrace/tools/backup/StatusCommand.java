@@ -30,7 +30,11 @@ public final class StatusCommand implements Callable<Integer> {
   @Parameters(paramLabel = "DIR", description = "The backup's directory.")
   private Path directory = Path.of("");
 
-  @Option(names = "--max-age", paramLabel = "DURATION", converter = RetentionOptions.DurationText.class, description = "The backup is stale if it ends longer ago than this (default: 5m).")
+  @Option(
+      names = "--max-age",
+      paramLabel = "DURATION",
+      converter = RetentionOptions.DurationText.class,
+      description = "The backup is stale if it ends longer ago than this (default: 5m).")
   private Duration ageMax = Duration.ofMinutes(5);
 
   @Option(names = "--prometheus", description = "Print metrics in the Prometheus text format.")
@@ -47,7 +51,11 @@ public final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    List<String> gone = ShardList.read(directory).stream().filter(ShardList.Shard::isGone).map(ShardList.Shard::name).toList();
+    List<String> gone =
+        ShardList.read(directory).stream()
+            .filter(ShardList.Shard::isGone)
+            .map(ShardList.Shard::name)
+            .toList();
     long endMillis = Long.MAX_VALUE;
     for (Timeline timeline : Timeline.ofAllShards(directory)) {
       long end = describe(timeline);
@@ -82,9 +90,24 @@ public final class StatusCommand implements Callable<Integer> {
       if (first != null && endMillis != 0 && first.millis() / 1000 > endMillis / 1000 + 1) {
         gap(endMillis, first.millis(), "not backed up");
       }
-      lines.add("covers  " + Moment.of(first == null ? 0 : first.millis()) + " to " + Moment.of(last == null ? 0 : last.millis()) + "  offsets " + branch.start() + " to " + branch.end() + ", bases: " + branch.bases().size() + "  " + branch.path());
+      lines.add(
+          "covers  "
+              + Moment.of(first == null ? 0 : first.millis())
+              + " to "
+              + Moment.of(last == null ? 0 : last.millis())
+              + "  offsets "
+              + branch.start()
+              + " to "
+              + branch.end()
+              + ", bases: "
+              + branch.bases().size()
+              + "  "
+              + branch.path());
       for (BranchTimes.Gap gap : branch.times().gaps()) {
-        gap(gap.from().millis(), gap.to().millis(), "times unknown; restore by offset " + gap.from().offset() + " to " + gap.to().offset());
+        gap(
+            gap.from().millis(),
+            gap.to().millis(),
+            "times unknown; restore by offset " + gap.from().offset() + " to " + gap.to().offset());
       }
       branch.problems().forEach(problem -> lines.add("error   " + problem));
       problems += branch.problems().size();

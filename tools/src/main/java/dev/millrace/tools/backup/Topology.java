@@ -25,7 +25,12 @@ import org.jspecify.annotations.Nullable;
 final class Topology {
   private static final int REPLY_SECONDS_MAX = 5;
 
-  private enum Kind { UNKNOWN, SERVER, SENTINEL, CLUSTER }
+  private enum Kind {
+    UNKNOWN,
+    SERVER,
+    SENTINEL,
+    CLUSTER
+  }
 
   /** A line of CLUSTER NODES. */
   private record Node(String id, String address, String masterId, boolean hasSlots) {}
@@ -87,13 +92,19 @@ final class Topology {
 
   private void ask(Address contact, RespConnection server) throws IOException {
     if (kind == Kind.UNKNOWN) {
-      kind = server.isSentinel() ? Kind.SENTINEL : allShards && server.info("cluster").text("cluster_enabled").equals("1") ? Kind.CLUSTER : Kind.SERVER;
+      kind =
+          server.isSentinel()
+              ? Kind.SENTINEL
+              : allShards && server.info("cluster").text("cluster_enabled").equals("1")
+                  ? Kind.CLUSTER
+                  : Kind.SERVER;
     }
     if (kind != Kind.CLUSTER && !ShardList.read(data).isEmpty()) {
       throw new IOException(data + " is the backup of a whole cluster; use another directory");
     }
     if (kind != Kind.SENTINEL && !masterName.isEmpty()) {
-      throw new IOException("--master-name needs a Sentinel or a voter, and " + contact + " is neither");
+      throw new IOException(
+          "--master-name needs a Sentinel or a voter, and " + contact + " is neither");
     }
     switch (kind) {
       case SENTINEL -> askSentinel(contact, server);
@@ -104,9 +115,13 @@ final class Topology {
 
   private void askSentinel(Address contact, RespConnection sentinel) throws IOException {
     if (masterName.isEmpty()) {
-      List<String> names = sentinel.list("SENTINEL", "MASTERS").stream().map(master -> field(master, "name")).toList();
+      List<String> names =
+          sentinel.list("SENTINEL", "MASTERS").stream()
+              .map(master -> field(master, "name"))
+              .toList();
       if (names.size() != 1) {
-        throw new IOException(contact + " monitors the masters " + names + "; choose one with --master-name");
+        throw new IOException(
+            contact + " monitors the masters " + names + "; choose one with --master-name");
       }
       masterName = names.getFirst();
     }
@@ -137,7 +152,12 @@ final class Topology {
     for (String line : server.ask("CLUSTER", "NODES").lines().toList()) {
       String[] words = line.split(" ", -1);
       if (words.length >= 8 && !words[2].contains("handshake")) {
-        nodes.add(new Node(words[0], words[1].replaceAll("@.*", ""), words[3], words.length > 8 && !words[8].isEmpty()));
+        nodes.add(
+            new Node(
+                words[0],
+                words[1].replaceAll("@.*", ""),
+                words[3],
+                words.length > 8 && !words[8].isEmpty()));
       }
     }
     List<ShardList.Shard> before = ShardList.read(data);
@@ -152,17 +172,29 @@ final class Topology {
           contacts.add(contact.peer(node.address));
         }
       }
-      ShardList.Shard known = before.stream().filter(shard -> shard.nodes().contains(master.id)).findFirst()
-          .or(() -> unmatched.stream().filter(shard -> !shard.isGone() && members.containsAll(shard.nodes())).findFirst())
-          .filter(unmatched::remove)
-          .orElse(new ShardList.Shard(newName(master, before), refreshedMillis, 0, members));
+      ShardList.Shard known =
+          before.stream()
+              .filter(shard -> shard.nodes().contains(master.id))
+              .findFirst()
+              .or(() ->
+                  unmatched.stream()
+                      .filter(shard -> !shard.isGone() && members.containsAll(shard.nodes()))
+                      .findFirst())
+              .filter(unmatched::remove)
+              .orElse(new ShardList.Shard(newName(master, before), refreshedMillis, 0, members));
       shards.add(new ShardList.Shard(known.name(), known.absentUntil(), 0, members));
       found.put(known.name(), contact.peer(master.address));
     }
     if (found.isEmpty()) {
       throw new IOException(contact + " is a cluster node that knows no master with slots");
     }
-    unmatched.forEach(gone -> shards.add(new ShardList.Shard(gone.name(), gone.absentUntil(), gone.isGone() ? gone.goneSince() : now, gone.nodes())));
+    unmatched.forEach(gone ->
+        shards.add(
+            new ShardList.Shard(
+                gone.name(),
+                gone.absentUntil(),
+                gone.isGone() ? gone.goneSince() : now,
+                gone.nodes())));
     shards.sort(Comparator.comparing(ShardList.Shard::name));
     if (!shards.equals(before)) {
       ShardList.write(data, shards);
@@ -173,6 +205,8 @@ final class Topology {
 
   private static String newName(Node master, List<ShardList.Shard> taken) {
     String name = "shard-" + master.id.substring(0, 8);
-    return taken.stream().anyMatch(shard -> shard.name().equals(name)) ? name + "_" + taken.size() : name;
+    return taken.stream().anyMatch(shard -> shard.name().equals(name))
+        ? name + "_" + taken.size()
+        : name;
   }
 }

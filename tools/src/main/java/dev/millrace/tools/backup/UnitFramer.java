@@ -9,7 +9,12 @@ import java.io.IOException;
  * <p>Owned by: one thread.
  */
 final class UnitFramer {
-  private enum Expected { ARRAY, BULK, NUMBER, PAYLOAD }
+  private enum Expected {
+    ARRAY,
+    BULK,
+    NUMBER,
+    PAYLOAD
+  }
 
   private static final int NAME_BYTES_MAX = 8;
 
@@ -31,7 +36,9 @@ final class UnitFramer {
         continue;
       }
       int taken = (int) Math.min(payloadLeft, to - at);
-      for (int i = 0; argument == 1 && number <= NAME_BYTES_MAX && i < Math.min(taken, payloadLeft - 2); i++) {
+      for (int i = 0;
+          argument == 1 && number <= NAME_BYTES_MAX && i < Math.min(taken, payloadLeft - 2);
+          i++) {
         name.append((char) (bytes[at + i] | 0x20));
       }
       at += taken;

@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
 public record Address(String host, int port, boolean tls, String user, String password) {
   private static final int DEFAULT_PORT = 6379;
   private static final int PORT_MAX = 65_535;
-  private static final Pattern URL = Pattern.compile("(?i)(rediss?)://(?:(.*)@)?(\\[[^]]+]|[^:/@]+)(?::(\\d{1,5}))?(?:/(\\d*))?");
+  private static final Pattern URL =
+      Pattern.compile("(?i)(rediss?)://(?:(.*)@)?(\\[[^]]+]|[^:/@]+)(?::(\\d{1,5}))?(?:/(\\d*))?");
   private static final Pattern HOST_AND_PORT = Pattern.compile("([^/@]+):(\\d{1,5})");
 
   /** Parses {@code HOST:PORT} or {@code redis[s]://[[USER:]PASSWORD@]HOST[:PORT]}. */
@@ -24,15 +25,26 @@ public record Address(String host, int port, boolean tls, String user, String pa
     Matcher url = URL.matcher(text);
     if (url.matches()) {
       if (url.group(5) != null && !url.group(5).matches("0?")) {
-        throw new IOException("the URL names database " + url.group(5) + ", but the tools address the whole server; restore has --db");
+        throw new IOException(
+            "the URL names database "
+                + url.group(5)
+                + ", but the tools address the whole server; restore has --db");
       }
       String login = Objects.requireNonNullElse(url.group(2), "");
       int colon = login.indexOf(':');
-      return new Address(withoutBrackets(url.group(3)), url.group(4) == null ? DEFAULT_PORT : port(url.group(4)), url.group(1).equalsIgnoreCase("rediss"), decoded(login.substring(0, Math.max(0, colon))), decoded(login.substring(colon + 1)));
+      return new Address(
+          withoutBrackets(url.group(3)),
+          url.group(4) == null ? DEFAULT_PORT : port(url.group(4)),
+          url.group(1).equalsIgnoreCase("rediss"),
+          decoded(login.substring(0, Math.max(0, colon))),
+          decoded(login.substring(colon + 1)));
     }
     Matcher plain = HOST_AND_PORT.matcher(text);
     if (!plain.matches()) {
-      throw new IOException("'" + text.replaceAll("[^/]*@", "…@") + "' is not HOST:PORT, or a redis:// or rediss:// URL");
+      throw new IOException(
+          "'"
+              + text.replaceAll("[^/]*@", "…@")
+              + "' is not HOST:PORT, or a redis:// or rediss:// URL");
     }
     return new Address(withoutBrackets(plain.group(1)), port(plain.group(2)), false, "", "");
   }

@@ -17,22 +17,37 @@ public final class Login {
   @Option(names = "--user", paramLabel = "NAME", description = "ACL user name.")
   private String user = "";
 
-  @Option(names = "--password", paramLabel = "WORD", description = "Password. It shows in the process list: prefer --password-file or the environment variable REDISCLI_AUTH.")
+  @Option(
+      names = "--password",
+      paramLabel = "WORD",
+      description =
+          "Password. It shows in the process list: prefer --password-file or the environment variable REDISCLI_AUTH.")
   private @Nullable String password;
 
-  @Option(names = "--password-file", paramLabel = "FILE", description = "Read the password from the first line of this file, for each connection.")
+  @Option(
+      names = "--password-file",
+      paramLabel = "FILE",
+      description = "Read the password from the first line of this file, for each connection.")
   private @Nullable Path passwordFile;
 
-  @Option(names = "--tls", description = "Connect with TLS. Implied by rediss://, --cacert and --cert.")
+  @Option(
+      names = "--tls",
+      description = "Connect with TLS. Implied by rediss://, --cacert and --cert.")
   private boolean tls;
 
-  @Option(names = "--cacert", paramLabel = "FILE", description = "CA certificates to verify the server with. Default: the system's.")
+  @Option(
+      names = "--cacert",
+      paramLabel = "FILE",
+      description = "CA certificates to verify the server with. Default: the system's.")
   private @Nullable Path authorities;
 
   @Option(names = "--cert", paramLabel = "FILE", description = "Client certificate.")
   private @Nullable Path certificate;
 
-  @Option(names = "--cert-key", paramLabel = "FILE", description = "Private key of the client certificate.")
+  @Option(
+      names = "--cert-key",
+      paramLabel = "FILE",
+      description = "Private key of the client certificate.")
   private @Nullable Path key;
 
   /** As {@link #connect(Address, int)}, to an address as the command line has it. */
@@ -53,11 +68,28 @@ public final class Login {
       return opened;
     } catch (ErrorReply e) {
       opened.close();
-      throw new IOException(address + " refused the login: " + e.text() + " (set " + PASSWORD_VARIABLE + " or --password-file, and --user)", e);
+      throw new IOException(
+          address
+              + " refused the login: "
+              + e.text()
+              + " (set "
+              + PASSWORD_VARIABLE
+              + " or --password-file, and --user)",
+          e);
     } catch (IOException e) {
       opened.close();
-      String hint = usesTls(address) ? "it may require a client certificate (--cert)" : "if the port uses TLS, add --tls";
-      throw new IOException("no valid reply from " + address + "; " + hint + ": " + String.valueOf(e.getMessage()).replaceAll("[^ -~]", "?"), e);
+      String hint =
+          usesTls(address)
+              ? "it may require a client certificate (--cert)"
+              : "if the port uses TLS, add --tls";
+      throw new IOException(
+          "no valid reply from "
+              + address
+              + "; "
+              + hint
+              + ": "
+              + String.valueOf(e.getMessage()).replaceAll("[^ -~]", "?"),
+          e);
     }
   }
 
@@ -104,7 +136,10 @@ public final class Login {
     }
     ClientTls secure = usesTls(address) ? new ClientTls(authorities, certificate, key) : null;
     try {
-      return new RespConnection(resolved, Math.toIntExact(TimeUnit.SECONDS.toMillis(replySecondsMax)), socket -> secure == null ? socket : secure.over(socket, address.host()));
+      return new RespConnection(
+          resolved,
+          Math.toIntExact(TimeUnit.SECONDS.toMillis(replySecondsMax)),
+          socket -> secure == null ? socket : secure.over(socket, address.host()));
     } catch (IOException e) {
       throw new IOException("cannot connect to " + address + ": " + e.getMessage(), e);
     }
@@ -121,6 +156,8 @@ public final class Login {
     if (passwordFile != null) {
       return Files.readString(passwordFile).lines().findFirst().orElse("");
     }
-    return address.password().isEmpty() ? Objects.requireNonNullElse(System.getenv(PASSWORD_VARIABLE), "") : address.password();
+    return address.password().isEmpty()
+        ? Objects.requireNonNullElse(System.getenv(PASSWORD_VARIABLE), "")
+        : address.password();
   }
 }

@@ -51,11 +51,13 @@ public final class RespConnection implements AutoCloseable {
     this(address, replyMillisMax, connected -> connected);
   }
 
-  RespConnection(InetSocketAddress address, int replyMillisMax, SocketLayer layer) throws IOException {
-    SocketLayer remembering = connected -> {
-      socket = connected;
-      return layer.over(connected);
-    };
+  RespConnection(InetSocketAddress address, int replyMillisMax, SocketLayer layer)
+      throws IOException {
+    SocketLayer remembering =
+        connected -> {
+          socket = connected;
+          return layer.over(connected);
+        };
     client =
         BlockingClient.connect(
             new Endpoint(address, CONNECT_MILLIS_MAX),

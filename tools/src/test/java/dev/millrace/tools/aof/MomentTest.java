@@ -11,23 +11,50 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Times as people type them. */
 class MomentTest {
-  private static final ZonedDateTime NOW = ZonedDateTime.parse("2026-01-31T18:41:00.999+01:00[Europe/Berlin]");
+  private static final ZonedDateTime NOW =
+      ZonedDateTime.parse("2026-01-31T18:41:00.999+01:00[Europe/Berlin]");
   private static final long SECOND = Instant.parse("2026-01-31T17:31:00Z").toEpochMilli();
 
   @ParameterizedTest
-  @ValueSource(strings = {"2026-01-31 18:31:00", "2026-01-31 18:31", "18:31", "31 Jan 2026 18:31:00", "2026-01-31T17:31:00Z", "2026-01-31T18:31:00+01:00", "2026-01-31 18:31:00+01", "2026-01-31 17:31 UTC", "Sat, 31 Jan 2026 18:31:00 +0100", "10 minutes ago", "9m60s ago", "@1769880660", "1769880660", "1769880660999"})
+  @ValueSource(
+      strings = {
+        "2026-01-31 18:31:00",
+        "2026-01-31 18:31",
+        "18:31",
+        "31 Jan 2026 18:31:00",
+        "2026-01-31T17:31:00Z",
+        "2026-01-31T18:31:00+01:00",
+        "2026-01-31 18:31:00+01",
+        "2026-01-31 17:31 UTC",
+        "Sat, 31 Jan 2026 18:31:00 +0100",
+        "10 minutes ago",
+        "9m60s ago",
+        "@1769880660",
+        "1769880660",
+        "1769880660999"
+      })
   void shouldIncludeTheWholeSecond(String typed) {
     assertThat(Moment.lastMillisOf(typed, NOW)).isEqualTo(SECOND + 999);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"2026-01-31T18:31:00.250+01:00", "2026-01-31 18:31:00,25", "@1769880660.250000"})
+  @ValueSource(
+      strings = {"2026-01-31T18:31:00.250+01:00", "2026-01-31 18:31:00,25", "@1769880660.250000"})
   void shouldTakeAFractionAsItIs(String typed) {
     assertThat(Moment.lastMillisOf(typed, NOW)).isEqualTo(SECOND + 250);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "UTC", "2026-02-30 10:00", "25:00", "3 fortnights ago", "2026-10-25 02:30", "2026-03-29 02:30"})
+  @ValueSource(
+      strings = {
+        "",
+        "UTC",
+        "2026-02-30 10:00",
+        "25:00",
+        "3 fortnights ago",
+        "2026-10-25 02:30",
+        "2026-03-29 02:30"
+      })
   void shouldRefuseWhatIsNotExactlyOneTime(String typed) {
     assertThatThrownBy(() -> Moment.lastMillisOf(typed, NOW)).isInstanceOf(DateTimeException.class);
   }

@@ -44,11 +44,15 @@ class BackupFilesTest {
   void begin() throws IOException {
     backup = Files.createDirectory(root.resolve("backup"));
     BackupDirectory directory = new BackupDirectory(backup);
-    Files.write(directory.baseDraft(), Arrays.copyOf("REDIS0010\u00ff".getBytes(StandardCharsets.ISO_8859_1), 18));
+    Files.write(
+        directory.baseDraft(),
+        Arrays.copyOf("REDIS0010\u00ff".getBytes(StandardCharsets.ISO_8859_1), 18));
     try (FileChannel base = FileChannel.open(directory.baseDraft())) {
       directory.begin(new ReplicationLink.Sync(true, ID, START), Checksum.of(base, 0, 0, 18));
     }
-    writer = new BranchWriter(directory.current(), directory.branches().getLast().identity(), 0, ID, START, START);
+    writer =
+        new BranchWriter(
+            directory.current(), directory.branches().getLast().identity(), 0, ID, START, START);
     mark(0);
   }
 
@@ -60,7 +64,8 @@ class BackupFilesTest {
   /** Appends commands in pieces of random size. */
   private void write(String... commands) throws IOException {
     for (String command : commands) {
-      byte[] bytes = RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of(command.split(" ", -1)));
+      byte[] bytes =
+          RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of(command.split(" ", -1)));
       for (int at = 0, length; at < bytes.length; at += length) {
         length = 1 + random.nextInt(bytes.length - at);
         writer.append(Arrays.copyOfRange(bytes, at, at + length), length);
@@ -70,11 +75,13 @@ class BackupFilesTest {
   }
 
   private void mark(long millis) throws IOException {
-    writer.commit(List.of(new TimeMark(writer.received(), MILLIS + millis, TimeMark.Origin.MASTER)));
+    writer.commit(
+        List.of(new TimeMark(writer.received(), MILLIS + millis, TimeMark.Origin.MASTER)));
   }
 
   private CommandLineRun dryRun(Object... options) {
-    return CommandLineRun.of(Stream.concat(Stream.of("restore", backup, "--dry-run"), Stream.of(options)).toArray());
+    return CommandLineRun.of(
+        Stream.concat(Stream.of("restore", backup, "--dry-run"), Stream.of(options)).toArray());
   }
 
   private static List<Path> files(Path directory) throws IOException {
@@ -94,7 +101,9 @@ class BackupFilesTest {
       changed[random.nextInt(changed.length)] ^= 8;
       Files.write(file, changed);
       assertThat(dryRun().status()).as("%s", file).isOne();
-      assertThat(CommandLineRun.of("aof", "verify", backup).out()).as("%s", file).contains("CORRUPT");
+      assertThat(CommandLineRun.of("aof", "verify", backup).out())
+          .as("%s", file)
+          .contains("CORRUPT");
       Files.write(file, intact);
     }
     assertThat(dryRun().out()).contains("db 0  balance");
@@ -109,7 +118,9 @@ class BackupFilesTest {
     write("SET b 1");
     mark(120_000);
 
-    assertThat(dryRun("--to", "@" + (START + 30)).out()).contains("db 0  a").doesNotContain("db 0  b");
+    assertThat(dryRun("--to", "@" + (START + 30)).out())
+        .contains("db 0  a")
+        .doesNotContain("db 0  b");
     assertThat(dryRun("--to", "@" + (START + 90)).err()).contains("are not known");
     assertThat(dryRun("--to", "@" + (START + 121)).err()).contains("after the end of the backup");
     assertThat(dryRun("--to", "@" + (START - 1)).err()).contains("no timestamp before");
@@ -126,19 +137,33 @@ class BackupFilesTest {
     write("MULTI", "SET b 1");
 
     assertThat(writer.committed()).isEqualTo(end);
-    assertThat(dryRun("--key", "a").out()).contains("skipped the unknown command VFUTURE", "db 0  a");
+    assertThat(dryRun("--key", "a").out())
+        .contains("skipped the unknown command VFUTURE", "db 0  a");
     assertThat(dryRun("--key", "v").err()).contains("unknown command 'VFUTURE'");
   }
 
   @Test
   void shouldChooseKeysExactlyOrSayWhatIsAmbiguous() throws IOException {
-    write("SET cart[7] 1", "SET cart7 1", "SET A\\B 1", "SET @team 1", "SET \u00ff 1", "SET gone 1 PXAT " + (MILLIS + 5000), "SET both 0", "SELECT 1", "SET both 1");
+    write(
+        "SET cart[7] 1",
+        "SET cart7 1",
+        "SET A\\B 1",
+        "SET @team 1",
+        "SET \u00ff 1",
+        "SET gone 1 PXAT " + (MILLIS + 5000),
+        "SET both 0",
+        "SELECT 1",
+        "SET both 1");
 
-    assertThat(dryRun("--key", "cart[7]", "--key", "@team", "--key-hex", "ff").out()).contains("db 0  cart[7]", "db 0  @team", "db 0  \\xff").doesNotContain("cart7");
+    assertThat(dryRun("--key", "cart[7]", "--key", "@team", "--key-hex", "ff").out())
+        .contains("db 0  cart[7]", "db 0  @team", "db 0  \\xff")
+        .doesNotContain("cart7");
     assertThat(dryRun("--keys", "A\\B", "--prefix", "old:").out()).contains("db 0  old:A\\B");
     assertThat(dryRun("--keys", "cart[7]").err()).contains("use --key");
     assertThat(dryRun("--keys", "both").err()).contains("add --db");
-    assertThat(dryRun("--keys", "both", "--db", 1).out()).contains("db 1  both").doesNotContain("db 0");
+    assertThat(dryRun("--keys", "both", "--db", 1).out())
+        .contains("db 1  both")
+        .doesNotContain("db 0");
     assertThat(dryRun("--keys", "nothing*").status()).isOne();
     assertThat(dryRun("--key", "gone").err()).contains("--keep-expired");
     assertThat(dryRun("--key", "gone", "--keep-expired").out()).contains("db 0  gone");
@@ -146,11 +171,21 @@ class BackupFilesTest {
 
   @Test
   void shouldLoadOnlyTheKeysThatAKeyDependsOn() throws IOException {
-    write("SADD a x", "RENAME a b", "SETRANGE large 20000000 x", "MOVE b 1", "SELECT 1", "SUNIONSTORE wanted b c", "DEL b large");
-    RestorePoint point = RestorePoint.verified(Timeline.of(backup).newest(), writer.committed(), null);
+    write(
+        "SADD a x",
+        "RENAME a b",
+        "SETRANGE large 20000000 x",
+        "MOVE b 1",
+        "SELECT 1",
+        "SUNIONSTORE wanted b c",
+        "DEL b large");
+    RestorePoint point =
+        RestorePoint.verified(Timeline.of(backup).newest(), writer.committed(), null);
     List<Integer> databases = new ArrayList<>();
 
-    try (PastKeys keys = PastKeys.load(point, new KeySelection(null, List.of("wanted".getBytes(StandardCharsets.UTF_8))))) {
+    try (PastKeys keys =
+        PastKeys.load(
+            point, new KeySelection(null, List.of("wanted".getBytes(StandardCharsets.UTF_8))))) {
       keys.forEach(key -> databases.add(key.database()));
       assertThat(keys.usedBytes()).isLessThan(10_000_000);
     }
@@ -181,7 +216,12 @@ class BackupFilesTest {
       CommandLineRun run = CommandLineRun.of("restore", copy, "--dry-run");
       if (run.status() == 0) {
         restored++;
-        assertThat(run.out()).contains("offset " + ends.get((int) run.lines().stream().filter(line -> line.startsWith("db 0")).count()) + " ");
+        assertThat(run.out())
+            .contains(
+                "offset "
+                    + ends.get(
+                        (int) run.lines().stream().filter(line -> line.startsWith("db 0")).count())
+                    + " ");
       } else {
         assertThat(run.err()).containsPattern("stream-\\d+.aof.* is (missing|shorter)");
       }

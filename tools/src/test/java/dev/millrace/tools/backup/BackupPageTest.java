@@ -2,7 +2,7 @@ package dev.millrace.tools.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.tools.LiveServer;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.aof.Moment;
 import java.nio.file.Files;
@@ -26,8 +26,19 @@ class BackupPageTest {
   @Test
   void shouldRunEveryCommandOfThePage() throws Exception {
     Path data = Files.createDirectory(root.resolve("data"));
-    List<String> commands = Files.readAllLines(Path.of("../docs/backup.md")).stream().filter(line -> line.startsWith("./millrace ")).toList();
-    Map<String, String> ours = new HashMap<>(Map.of("/backup", root + "/backup", "/restored", root + "/restored", "/data", data.toString()));
+    List<String> commands =
+        Files.readAllLines(Path.of("../docs/backup.md")).stream()
+            .filter(line -> line.startsWith("./millrace "))
+            .toList();
+    Map<String, String> ours =
+        new HashMap<>(
+            Map.of(
+                "/backup",
+                root + "/backup",
+                "/restored",
+                root + "/restored",
+                "/data",
+                data.toString()));
     try (LiveServer server = new LiveServer(data)) {
       ours.put("10.0.0.1:6379", "127.0.0.1:" + server.port());
       server.client().hset("user:7", "name", "Ada");
@@ -35,10 +46,19 @@ class BackupPageTest {
       long second = System.currentTimeMillis() / 1000;
       Awaitility.await().until(() -> System.currentTimeMillis() / 1000 > second);
       ours.put("2026-01-31 18:31:00", Moment.of(second * 1000));
-      ours.put("481599871", server.client().info("replication").replaceAll("(?s).*master_repl_offset:(\\d+).*", "$1"));
+      ours.put(
+          "481599871",
+          server
+              .client()
+              .info("replication")
+              .replaceAll("(?s).*master_repl_offset:(\\d+).*", "$1"));
       server.client().del("user:7");
       List<String> continuous = words(commands.get(1), ours);
-      try (RunningBackup backup = new RunningBackup(server.port(), Path.of(continuous.get(2)), continuous.subList(3, continuous.size()).toArray())) {
+      try (RunningBackup backup =
+          new RunningBackup(
+              server.port(),
+              Path.of(continuous.get(2)),
+              continuous.subList(3, continuous.size()).toArray())) {
         backup.awaitCaughtUp();
         commands.subList(2, commands.size() - 1).forEach(command -> run(command, ours));
       }
@@ -54,8 +74,13 @@ class BackupPageTest {
   }
 
   private static List<String> words(String command, Map<String, String> ours) {
-    return Pattern.compile("\"[^\"]*\"|'[^']*'|\\S+").matcher(command.replaceAll(" #.*", "")).results().skip(1)
-        .map(word -> word.group().replaceAll("[\"']", "")).map(word -> ours.getOrDefault(word, word)).toList();
+    return Pattern.compile("\"[^\"]*\"|'[^']*'|\\S+")
+        .matcher(command.replaceAll(" #.*", ""))
+        .results()
+        .skip(1)
+        .map(word -> word.group().replaceAll("[\"']", ""))
+        .map(word -> ours.getOrDefault(word, word))
+        .toList();
   }
 
   private static void run(String command, Map<String, String> ours) {

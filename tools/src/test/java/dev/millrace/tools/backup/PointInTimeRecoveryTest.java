@@ -2,7 +2,7 @@ package dev.millrace.tools.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.tools.LiveServer;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.aof.Timeline;
 import java.io.IOException;
@@ -49,7 +49,8 @@ class PointInTimeRecoveryTest {
     try {
       for (int epoch = 0; epoch < EPOCHS; epoch++) {
         LiveServer next = null;
-        try (RunningBackup running = new RunningBackup(master.port(), backup, "--keep-size", "3mb")) {
+        try (RunningBackup running =
+            new RunningBackup(master.port(), backup, "--keep-size", "3mb")) {
           running.awaitCaughtUp();
           if (epoch == 0) {
             overflow(master, running, backup);
@@ -81,19 +82,31 @@ class PointInTimeRecoveryTest {
   }
 
   /** Writes more than the backup may keep, until it has pruned its first base. */
-  private static void overflow(LiveServer master, RunningBackup running, Path backup) throws IOException {
+  private static void overflow(LiveServer master, RunningBackup running, Path backup)
+      throws IOException {
     for (int i = 0; i < 40; i++) {
       master.client().set("filler", "x".repeat(100_000));
     }
     master.client().del("filler");
-    Awaitility.await().atMost(Duration.ofSeconds(90)).ignoreExceptions().until(() -> BackupDirectory.bytesIn(backup) < 3 << 20 && Timeline.of(backup).newest().start() > 1 << 20);
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(90))
+        .ignoreExceptions()
+        .until(() ->
+            BackupDirectory.bytesIn(backup) < 3 << 20
+                && Timeline.of(backup).newest().start() > 1 << 20);
     running.awaitCaughtUp();
   }
 
   /** Promotes a replica, and lets the old master take writes that are then lost. */
   private LiveServer diverge(LiveServer master, Path data) throws Exception {
-    LiveServer replica = new LiveServer(data, "--replicaof", "127.0.0.1", Integer.toString(master.port()));
-    Awaitility.await().atMost(Duration.ofSeconds(40)).ignoreExceptions().until(() -> replica.client().info("replication").contains("master_link_status:up") && contentOf(replica.client()).equals(model));
+    LiveServer replica =
+        new LiveServer(data, "--replicaof", "127.0.0.1", Integer.toString(master.port()));
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(40))
+        .ignoreExceptions()
+        .until(() ->
+            replica.client().info("replication").contains("master_link_status:up")
+                && contentOf(replica.client()).equals(model));
     replica.client().replicaofNoOne();
     Map<String, String> shared = new HashMap<>(model);
     write(master, 2);
@@ -105,7 +118,9 @@ class PointInTimeRecoveryTest {
   private void write(LiveServer master, int count) {
     long end = System.currentTimeMillis() / 1000 + count;
     try (Jedis second = new Jedis("127.0.0.1", master.port())) {
-      for (long now = System.currentTimeMillis() / 1000; now < end; now = System.currentTimeMillis() / 1000) {
+      for (long now = System.currentTimeMillis() / 1000;
+          now < end;
+          now = System.currentTimeMillis() / 1000) {
         Jedis writer = random.nextBoolean() ? master.client() : second;
         String key = "k" + random.nextInt(KEYS);
         String other = "k" + random.nextInt(KEYS);
@@ -136,8 +151,21 @@ class PointInTimeRecoveryTest {
       assertThat(contentOf(past.client())).as("seed %d: %s", SEED, whole.out()).isEqualTo(expected);
     }
     String key = Collections.min(expected.keySet());
-    CommandLineRun one = CommandLineRun.of("restore", backup, "--to", "@" + second, "--key", key, "--as", "one", "--into", "redis://127.0.0.1:" + target.port());
-    assertThat(target.client().get("one")).as("seed %d: %s", SEED, one.err()).isEqualTo(expected.get(key));
+    CommandLineRun one =
+        CommandLineRun.of(
+            "restore",
+            backup,
+            "--to",
+            "@" + second,
+            "--key",
+            key,
+            "--as",
+            "one",
+            "--into",
+            "redis://127.0.0.1:" + target.port());
+    assertThat(target.client().get("one"))
+        .as("seed %d: %s", SEED, one.err())
+        .isEqualTo(expected.get(key));
   }
 
   private static Map<String, String> contentOf(Jedis client) {

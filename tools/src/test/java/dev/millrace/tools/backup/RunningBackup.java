@@ -16,17 +16,22 @@ final class RunningBackup implements AutoCloseable {
 
   RunningBackup(int port, Path directory, Object... options) {
     this.directory = directory;
-    Object[] arguments = Stream.concat(Stream.of("backup", "127.0.0.1:" + port, directory), Stream.of(options)).toArray();
+    Object[] arguments =
+        Stream.concat(Stream.of("backup", "127.0.0.1:" + port, directory), Stream.of(options))
+            .toArray();
     thread = Thread.ofPlatform().start(() -> CommandLineRun.of(arguments));
   }
 
   /** Waits until the backup covers the present. */
   void awaitCaughtUp() {
     long now = System.currentTimeMillis();
-    Awaitility.await().atMost(Duration.ofSeconds(40)).ignoreExceptions().until(() -> {
-      TimeMark last = Timeline.of(directory).newest().times().lastUpTo(Long.MAX_VALUE);
-      return last != null && last.millis() >= now;
-    });
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(40))
+        .ignoreExceptions()
+        .until(() -> {
+          TimeMark last = Timeline.of(directory).newest().times().lastUpTo(Long.MAX_VALUE);
+          return last != null && last.millis() >= now;
+        });
   }
 
   @Override

@@ -48,7 +48,10 @@ public final class KeySelection {
     }
 
     boolean matches(long address, int length) {
-      return isEverything() || (pattern != null && GlobPattern.matches(glob.address(), pattern.length, address, length)) || exact.contains(Memory.view(address, length));
+      return isEverything()
+          || (pattern != null
+              && GlobPattern.matches(glob.address(), pattern.length, address, length))
+          || exact.contains(Memory.view(address, length));
     }
 
     @Override

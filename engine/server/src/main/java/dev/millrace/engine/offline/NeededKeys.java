@@ -34,7 +34,8 @@ final class NeededKeys {
   /** What these do to one key does not depend on their other keys. */
   private static final Set<String> INDEPENDENT = Set.of("del", "unlink", "mset");
 
-  private static final Set<String> ON_ALL = Set.of("select", "flushall", "flushdb", "swapdb", "function", "script");
+  private static final Set<String> ON_ALL =
+      Set.of("select", "flushall", "flushdb", "swapdb", "function", "script");
 
   /** A command that has several keys; none if it can read or write keys that it does not name. */
   private record Link(long offset, List<ByteBuffer> keys) {}
@@ -50,7 +51,8 @@ final class NeededKeys {
   private final Set<String> skipped = new TreeSet<>();
   private long allNeededUpTo = -1;
 
-  NeededKeys(CommandTable commands, KeySelection.Filter selected, PastStream stream) throws IOException {
+  NeededKeys(CommandTable commands, KeySelection.Filter selected, PastStream stream)
+      throws IOException {
     this.commands = commands;
     this.selected = selected;
     for (int part = stream.parts() - 1; part >= 0; part--) {
@@ -61,31 +63,36 @@ final class NeededKeys {
   private void collect(long start, MemorySegment bytes) throws IOException {
     List<Link> links = new ArrayList<>();
     Set<ByteBuffer> chosen = new HashSet<>();
-    decode(start, bytes, (offset, request) -> {
-      if (!(request.command() instanceof Command command) || INDEPENDENT.contains(command.fullName())) {
-        return;
-      }
-      if (usesUndeclaredKeys(command, request)) {
-        links.add(new Link(offset, List.of()));
-      }
-      List<KeyFinder.Key> keys = KeyFinder.find(command.called(request), request, 0);
-      if (keys.size() > 1) {
-        List<ByteBuffer> names = new ArrayList<>();
-        for (KeyFinder.Key key : keys) {
-          long address = request.address(key.argument());
-          int length = request.length(key.argument());
-          names.add(ByteBuffer.wrap(Memory.bytes(address, length)));
-          if (selected.matches(address, length)) {
-            chosen.add(names.getLast());
+    decode(
+        start,
+        bytes,
+        (offset, request) -> {
+          if (!(request.command() instanceof Command command)
+              || INDEPENDENT.contains(command.fullName())) {
+            return;
           }
-        }
-        links.add(new Link(offset, names));
-      }
-    });
+          if (usesUndeclaredKeys(command, request)) {
+            links.add(new Link(offset, List.of()));
+          }
+          List<KeyFinder.Key> keys = KeyFinder.find(command.called(request), request, 0);
+          if (keys.size() > 1) {
+            List<ByteBuffer> names = new ArrayList<>();
+            for (KeyFinder.Key key : keys) {
+              long address = request.address(key.argument());
+              int length = request.length(key.argument());
+              names.add(ByteBuffer.wrap(Memory.bytes(address, length)));
+              if (selected.matches(address, length)) {
+                chosen.add(names.getLast());
+              }
+            }
+            links.add(new Link(offset, names));
+          }
+        });
     for (Link link : links.reversed()) {
       if (link.keys.isEmpty()) {
         allNeededUpTo = Math.max(allNeededUpTo, link.offset);
-      } else if (link.keys.stream().anyMatch(key -> chosen.contains(key) || neededUpTo.containsKey(key))) {
+      } else if (link.keys.stream()
+          .anyMatch(key -> chosen.contains(key) || neededUpTo.containsKey(key))) {
         link.keys.forEach(key -> neededUpTo.putIfAbsent(key, link.offset));
       }
     }
@@ -96,7 +103,8 @@ final class NeededKeys {
     if (command.fullName().equals("sort")) {
       for (int i = 2; i + 1 < request.argc(); i++) {
         String word = request.text(i);
-        if ((word.equalsIgnoreCase("by") || word.equalsIgnoreCase("get")) && request.text(i + 1).contains("*")) {
+        if ((word.equalsIgnoreCase("by") || word.equalsIgnoreCase("get"))
+            && request.text(i + 1).contains("*")) {
           return true;
         }
       }
@@ -106,7 +114,10 @@ final class NeededKeys {
 
   /** Whether a key's value at this offset matters. */
   boolean isNeeded(long address, int length, long offset) {
-    return offset <= allNeededUpTo || selected.matches(address, length) || (!neededUpTo.isEmpty() && offset <= neededUpTo.getOrDefault(Memory.view(address, length), -1L));
+    return offset <= allNeededUpTo
+        || selected.matches(address, length)
+        || (!neededUpTo.isEmpty()
+            && offset <= neededUpTo.getOrDefault(Memory.view(address, length), -1L));
   }
 
   /** The names of the unknown commands that were left out. */
@@ -119,22 +130,25 @@ final class NeededKeys {
     try (Arena arena = Arena.ofShared()) {
       MemorySegment kept = arena.allocate(Math.min(bytes.byteSize(), 4L << 20));
       long[] filled = {0};
-      decode(start, bytes, (offset, request) -> {
-        if (!isNeeded(request, offset)) {
-          return;
-        }
-        MemorySegment command = bytes.asSlice(offset - start, request.wireLength());
-        if (filled[0] > 0 && filled[0] + command.byteSize() > kept.byteSize()) {
-          target.replay(start, kept.asSlice(0, filled[0]));
-          filled[0] = 0;
-        }
-        if (command.byteSize() > kept.byteSize()) {
-          target.replay(offset, command);
-        } else {
-          kept.asSlice(filled[0]).copyFrom(command);
-          filled[0] += command.byteSize();
-        }
-      });
+      decode(
+          start,
+          bytes,
+          (offset, request) -> {
+            if (!isNeeded(request, offset)) {
+              return;
+            }
+            MemorySegment command = bytes.asSlice(offset - start, request.wireLength());
+            if (filled[0] > 0 && filled[0] + command.byteSize() > kept.byteSize()) {
+              target.replay(start, kept.asSlice(0, filled[0]));
+              filled[0] = 0;
+            }
+            if (command.byteSize() > kept.byteSize()) {
+              target.replay(offset, command);
+            } else {
+              kept.asSlice(filled[0]).copyFrom(command);
+              filled[0] += command.byteSize();
+            }
+          });
       if (filled[0] > 0) {
         target.replay(start, kept.asSlice(0, filled[0]));
       }
@@ -144,8 +158,12 @@ final class NeededKeys {
   private boolean isNeeded(Request request, long offset) {
     if (request.command() instanceof Command command) {
       // MULTI and EXEC are left out: the stream ends between two transactions.
-      return ON_ALL.contains(command.fullName()) || usesUndeclaredKeys(command, request)
-          || KeyFinder.find(command.called(request), request, 0).stream().anyMatch(key -> isNeeded(request.address(key.argument()), request.length(key.argument()), offset));
+      return ON_ALL.contains(command.fullName())
+          || usesUndeclaredKeys(command, request)
+          || KeyFinder.find(command.called(request), request, 0).stream()
+              .anyMatch(key ->
+                  isNeeded(
+                      request.address(key.argument()), request.length(key.argument()), offset));
     }
     for (int i = 1; i < request.argc(); i++) {
       if (isNeeded(request.address(i), request.length(i), offset)) {
@@ -163,10 +181,14 @@ final class NeededKeys {
       for (long at = 0; at < bytes.byteSize(); at += CHUNK_BYTES) {
         int length = (int) Math.min(CHUNK_BYTES, bytes.byteSize() - at);
         MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, chunk, 0, length);
-        decoder.take(chunk, 0, length, request -> {
-          visitor.visit(offset[0], request);
-          offset[0] += request.wireLength();
-        });
+        decoder.take(
+            chunk,
+            0,
+            length,
+            request -> {
+              visitor.visit(offset[0], request);
+              offset[0] += request.wireLength();
+            });
       }
     }
   }

@@ -89,7 +89,11 @@ public final class PastKeys implements AutoCloseable {
   private Set<String> skippedCommands = Set.of();
 
   private PastKeys(KeySelection selection) throws IOException {
-    past = new PastDataset(ConfigOfTool.with(List.of("--databases", DATABASES)), ServerParts.found(), EvictionPolicy.NOEVICTION);
+    past =
+        new PastDataset(
+            ConfigOfTool.with(List.of("--databases", DATABASES)),
+            ServerParts.found(),
+            EvictionPolicy.NOEVICTION);
     types = new StoredTypes(past.dataset().keyspace);
     selected = selection.new Filter();
   }
@@ -111,20 +115,26 @@ public final class PastKeys implements AutoCloseable {
   }
 
   private void loadAll(PastStream stream) throws IOException {
-    past.load(stream.baseFile(), _ -> true, target -> {
-      for (int part = 0; part < stream.parts(); part++) {
-        stream.read(part, target);
-      }
-    });
+    past.load(
+        stream.baseFile(),
+        _ -> true,
+        target -> {
+          for (int part = 0; part < stream.parts(); part++) {
+            stream.read(part, target);
+          }
+        });
   }
 
   private void loadNeeded(PastStream stream) throws IOException {
     NeededKeys needed = new NeededKeys(past.commands(), selected, stream);
-    past.load(stream.baseFile(), key -> needed.isNeeded(key.keyAddress(), key.keyLength(), 0), target -> {
-      for (int part = 0; part < stream.parts(); part++) {
-        stream.read(part, (start, bytes) -> needed.filter(start, bytes, target));
-      }
-    });
+    past.load(
+        stream.baseFile(),
+        key -> needed.isNeeded(key.keyAddress(), key.keyLength(), 0),
+        target -> {
+          for (int part = 0; part < stream.parts(); part++) {
+            stream.read(part, (start, bytes) -> needed.filter(start, bytes, target));
+          }
+        });
     skippedCommands = needed.skippedCommands();
   }
 

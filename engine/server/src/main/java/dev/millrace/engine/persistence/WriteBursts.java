@@ -34,7 +34,9 @@ final class WriteBursts {
       return;
     }
     long now = clockMillis.getAsLong();
-    if (now / 1000 != lastWriteMillis / 1000 || by != origin || (end == offset && now - lastWriteMillis >= PAUSE_MILLIS)) {
+    if (now / 1000 != lastWriteMillis / 1000
+        || by != origin
+        || (end == offset && now - lastWriteMillis >= PAUSE_MILLIS)) {
       endBurst();
     }
     if (end != offset) {

@@ -32,7 +32,13 @@ public final class WriteTimes {
   private final Consumer<Runnable> executor;
   private final WriteBursts bursts;
   private final ThreadPoolExecutor files =
-      new ThreadPoolExecutor(0, 1, IDLE_SECONDS, TimeUnit.SECONDS, new ArrayBlockingQueue<>(TASKS_MAX), Thread.ofPlatform().name("millrace-times").daemon(true).factory());
+      new ThreadPoolExecutor(
+          0,
+          1,
+          IDLE_SECONDS,
+          TimeUnit.SECONDS,
+          new ArrayBlockingQueue<>(TASKS_MAX),
+          Thread.ofPlatform().name("millrace-times").daemon(true).factory());
   private long restartsSeen;
 
   // Owned by the thread of the files: a failure is logged once, not every second.
@@ -51,7 +57,8 @@ public final class WriteTimes {
       restartsSeen = stream.restarts();
       bursts.restartAt(stream.restartOffset());
     }
-    bursts.observe(stream.offset(), stream.isFollowing() ? TimeMark.Origin.RECEIPT : TimeMark.Origin.MASTER);
+    bursts.observe(
+        stream.offset(), stream.isFollowing() ? TimeMark.Origin.RECEIPT : TimeMark.Origin.MASTER);
   }
 
   /**
@@ -61,10 +68,12 @@ public final class WriteTimes {
   public void read(long offset, int countMax, Consumer<List<TimeMark>> listener) {
     observe();
     SegmentedLog log = disk.log();
-    if (log == null || log.isInMemory() || !offer(() -> {
-      List<TimeMark> marks = readFile(log, offset, countMax);
-      executor.accept(() -> listener.accept(marks));
-    })) {
+    if (log == null
+        || log.isInMemory()
+        || !offer(() -> {
+          List<TimeMark> marks = readFile(log, offset, countMax);
+          executor.accept(() -> listener.accept(marks));
+        })) {
       executor.accept(() -> listener.accept(List.of()));
     }
   }
@@ -105,7 +114,9 @@ public final class WriteTimes {
     String cause = FileTrouble.of(failure);
     if (!cause.equals(lastFailure)) {
       lastFailure = cause;
-      LOG.warn("Cannot record write times; the writes of this period can be restored by offset only: {}", cause);
+      LOG.warn(
+          "Cannot record write times; the writes of this period can be restored by offset only: {}",
+          cause);
     }
   }
 

@@ -49,7 +49,9 @@ public final class WriteTimesFile {
       ByteBuffer page = ByteBuffer.allocate(PAGE_RECORDS * RECORD_BYTES);
       long position = countBefore(file, offset) * RECORD_BYTES;
       while (marks.size() < countMax && file.read(page.clear(), position) >= RECORD_BYTES) {
-        for (int at = 0; at + RECORD_BYTES <= page.position() && marks.size() < countMax; at += RECORD_BYTES) {
+        for (int at = 0;
+            at + RECORD_BYTES <= page.position() && marks.size() < countMax;
+            at += RECORD_BYTES) {
           TimeMark mark = decode(page, at);
           if (mark != null && mark.offset() >= offset) {
             marks.add(mark);
@@ -77,7 +79,9 @@ public final class WriteTimesFile {
         // The ledger's thread has just created it.
       }
     }
-    try (FileChannel file = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+    try (FileChannel file =
+        FileChannel.open(
+            path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
       long count = countBefore(file, mark.offset() + 1);
       TimeMark discarded = markAt(file, count);
       file.truncate(count * RECORD_BYTES);
@@ -95,7 +99,12 @@ public final class WriteTimesFile {
 
   private void keepFrom(FileChannel file, long position) throws IOException {
     Path shorter = path.resolveSibling("times.new");
-    try (FileChannel copy = FileChannel.open(shorter, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
+    try (FileChannel copy =
+        FileChannel.open(
+            shorter,
+            StandardOpenOption.CREATE,
+            StandardOpenOption.TRUNCATE_EXISTING,
+            StandardOpenOption.WRITE)) {
       for (long at = position; at < file.size(); ) {
         at += file.transferTo(at, file.size() - at, copy);
       }
@@ -133,12 +142,14 @@ public final class WriteTimesFile {
     if (bytes.getInt(at + BODY_BYTES) != crc(bytes, at)) {
       return null;
     }
-    TimeMark.Origin origin = bytes.getInt(at + 16) == 0 ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT;
+    TimeMark.Origin origin =
+        bytes.getInt(at + 16) == 0 ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT;
     return new TimeMark(bytes.getLong(at), bytes.getLong(at + 8), origin);
   }
 
   private static void write(FileChannel file, long index, TimeMark mark) throws IOException {
-    ByteBuffer record = ByteBuffer.allocate(RECORD_BYTES).putLong(mark.offset()).putLong(mark.millis());
+    ByteBuffer record =
+        ByteBuffer.allocate(RECORD_BYTES).putLong(mark.offset()).putLong(mark.millis());
     record.putInt(mark.origin() == TimeMark.Origin.MASTER ? 0 : 1);
     record.putInt(crc(record, 0)).flip();
     while (record.hasRemaining()) {

@@ -77,17 +77,25 @@ public final class PastDataset implements AutoCloseable {
   }
 
   /** Loads the wanted keys of a base, if there is one, and applies commands. No key expires. */
-  public void load(@Nullable Path base, Predicate<RdbEntry> wanted, Commands stream) throws IOException {
-    new DatasetLoader(config, dataset, commands, LoadProgress.NONE).replay(commands, replay -> {
-      if (base != null) {
-        KeyspaceLoader loader = new KeyspaceLoader(dataset.keyspace, KeyspaceLoader.KEEP_EXPIRED).only(wanted).onFunctionLibrary(dataset::loadLibrary);
-        try (FileChannel file = FileChannel.open(base); RdbReader reader = new RdbReader(file, dataset.keyspace.databases(), true)) {
-          reader.read(loader);
-        }
-        dataset.internal.select(RdbAux.selectedDatabase(loader.aux()));
-      }
-      stream.giveTo(replay);
-    });
+  public void load(@Nullable Path base, Predicate<RdbEntry> wanted, Commands stream)
+      throws IOException {
+    new DatasetLoader(config, dataset, commands, LoadProgress.NONE)
+        .replay(
+            commands,
+            replay -> {
+              if (base != null) {
+                KeyspaceLoader loader =
+                    new KeyspaceLoader(dataset.keyspace, KeyspaceLoader.KEEP_EXPIRED)
+                        .only(wanted)
+                        .onFunctionLibrary(dataset::loadLibrary);
+                try (FileChannel file = FileChannel.open(base);
+                    RdbReader reader = new RdbReader(file, dataset.keyspace.databases(), true)) {
+                  reader.read(loader);
+                }
+                dataset.internal.select(RdbAux.selectedDatabase(loader.aux()));
+              }
+              stream.giveTo(replay);
+            });
     dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
   }
 

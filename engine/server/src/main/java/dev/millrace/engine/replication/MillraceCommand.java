@@ -193,9 +193,9 @@ public final class MillraceCommand implements CommandGroup {
         "    outcome, and the bytes and seconds it took.",
         "SESSION",
         "    Starts a session for ONCE, which lasts for a day.",
- "TIMES <offset>",
- "    Up to 1000 offsets from this one on, each with the Unix time in",
- "    milliseconds at which the replication stream ended there.");
+        "TIMES <offset>",
+        "    Up to 1000 offsets from this one on, each with the Unix time in",
+        "    milliseconds at which the replication stream ended there.");
   }
 
   private static Command.Builder subcommand(String name, int arity) {

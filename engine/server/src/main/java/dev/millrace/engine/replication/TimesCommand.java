@@ -20,8 +20,10 @@ import java.util.List;
  */
 final class TimesCommand {
   private static final int MARKS_MAX = 1000;
-  private static final CommandError BAD_OFFSET = new CommandError("ERR offset must be a non-negative integer");
-  private static final CommandError MAY_NOT_WAIT = new CommandError("ERR MILLRACE TIMES must block, which is not allowed in this context");
+  private static final CommandError BAD_OFFSET =
+      new CommandError("ERR offset must be a non-negative integer");
+  private static final CommandError MAY_NOT_WAIT =
+      new CommandError("ERR MILLRACE TIMES must block, which is not allowed in this context");
 
   private final WriteTimes times;
   private final Clients clients;
@@ -32,7 +34,15 @@ final class TimesCommand {
   }
 
   Command.Builder declaration() {
-    return Command.named("times").arity(3).flags(CommandFlag.ADMIN, CommandFlag.NOSCRIPT, CommandFlag.STALE).group("server").since("7.0.0").complexity("O(log N) where N is the number of recorded times").summary("Returns when the replication stream reached its offsets.").arguments(Argument.of("offset", "integer")).handledBy(this::run);
+    return Command.named("times")
+        .arity(3)
+        .flags(CommandFlag.ADMIN, CommandFlag.NOSCRIPT, CommandFlag.STALE)
+        .group("server")
+        .since("7.0.0")
+        .complexity("O(log N) where N is the number of recorded times")
+        .summary("Returns when the replication stream reached its offsets.")
+        .arguments(Argument.of("offset", "integer"))
+        .handledBy(this::run);
   }
 
   private void run(Call call) {

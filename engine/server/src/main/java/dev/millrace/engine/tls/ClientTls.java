@@ -31,10 +31,14 @@ public final class ClientTls {
    * @param certificate the client certificate; null for none
    * @param key its private key; null if it is in the certificate's file
    */
-  public ClientTls(@Nullable Path authorities, @Nullable Path certificate, @Nullable Path key) throws IOException {
+  public ClientTls(@Nullable Path authorities, @Nullable Path certificate, @Nullable Path key)
+      throws IOException {
     publicAuthorities = authorities == null;
     try {
-      KeyManager[] identity = certificate == null ? new KeyManager[0] : new KeyManager[] {Identity.read(certificate, key == null ? certificate : key, "")};
+      KeyManager[] identity =
+          certificate == null
+              ? new KeyManager[0]
+              : new KeyManager[] {Identity.read(certificate, key == null ? certificate : key, "")};
       TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
       trust.init(authorities == null ? null : storeOf(CertificateFiles.read(authorities)));
       context = SSLContext.getInstance("TLS");
@@ -44,7 +48,8 @@ public final class ClientTls {
     }
   }
 
-  private static KeyStore storeOf(List<X509Certificate> authorities) throws GeneralSecurityException, IOException {
+  private static KeyStore storeOf(List<X509Certificate> authorities)
+      throws GeneralSecurityException, IOException {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
     for (int i = 0; i < authorities.size(); i++) {
@@ -58,7 +63,9 @@ public final class ClientTls {
    * replication. A public CA signs for anyone, so then the certificate must name the host.
    */
   public Socket over(Socket connected, String host) throws IOException {
-    SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(connected, host, connected.getPort(), false);
+    SSLSocket socket =
+        (SSLSocket)
+            context.getSocketFactory().createSocket(connected, host, connected.getPort(), false);
     if (publicAuthorities) {
       SSLParameters parameters = socket.getSSLParameters();
       parameters.setEndpointIdentificationAlgorithm("HTTPS");
@@ -67,7 +74,9 @@ public final class ClientTls {
     try {
       socket.startHandshake();
     } catch (IOException e) {
-      throw new IOException("TLS handshake failed (check --cacert, and that the port uses TLS): " + e.getMessage(), e);
+      throw new IOException(
+          "TLS handshake failed (check --cacert, and that the port uses TLS): " + e.getMessage(),
+          e);
     }
     return socket;
   }

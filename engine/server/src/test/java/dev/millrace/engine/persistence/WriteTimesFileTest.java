@@ -40,7 +40,14 @@ class WriteTimesFileTest {
 
     List<TimeMark> stored = file.read(0, Integer.MAX_VALUE);
 
-    model.forEach((second, end) -> assertThat(stored.stream().filter(mark -> mark.millis() / 1000 <= second).mapToLong(TimeMark::offset).max().orElse(0)).isEqualTo(end));
+    model.forEach((second, end) ->
+        assertThat(
+                stored.stream()
+                    .filter(mark -> mark.millis() / 1000 <= second)
+                    .mapToLong(TimeMark::offset)
+                    .max()
+                    .orElse(0))
+            .isEqualTo(end));
   }
 
   @Test
@@ -51,6 +58,7 @@ class WriteTimesFileTest {
     file.append(new TimeMark(300, 2500, MASTER), 0);
     file.append(new TimeMark(100, 9000, MASTER), 0);
 
-    assertThat(file.read(1, 10)).containsExactly(new TimeMark(100, 1500, MASTER), new TimeMark(100, 9000, MASTER));
+    assertThat(file.read(1, 10))
+        .containsExactly(new TimeMark(100, 1500, MASTER), new TimeMark(100, 9000, MASTER));
   }
 }
