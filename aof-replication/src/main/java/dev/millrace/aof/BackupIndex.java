@@ -77,7 +77,10 @@ public record BackupIndex(
   }
 
   private static byte[] finish(ByteBuffer record) {
-    return record.putInt(BODY_BYTES, crc(record.array(), 0)).array();
+    byte[] bytes = new byte[RECORD_BYTES];
+    record.get(0, bytes);
+    ByteBuffer.wrap(bytes).putInt(BODY_BYTES, crc(bytes, 0));
+    return bytes;
   }
 
   private static int crc(byte[] bytes, int at) {

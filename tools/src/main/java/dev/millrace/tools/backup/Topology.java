@@ -2,6 +2,7 @@ package dev.millrace.tools.backup;
 
 import dev.millrace.tools.aof.ShardList;
 import dev.millrace.tools.resp.Address;
+import dev.millrace.tools.resp.InfoText;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;
@@ -40,6 +41,7 @@ final class Topology {
   private final boolean allShards;
   private final Set<Address> contacts = new LinkedHashSet<>();
   private String masterName;
+  private String replicationId = "";
   private long refreshedMillis;
   private volatile Kind kind = Kind.UNKNOWN;
 
@@ -75,14 +77,16 @@ final class Topology {
   /** Asks the first contact that replies. */
   void refresh() throws IOException {
     IOException failure = null;
-    for (Address contact : kind == Kind.SERVER ? List.<Address>of() : List.copyOf(contacts)) {
+    for (Address contact : List.copyOf(contacts)) {
       try (RespConnection server = login.connect(contact, REPLY_SECONDS_MAX)) {
         ask(contact, server);
         return;
       } catch (IOException e) {
         failure = failure == null ? e : failure;
-        contacts.remove(contact);
-        contacts.add(contact);
+        if (kind != Kind.SERVER) {
+          contacts.remove(contact);
+          contacts.add(contact);
+        }
       }
     }
     if (failure != null) {
@@ -109,8 +113,28 @@ final class Topology {
     switch (kind) {
       case SENTINEL -> askSentinel(contact, server);
       case CLUSTER -> askCluster(contact, server);
-      default -> masters = Map.of("", contact);
+      default -> askServer(contact, server);
     }
+  }
+
+  /** While a master is unreachable, a replica of it that has been promoted takes its place. */
+  private void askServer(Address contact, RespConnection server) throws IOException {
+    InfoText info = server.info("replication");
+    boolean isMaster = info.text("role").equals("master");
+    boolean isSuccessor = isMaster && info.text("master_replid2").equals(replicationId);
+    if (!masters.isEmpty() && !masters.containsValue(contact) && !isSuccessor) {
+      throw new IOException(contact + " has not been promoted");
+    }
+    replicationId = info.text("master_replid");
+    contacts.clear();
+    contacts.add(contact);
+    for (int i = 0; isMaster && !info.text("slave" + i).isEmpty(); i++) {
+      String replica = info.text("slave" + i).replaceAll("ip=([^,]+),port=(\\d+),.*", "$1:$2");
+      if (replica.matches("[^=,]+:[1-9]\\d*")) {
+        contacts.add(contact.peer(replica));
+      }
+    }
+    masters = Map.of("", contact);
   }
 
   private void askSentinel(Address contact, RespConnection sentinel) throws IOException {

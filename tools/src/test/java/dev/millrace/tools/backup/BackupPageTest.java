@@ -2,8 +2,8 @@ package dev.millrace.tools.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.tools.LiveServer;
 import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.LiveServer;
 import dev.millrace.tools.aof.Moment;
 import java.nio.file.Files;
 import java.nio.file.Path;

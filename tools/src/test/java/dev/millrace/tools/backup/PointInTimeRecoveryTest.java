@@ -2,8 +2,8 @@ package dev.millrace.tools.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.tools.LiveServer;
 import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.LiveServer;
 import dev.millrace.tools.aof.Timeline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -143,7 +143,7 @@ class PointInTimeRecoveryTest {
   }
 
   private void requireRestored(Path backup, long second, LiveServer target) throws Exception {
-    Map<String, String> expected = seconds.get(second);
+    Map<String, String> expected = seconds.getOrDefault(second, Map.of());
     Path made = root.resolve("restored" + second);
     CommandLineRun whole = CommandLineRun.of("restore", backup, made, "--to", "@" + second);
     assertThat(whole.status()).as("seed %d: %s", SEED, whole.err()).isZero();

@@ -159,7 +159,7 @@ public final class WriteTimesFile {
 
   private static int crc(ByteBuffer bytes, int at) {
     CRC32C crc = new CRC32C();
-    crc.update(bytes.array(), at, BODY_BYTES);
+    crc.update(bytes.duplicate().clear().slice(at, BODY_BYTES));
     return (int) crc.getValue();
   }
 }
