@@ -1,5 +1,6 @@
 package dev.millrace.bench;
 
+import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.string.StringCommands;
 import dev.millrace.engine.memory.Region;
@@ -47,7 +48,11 @@ public class DecodeBenchmark {
   /** Writes the pipelines. */
   @Setup
   public void prepare() {
-    CommandTable commands = new CommandTable().addAll(new StringCommands(() -> VALUE_BYTES_MAX));
+    CommandTable commands = new CommandTable();
+    // The commands are only looked up, never run.
+    try (Scratch scratch = new Scratch()) {
+      commands.addAll(new StringCommands(() -> VALUE_BYTES_MAX, scratch));
+    }
     buffer = new RequestBuffer();
     decoder = new RequestDecoder(commands, new RequestLimits());
     sets = pipeline(Requests::set);

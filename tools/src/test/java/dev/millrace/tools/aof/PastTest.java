@@ -155,7 +155,7 @@ class PastTest {
     run("restore", data, old);
     Files.writeString(
         old.resolve("appendonlydir").resolve(new SegmentName(0).fileName()),
-        "*5\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\nnew\r\n$4\r\nIFEQ\r\n$3\r\nold\r\n",
+        "*5\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\nnew\r\n$4\r\nIFGT\r\n$3\r\nold\r\n",
         StandardOpenOption.APPEND);
 
     String named = "the command 'SET' with arguments";

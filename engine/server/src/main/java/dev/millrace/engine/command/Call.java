@@ -327,6 +327,11 @@ public final class Call {
     }
   }
 
+  /** Whether events of any of these classes are published. */
+  public boolean wantsEvents(int eventClasses) {
+    return keyEvents != null && keyEvents.wants(eventClasses);
+  }
+
   public Watches watches() {
     return watches;
   }

@@ -103,6 +103,11 @@ public final class CommandTable implements CommandLookup {
     }
   }
 
+  /** These arguments for a declaration; none with {@code redis-version 7.0}. */
+  public Argument[] laterArguments(Argument... arguments) {
+    return version.isRedis70() ? new Argument[0] : arguments;
+  }
+
   /** Declares all commands of some groups. Only while the server starts. */
   public CommandTable addAll(CommandGroup... groups) {
     for (CommandGroup group : groups) {

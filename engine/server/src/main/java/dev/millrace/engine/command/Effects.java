@@ -1,5 +1,6 @@
 package dev.millrace.engine.command;
 
+import dev.millrace.engine.memory.ShortRealText;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.memory.Memory;
@@ -20,6 +21,7 @@ import java.nio.charset.StandardCharsets;
  * <p>Owned by: executor thread.
  */
 public final class Effects implements AutoCloseable {
+  private static final int SCORE_TEXT_AT = 64;
   private static final int SCRATCH_BYTES = 64 * 1024;
   private static final int SCRATCH_BYTES_KEPT = 1024 * 1024;
 
@@ -32,7 +34,7 @@ public final class Effects implements AutoCloseable {
   private static final byte[] MULTI = "*1\r\n$5\r\nMULTI\r\n".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] EXEC = "*1\r\n$4\r\nEXEC\r\n".getBytes(StandardCharsets.US_ASCII);
 
-  private final Region constants = new Region(64);
+  private final Region constants = new Region(SCORE_TEXT_AT + ShortRealText.MAX_LENGTH);
   private Region scratch = new Region(SCRATCH_BYTES);
   private long scratchUsed;
   private boolean apart;
@@ -136,6 +138,12 @@ public final class Effects implements AutoCloseable {
     scratchUsed += Decimal.format(value, scratch.address() + scratchUsed);
     lineEnd();
     return this;
+  }
+
+  /** A double, as text that reads back as the same double. */
+  public Effects argumentScore(double value) {
+    long text = constants.address() + SCORE_TEXT_AT;
+    return argument(text, ShortRealText.write(value, text));
   }
 
   /** The ID of a stream's entry: two unsigned numbers with a hyphen between. */

@@ -12,4 +12,9 @@ public interface KeyEventListener {
    * @param event the event's name, such as {@code lpush}
    */
   void happened(int eventClass, String event, Database database, long keyAddress, int keyLength);
+
+  /** Whether it wants any of these classes; asked only for events that cost work to detect. */
+  default boolean wants(int eventClasses) {
+    return false;
+  }
 }

@@ -24,6 +24,7 @@ public final class KeyFinder {
   private static final Pattern LEADING_NUMBER =
       Pattern.compile("^[ \\t\\n\\x0B\\f\\r]*([+-]?\\d{1,9})(?!\\d)");
 
+  private static final Pattern COMPARISON = Pattern.compile("(?i)ifd?(eq|ne)");
   private static final List<String> MIGRATED = List.of("RW", "access", "delete");
 
   private KeyFinder() {}
@@ -57,7 +58,10 @@ public final class KeyFinder {
       int first = first(spec, request, at);
       if (first > 0 && first < request.argc()) {
         int least = command.has(CommandFlag.NO_MANDATORY_KEYS) ? 0 : 1;
-        if (spec.find() == KeySpec.Find.KEYNUM && !isCount(request, first, least)) {
+        if (spec.find() == KeySpec.Find.KEYNUM && !isCount(request, first, least, spec.step())) {
+          if (spec.step() > 1) {
+            throw INVALID_ARGUMENTS;
+          }
           return countedLoosely(request, first, keys);
         }
         add(spec, flags(command, spec, request, at), first, request, keys);
@@ -100,12 +104,12 @@ public final class KeyFinder {
     return 0;
   }
 
-  private static boolean isCount(Request request, int argument, int least) {
+  private static boolean isCount(Request request, int argument, int least, int step) {
     if (!Decimal.isLong(request.address(argument), request.length(argument))) {
       return false;
     }
     long count = Decimal.parse(request.address(argument), request.length(argument));
-    return count >= least && count <= request.argc() - argument - 1;
+    return count >= least && count <= (request.argc() - argument - 1) / Math.max(1, step);
   }
 
   /**
@@ -174,13 +178,18 @@ public final class KeyFinder {
     if (!spec.flags().contains("variable_flags")) {
       return spec.flags();
     }
+    if (command.fullName().equals("delex")) {
+      return List.of(request.argc() > at + 2 ? "RW" : "RM", "delete");
+    }
     if (command.fullName().equals("set")) {
+      boolean compares = false;
       for (int i = at + 3; i < request.argc(); i++) {
         if (request.text(i).equalsIgnoreCase("get")) {
           return List.of("RW", "access", "update");
         }
+        compares |= COMPARISON.matcher(request.text(i, 6)).matches();
       }
-      return List.of("OW", "update");
+      return List.of(compares ? "RW" : "OW", "update");
     }
     if (command.fullName().equals("bitfield")) {
       return onlyReadsFields(request, at)

@@ -23,14 +23,19 @@ public final class KeyspaceEvents {
   public static final int KEY_MISS = 1 << 11;
   public static final int MODULE = 1 << 13;
   public static final int NEW = 1 << 14;
+  public static final int OVERWRITTEN = 1 << 15;
+  public static final int TYPE_CHANGED = 1 << 16;
+
+  /** Accepted for the configuration files of Redis 8.8; there are no arrays to send events. */
+  private static final int ARRAY = 1 << 17;
 
   /** All classes that the letter A stands for. */
   public static final int ALL =
       GENERIC | STRING | LIST | SET | HASH | ZSET | EXPIRED | EVICTED | STREAM | MODULE;
 
-  private static final String LETTERS = "g$lshzxetdn";
+  private static final String LETTERS = "g$lshzxetdnaoc";
   private static final int[] CLASSES = {
-    GENERIC, STRING, LIST, SET, HASH, ZSET, EXPIRED, EVICTED, STREAM, MODULE, NEW
+    GENERIC, STRING, LIST, SET, HASH, ZSET, EXPIRED, EVICTED, STREAM, MODULE, NEW, ARRAY, OVERWRITTEN, TYPE_CHANGED
   };
 
   private KeyspaceEvents() {}
@@ -69,6 +74,9 @@ public final class KeyspaceEvents {
       StringBuilder letters = new StringBuilder();
       if ((value & ALL) == ALL) {
         letters.append('A');
+        // Redis leaves these two out here, and so loses them in CONFIG REWRITE.
+        append(letters, value, OVERWRITTEN, 'o');
+        append(letters, value, TYPE_CHANGED, 'c');
       } else {
         for (int i = 0; i < CLASSES.length; i++) {
           if ((value & CLASSES[i]) != 0) {

@@ -33,7 +33,7 @@ public final class DataCommands {
   public static CommandGroup values(Config config, Dataset dataset, Runnable flushingAll) {
     return table ->
         table.addAll(
-            new StringCommands(config.network.protoMaxBulkLen::value),
+            new StringCommands(config.network.protoMaxBulkLen::value, dataset.scratch),
             new BitmapCommands(config.network.protoMaxBulkLen::value, dataset.scratch),
             new HyperLogLogCommands(
                 config.encodings.hllSparseMaxBytes::value, dataset.scratch, dataset.keyspace),

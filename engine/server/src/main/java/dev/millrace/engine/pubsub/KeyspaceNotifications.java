@@ -47,6 +47,11 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
   }
 
   @Override
+  public boolean wants(int eventClasses) {
+    return pubSub.hasListeners() && (wanted.getAsInt() & eventClasses) != 0;
+  }
+
+  @Override
   public void close() {
     channel.close();
     message.close();

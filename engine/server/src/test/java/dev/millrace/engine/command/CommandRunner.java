@@ -154,7 +154,7 @@ public final class CommandRunner implements AutoCloseable {
     parts.join(new SharedParts(types, scratch));
     table.addAll(
         parts.commands(),
-        new StringCommands(() -> valueBytesMax),
+        new StringCommands(() -> valueBytesMax, scratch),
         new BitmapCommands(() -> valueBytesMax, scratch),
         new HyperLogLogCommands(() -> sparseBytesMax, scratch, keyspace),
         new StreamCommands(types.streams(), config.encodings, scratch),

@@ -28,7 +28,7 @@ class UnsupportedCommandTest {
   private static final String ID = "a".repeat(40);
   private static final long START = 1000;
   private static final String GOOD = "SELECT 0;XGROUP CREATE s g 0 MKSTREAM;SET k old";
-  private static final String IFEQ = "SET k new IFEQ old";
+  private static final String LATER_OPTION = "SET k new IFGT old";
 
   private static byte[] emptyRdb = {};
 
@@ -71,7 +71,7 @@ class UnsupportedCommandTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {IFEQ, "MULTI;SET k half;" + IFEQ + ";EXEC", "MULTI;SET k half;SET k;EXEC"})
+      strings = {LATER_OPTION, "MULTI;SET k half;" + LATER_OPTION + ";EXEC", "MULTI;SET k half;SET k;EXEC"})
   void l5_aReplicaShouldStopBeforeItAndBePromotedOnlyByHand(String commands) {
     try (ScriptedMaster master = sending(GOOD + ";" + commands + ";SET k later");
         InProcessServer replica = InProcessServer.start()) {
@@ -89,7 +89,7 @@ class UnsupportedCommandTest {
   void l5_aReplicaShouldStayStuckAcrossARestartWithoutItsMasterUntilItIsPromotedByHand() {
     try (InProcessServer replica = InProcessServer.start()) {
       int port;
-      try (ScriptedMaster master = sending(GOOD + ";" + IFEQ)) {
+      try (ScriptedMaster master = sending(GOOD + ";" + LATER_OPTION)) {
         port = master.port();
         followUntilStuck(replica, master);
         replica.stop();
@@ -110,7 +110,7 @@ class UnsupportedCommandTest {
 
   @Test
   void l5_aDelayedReplicaShouldNotStoreIt() {
-    try (ScriptedMaster master = sending(GOOD + ";" + IFEQ);
+    try (ScriptedMaster master = sending(GOOD + ";" + LATER_OPTION);
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", "3600")) {
       followUntilStuck(replica, master);
 
@@ -159,7 +159,7 @@ class UnsupportedCommandTest {
       server.stop();
       Files.write(
           Segments.of(server.logDirectory()).getLast(),
-          bytes(IFEQ + ";SET after 1"),
+          bytes(LATER_OPTION + ";SET after 1"),
           StandardOpenOption.APPEND);
 
       server.restart();

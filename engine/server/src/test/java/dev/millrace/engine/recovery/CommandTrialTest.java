@@ -43,20 +43,18 @@ class CommandTrialTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "SET k new IFEQ old",
+        "SET k new IFGT old",
         "SET k",
-        "MSETEX 1 a 1 PXAT 5",
+        "ARSET a 0 v",
         "XGROUP NEW s g",
         "XADD x FUTURE 1-1 a 1",
         "XADD x FUTURE producer id 1-1 a 1",
         "XADD x MAXLEN = 5 FUTURE 1-1 a 1",
         "XTRIM x MAXLEN 1 FUTURE",
-        "BITOP DIFF d a b",
-        "BITOP ONE d a",
-        "ZUNIONSTORE u 1 z AGGREGATE COUNT",
-        "HSETEX h FIELDS 1 f v PXAT 5",
-        "HSETEX h NX FIELDS 1 f v",
-        "GEOSEARCHSTORE d g BYPOLYGON 3 0 0 0 1 1 1",
+        "BITOP NAND d a b",
+        "ZUNIONSTORE u 1 z AGGREGATE MEAN",
+        "HSETEX h FIELDS 1 f v UNTIL 5",
+        "GEOSEARCHSTORE d g BYLINE 3 0 0 0 1 1 1",
         "RESTORE k 0 payload"
       })
   void shouldNameACommandOfALaterRedisOrValkey(String line) {

@@ -1,5 +1,8 @@
 package dev.millrace.engine.command.bitmap;
 
+import java.util.List;
+import java.util.Locale;
+import dev.millrace.engine.command.Overwrites;
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
 import static dev.millrace.engine.command.CommandFlag.WRITE;
 
@@ -18,7 +21,6 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Scratch;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 
 /**
  * BITOP: combines strings into another, each as if it went on with zeros to the longest one's end.
@@ -26,10 +28,35 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class BitOperationCommand implements CommandGroup {
-  private static final byte[] AND = "and".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] OR = "or".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] XOR = "xor".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] NOT = "not".getBytes(StandardCharsets.US_ASCII);
+  private enum Kind {
+    AND,
+    OR,
+    XOR,
+    NOT,
+    /** In the first source and in no other. */
+    DIFF,
+    /** In another source and not in the first. */
+    DIFF1,
+    /** In the first source and in another. */
+    ANDOR,
+    /** In exactly one source. */
+    ONE;
+
+    /** Whether it came with Redis 8.2, so that its result is propagated in its place. */
+    boolean isLater() {
+      return compareTo(NOT) > 0;
+    }
+
+    String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  private static final List<Kind> KINDS = List.of(Kind.values());
+  private static final List<byte[]> WORDS =
+      KINDS.stream().map(kind -> kind.word().getBytes(StandardCharsets.US_ASCII)).toList();
+  private static final byte[] SET = "SET".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
   private static final CommandError ONE_SOURCE =
       new CommandError("ERR BITOP NOT must be called with a single source key.");
   private static final int DESTINATION = 2;
@@ -57,30 +84,50 @@ final class BitOperationCommand implements CommandGroup {
             .summary("Combines strings bit by bit and stores the result.")
             .complexity("O(N) in the lengths of all strings.")
             .arguments(
-                Argument.of("operation", "string"),
+                operation(table),
                 Argument.key("destkey"),
                 new Argument(
-                    "key", "key", "", 1, "", java.util.List.of("multiple"), java.util.List.of()))
+                    "key", "key", "", 1, "", List.of("multiple"), List.of()))
             .handledBy(this::run));
   }
 
+  private static Argument operation(CommandTable table) {
+    if (table.version().isRedis70()) {
+      return Argument.of("operation", "string");
+    }
+    return Argument.oneOf(
+        "operation",
+        KINDS.stream().map(kind -> Argument.token(kind.word(), kind.name())).toArray(Argument[]::new));
+  }
+
   private void run(Call call) {
-    Bits.@Nullable Operation operation = operation(call);
+    Kind kind = kind(call);
     int count = call.argc() - FIRST_SOURCE;
-    if (operation == null && count != 1) {
+    if (kind == Kind.NOT && count != 1) {
       throw ONE_SOURCE;
     }
+    if (kind.isLater() && kind != Kind.ONE && count < 2) {
+      throw new CommandError("ERR BITOP " + kind + " must be called with at least two source keys.");
+    }
     long length = findSources(call, count);
+    long destination = call.address(DESTINATION);
     if (length > 0) {
-      long result = scratch.room(length + Decimal.MAX_LENGTH);
-      combine(operation, count, result, length);
+      long result = scratch.room((kind == Kind.ONE ? 2 * length : length) + Decimal.MAX_LENGTH);
+      combine(kind, count, result, length);
+      int replaced = Overwrites.before(call, DESTINATION);
       store(call, result, length);
+      if (kind.isLater()) {
+        call.effect(3).argument(SET).argument(destination, call.length(DESTINATION)).argument(result, length);
+      }
       scratch.done();
       call.changed();
       call.keyChanged(DESTINATION);
+      Overwrites.after(call, DESTINATION, replaced);
       call.notify(KeyspaceEvents.STRING, "set", DESTINATION);
-    } else if (call.database()
-        .delete(call.address(DESTINATION), call.length(DESTINATION), call.keyHash(DESTINATION))) {
+    } else if (call.database().delete(destination, call.length(DESTINATION), call.keyHash(DESTINATION))) {
+      if (kind.isLater()) {
+        call.effect(2).argument(DEL).argument(destination, call.length(DESTINATION));
+      }
       call.changed();
       call.keyChanged(DESTINATION);
       call.notify(KeyspaceEvents.GENERIC, "del", DESTINATION);
@@ -88,19 +135,11 @@ final class BitOperationCommand implements CommandGroup {
     call.reply().integer(length);
   }
 
-  /** What to do; null for NOT. */
-  private static Bits.@Nullable Operation operation(Call call) {
-    if (call.is(1, AND)) {
-      return Bits.Operation.AND;
-    }
-    if (call.is(1, OR)) {
-      return Bits.Operation.OR;
-    }
-    if (call.is(1, XOR)) {
-      return Bits.Operation.XOR;
-    }
-    if (call.is(1, NOT)) {
-      return null;
+  private static Kind kind(Call call) {
+    for (int i = 0; i < KINDS.size(); i++) {
+      if (call.is(1, WORDS.get(i)) && (!KINDS.get(i).isLater() || call.acceptsLaterOptions())) {
+        return KINDS.get(i);
+      }
     }
     throw CommandError.SYNTAX;
   }
@@ -122,20 +161,66 @@ final class BitOperationCommand implements CommandGroup {
     return longest;
   }
 
-  private void combine(Bits.@Nullable Operation operation, int count, long result, long length) {
-    long digits = result + length;
-    long n = BitString.length(sources[0]);
-    Memory.copy(BitString.address(sources[0], digits), result, n);
-    Memory.fill(result + n, length - n, (byte) 0);
-    if (operation == null) {
-      Bits.invert(result, length);
-      return;
+  /** Behind the result there is room for the digits of a number, then for ONE's work. */
+  private void combine(Kind kind, int count, long result, long length) {
+    switch (kind) {
+      case AND -> fold(Bits.Operation.AND, 0, count, result, length);
+      case OR -> fold(Bits.Operation.OR, 0, count, result, length);
+      case XOR -> fold(Bits.Operation.XOR, 0, count, result, length);
+      case NOT -> {
+        fold(Bits.Operation.OR, 0, count, result, length);
+        Bits.invert(result, length);
+      }
+      case DIFF, ANDOR -> {
+        fold(Bits.Operation.OR, 1, count, result, length);
+        if (kind == Kind.DIFF) {
+          Bits.invert(result, length);
+        }
+        apply(Bits.Operation.AND, 0, result, length);
+      }
+      case DIFF1 -> {
+        fold(Bits.Operation.OR, 0, count, result, length);
+        apply(Bits.Operation.XOR, 0, result, length);
+      }
+      case ONE -> exactlyOne(count, result, length);
     }
-    for (int i = 1; i < count; i++) {
-      n = BitString.length(sources[i]);
-      Bits.combine(operation, result, BitString.address(sources[i], digits), n);
-      if (operation == Bits.Operation.AND) {
-        Memory.fill(result + n, length - n, (byte) 0);
+  }
+
+  private void fold(Bits.Operation operation, int first, int count, long result, long length) {
+    long n = BitString.length(sources[first]);
+    Memory.copy(BitString.address(sources[first], result + length), result, n);
+    Memory.fill(result + n, length - n, (byte) 0);
+    for (int i = first + 1; i < count; i++) {
+      apply(operation, i, result, length);
+    }
+  }
+
+  private void apply(Bits.Operation operation, int source, long result, long length) {
+    long n = BitString.length(sources[source]);
+    Bits.combine(operation, result, BitString.address(sources[source], result + length), n);
+    if (operation == Bits.Operation.AND) {
+      Memory.fill(result + n, length - n, (byte) 0);
+    }
+  }
+
+  private void exactlyOne(int count, long result, long length) {
+    long seen = result + length + Decimal.MAX_LENGTH;
+    Memory.fill(result, 2 * length + Decimal.MAX_LENGTH, (byte) 0);
+    for (int i = 0; i < count; i++) {
+      long source = BitString.address(sources[i], result + length);
+      long n = BitString.length(sources[i]);
+      long at = 0;
+      for (; n - at >= Long.BYTES; at += Long.BYTES) {
+        long bits = Memory.getLong(source + at);
+        long before = Memory.getLong(seen + at);
+        Memory.putLong(result + at, (Memory.getLong(result + at) & ~bits) | (bits & ~before));
+        Memory.putLong(seen + at, before | bits);
+      }
+      for (; at < n; at++) {
+        int bits = Memory.getByte(source + at);
+        int before = Memory.getByte(seen + at);
+        Memory.putByte(result + at, (byte) ((Memory.getByte(result + at) & ~bits) | (bits & ~before)));
+        Memory.putByte(seen + at, (byte) (before | bits));
       }
     }
   }

@@ -88,6 +88,9 @@ final class BitRangeCommands implements CommandGroup {
     long length = BitString.length(entry);
     if (call.argc() == 2) {
       range(length * 8, 0, length * 8 - 1);
+    } else if (call.argc() == 3 && call.acceptsLaterOptions()) {
+      // Valkey's form, without an end.
+      range(length, call.longArgument(2), -1, false);
     } else if (call.argc() == 4 || call.argc() == 5) {
       long start = call.longArgument(2);
       long end = call.longArgument(3);

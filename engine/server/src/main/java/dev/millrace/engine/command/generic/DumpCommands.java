@@ -1,5 +1,6 @@
 package dev.millrace.engine.command.generic;
 
+import dev.millrace.engine.command.Overwrites;
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
 import static dev.millrace.engine.command.CommandFlag.READONLY;
 import static dev.millrace.engine.command.CommandFlag.WRITE;
@@ -150,6 +151,7 @@ final class DumpCommands implements CommandGroup {
       call.reply().ok();
       return;
     }
+    int before = Overwrites.before(call, 1);
     long entry = replace(call, database, old, hash, expireAt);
     if (idleSeconds != NOT_GIVEN) {
       call.keyspace().inspection().setIdleSeconds(entry, idleSeconds);
@@ -159,6 +161,7 @@ final class DumpCommands implements CommandGroup {
     call.changed();
     call.keyChanged(1);
     call.notify(KeyspaceEvents.GENERIC, "restore", 1);
+    Overwrites.after(call, 1, before);
     call.reply().ok();
     if (expireAt != Database.NO_EXPIRY && !absolute) {
       propagate(call, expireAt);

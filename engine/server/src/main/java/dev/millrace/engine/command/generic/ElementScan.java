@@ -57,7 +57,12 @@ public final class ElementScan {
     for (long i = 0; i < steps; i++) {
       at = step.from(entry, at);
     }
-    reply.endArray(counted * repliesPerElement);
+    reply.endArray(showsValues() ? counted * repliesPerElement : counted);
+  }
+
+  /** Whether an element is followed by its value or score. */
+  public boolean showsValues() {
+    return !options.namesOnly();
   }
 
   /** Whether an element that is passed is to be replied now. */

@@ -161,7 +161,8 @@ final class ObjectCommands implements CommandGroup {
       return;
     }
     boolean small =
-        Entry.isInt(entry)
+        call.repliesAsRedis70()
+            && Entry.isInt(entry)
             && Entry.longValue(entry) >= 0
             && Entry.longValue(entry) < SHARED_NUMBERS;
     call.reply().integer(small && sharesNumbers(call.keyspace()) ? SHARED_REFERENCES : 1);

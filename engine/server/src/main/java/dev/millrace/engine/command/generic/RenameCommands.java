@@ -1,5 +1,6 @@
 package dev.millrace.engine.command.generic;
 
+import dev.millrace.engine.command.Overwrites;
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
 import static dev.millrace.engine.command.CommandFlag.FAST;
 import static dev.millrace.engine.command.CommandFlag.WRITE;
@@ -113,6 +114,7 @@ final class RenameCommands implements CommandGroup {
       return false;
     }
     long newHash = call.keyHash(2);
+    int before = Overwrites.before(call, 2);
     long replaced = database.findForWrite(call.address(2), call.length(2), newHash);
     if (replaced != 0) {
       if (onlyIfAbsent) {
@@ -126,6 +128,7 @@ final class RenameCommands implements CommandGroup {
     call.keyChanged(2);
     call.notify(KeyspaceEvents.GENERIC, "rename_from", 1);
     call.notify(KeyspaceEvents.GENERIC, "rename_to", 2);
+    Overwrites.after(call, 2, before);
     return true;
   }
 
@@ -156,6 +159,7 @@ final class RenameCommands implements CommandGroup {
       return;
     }
     long targetHash = call.keyHash(2);
+    int before = Overwrites.before(call, target, 2);
     long replaced = target.findForWrite(call.address(2), call.length(2), targetHash);
     if (replaced != 0) {
       if (!replaces) {
@@ -168,6 +172,7 @@ final class RenameCommands implements CommandGroup {
     call.changed();
     call.keyChanged(target, call.address(2), call.length(2), targetHash);
     call.notify(KeyspaceEvents.GENERIC, "copy_to", target, call.address(2), call.length(2));
+    Overwrites.after(call, target, 2, before);
     call.reply().integer(1);
   }
 

@@ -19,6 +19,10 @@ public final class ScanOptions {
   private static final byte[] MATCH = "match".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] COUNT = "count".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] TYPE = "type".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] NOVALUES = "novalues".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] NOSCORES = "noscores".getBytes(StandardCharsets.US_ASCII);
+  private static final CommandError NOT_A_HASH =
+      new CommandError("ERR NOVALUES option can only be used in HSCAN");
   private static final CommandError INVALID_CURSOR = new CommandError("ERR invalid cursor");
 
   private static final long COUNT_DEFAULT = 10;
@@ -31,6 +35,7 @@ public final class ScanOptions {
   private long pattern;
   private int patternLength;
   private int typeArgument;
+  private boolean namesOnly;
 
   /**
    * The cursor at an argument, as strtoul reads it: a sign is let pass, and nothing at all is zero.
@@ -73,6 +78,7 @@ public final class ScanOptions {
     count = COUNT_DEFAULT;
     everything = true;
     typeArgument = 0;
+    namesOnly = false;
     for (int i = from; i < call.argc(); i += 2) {
       boolean hasValue = i + 1 < call.argc();
       if (hasValue && call.is(i, COUNT)) {
@@ -86,10 +92,30 @@ public final class ScanOptions {
         everything = GlobPattern.isEverything(pattern, patternLength);
       } else if (hasValue && withType && call.is(i, TYPE)) {
         typeArgument = i + 1;
+      } else if (call.acceptsLaterOptions() && asksForNamesOnly(call, i)) {
+        namesOnly = true;
+        i--;
       } else {
         throw CommandError.SYNTAX;
       }
     }
+  }
+
+  /** NOVALUES of HSCAN, or Valkey's NOSCORES of ZSCAN. */
+  private static boolean asksForNamesOnly(Call call, int argument) {
+    String command = call.command().name();
+    if (!call.is(argument, NOVALUES)) {
+      return call.is(argument, NOSCORES) && command.equals("zscan");
+    }
+    if (!command.equals("hscan")) {
+      throw NOT_A_HASH;
+    }
+    return true;
+  }
+
+  /** Whether values or scores are left out. */
+  boolean namesOnly() {
+    return namesOnly;
   }
 
   /** How many elements to go over, at least 1. */

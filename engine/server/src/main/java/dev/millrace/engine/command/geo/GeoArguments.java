@@ -23,6 +23,8 @@ final class GeoArguments {
   private static final CommandError NEGATIVE_BOX =
       new CommandError("ERR height or width cannot be negative");
 
+  private static final CommandError BAD_VERTEX_COUNT = new CommandError("ERR invalid number of vertices");
+  private static final CommandError FEW_VERTICES = new CommandError("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
   private static final byte[][] UNITS = {ascii("m"), ascii("km"), ascii("ft"), ascii("mi")};
   private static final double[] METRES = {1, 1000, 0.3048, 1609.34};
   private static final int PRINTED_DECIMALS = 6;
@@ -79,6 +81,24 @@ final class GeoArguments {
     }
     shape.unit = unit(call, argument + 2);
     shape.isBox = true;
+  }
+
+  /** Reads the number of vertices and the vertices of a polygon; returns that number. */
+  int polygon(Call call, int argument, GeoShape shape) {
+    long vertices = call.longArgument(argument, BAD_VERTEX_COUNT);
+    if (vertices < 3 || vertices > (call.argc() - argument - 1) / 2) {
+      throw FEW_VERTICES;
+    }
+    GeoPolygon polygon = new GeoPolygon((int) vertices);
+    for (int i = 0; i < vertices; i++) {
+      position(call, argument + 1 + 2 * i, shape);
+      polygon.add(shape.longitude, shape.latitude);
+    }
+    shape.polygon = polygon;
+    shape.longitude = polygon.middleLongitude();
+    shape.latitude = polygon.middleLatitude();
+    shape.unit = 1;
+    return (int) vertices;
   }
 
   /** A double as {@code printf("%f")} prints it. */

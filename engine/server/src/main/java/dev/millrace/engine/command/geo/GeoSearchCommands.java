@@ -14,7 +14,7 @@ import dev.millrace.engine.value.SortedSetType;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Commands that search a circle or a box: GEOSEARCH, GEOSEARCHSTORE, GEORADIUS, GEORADIUSBYMEMBER
+ * Commands that search a circle, a box or a polygon: GEOSEARCH, GEOSEARCHSTORE, GEORADIUS, GEORADIUSBYMEMBER
  * and their forms that only read.
  *
  * <p>Owned by: executor thread.
@@ -45,6 +45,7 @@ final class GeoSearchCommands implements CommandGroup {
   private static final byte[] FROMLONLAT = ascii("fromlonlat");
   private static final byte[] BYRADIUS = ascii("byradius");
   private static final byte[] BYBOX = ascii("bybox");
+  private static final byte[] BYPOLYGON = ascii("bypolygon");
 
   private final SortedSetKeys keys;
   private final SortedSetType type;
@@ -155,6 +156,7 @@ final class GeoSearchCommands implements CommandGroup {
     fromPosition = false;
     byRadius = false;
     byBox = false;
+    shape.polygon = null;
   }
 
   private void requireCount() {
@@ -210,11 +212,11 @@ final class GeoSearchCommands implements CommandGroup {
     if (stores && (withDistance || withHash || withPosition)) {
       throw SEARCH_STORES_MEMBERS;
     }
-    if (!fromMember && !fromPosition) {
+    if (!fromMember && !fromPosition && shape.polygon == null) {
       throw new CommandError(
           "ERR exactly one of FROMMEMBER or FROMLONLAT can be specified for " + call.text(0));
     }
-    if (!byRadius && !byBox) {
+    if (!byRadius && !byBox && shape.polygon == null) {
       throw new CommandError(
           "ERR exactly one of BYRADIUS and BYBOX can be specified for " + call.text(0));
     }
@@ -224,7 +226,14 @@ final class GeoSearchCommands implements CommandGroup {
 
   /** Reads what is searched and from where; how many arguments it took, 0 when it is neither. */
   private int shapeOption(Call call, long entry, int i) {
+    if (shape.polygon != null) {
+      return 0;
+    }
     int left = call.argc() - i;
+    boolean first = !fromMember && !fromPosition && !byRadius && !byBox;
+    if (left > 2 && first && call.is(i, BYPOLYGON) && call.acceptsLaterOptions()) {
+      return 2 + 2 * arguments.polygon(call, i + 1, shape);
+    }
     if (left > 1 && !fromPosition && call.is(i, FROMMEMBER)) {
       if (entry != 0) {
         positionOfMember(call, entry, i + 1);
@@ -333,6 +342,9 @@ final class GeoSearchCommands implements CommandGroup {
       stored.add(storesDistance ? points.distance(i) / shape.unit : points.score(i), member);
     }
     stored.order();
+    if (shape.polygon != null) {
+      keys.propagateResult(call, storeArgument, stored, cursor);
+    }
     keys.store(call, storeArgument, stored, event);
   }
 }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.command.geo;
 
+import org.jspecify.annotations.Nullable;
 /**
  * What is searched: a circle, or a box that is aligned with the meridians, round a position; and
  * the cells that cover it.
@@ -37,6 +38,9 @@ final class GeoShape {
 
   boolean isBox;
 
+  /** What is searched in place of the circle or box, if anything. */
+  @Nullable GeoPolygon polygon;
+
   private final long[] cells = new long[CELLS];
   private final boolean[] useful = new boolean[CELLS];
   private int steps;
@@ -44,6 +48,10 @@ final class GeoShape {
 
   /** Whether a position is inside; {@link #distance} then tells how far from the middle it is. */
   boolean contains(double x, double y) {
+    if (polygon != null) {
+      distance = GeoDistance.between(longitude, latitude, x, y);
+      return polygon.contains(x, y);
+    }
     if (!isBox) {
       distance = GeoDistance.between(longitude, latitude, x, y);
       return !(distance > radius * unit);
@@ -63,6 +71,10 @@ final class GeoShape {
 
   /** Chooses the cells that cover the shape. */
   void cover() {
+    if (polygon != null) {
+      cover(polygon);
+      return;
+    }
     double halfHeight = unit * (isBox ? height / 2 : radius);
     double halfWidth = unit * (isBox ? width / 2 : radius);
     double up = GeoDistance.degrees(halfHeight / GeoDistance.EARTH_RADIUS);
@@ -99,6 +111,22 @@ final class GeoShape {
                 || (noEast && EAST[i] > 0));
       }
     }
+  }
+
+  private void cover(GeoPolygon area) {
+    placeCells(stepsFor(area.reachFrom(longitude, latitude), latitude));
+    while (steps > 1 && !cellsSpan(area)) {
+      placeCells(steps - 1);
+    }
+  }
+
+  private boolean cellsSpan(GeoPolygon area) {
+    double cellWidth = 2 * GeoHash.LONGITUDE_MAX / (1L << steps);
+    double cellHeight = 2 * GeoHash.LATITUDE_MAX / (1L << steps);
+    return GeoHash.longitudeMin(cells[0], steps) - cellWidth <= area.west
+        && GeoHash.longitudeMax(cells[0], steps) + cellWidth >= area.east
+        && GeoHash.latitudeMin(cells[0], steps) - cellHeight <= area.south
+        && GeoHash.latitudeMax(cells[0], steps) + cellHeight >= area.north;
   }
 
   private void placeCells(int newSteps) {

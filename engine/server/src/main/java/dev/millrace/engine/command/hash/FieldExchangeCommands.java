@@ -45,6 +45,9 @@ final class FieldExchangeCommands implements CommandGroup {
 
   private int doneCount;
 
+  /** Index after the last field or value of the command that runs. */
+  private int end;
+
   FieldExchangeCommands(HashType hashes) {
     this.hashes = hashes;
   }
@@ -107,6 +110,7 @@ final class FieldExchangeCommands implements CommandGroup {
   private void getAndDelete(Call call) {
     long entry = HashCommands.findForWrite(call);
     int first = NamedFields.first(call, 2, NamedFields.COUNT_NOT_POSITIVE);
+    end = call.argc();
     replyValues(call, entry, first);
     if (entry != 0) {
       remove(call, entry, first, 1);
@@ -114,7 +118,12 @@ final class FieldExchangeCommands implements CommandGroup {
   }
 
   private void getAndExpire(Call call) {
+    if (!call.repliesAsRedis70()) {
+      // WRONGTYPE comes before an error in the arguments.
+      long _ = HashCommands.findForWrite(call);
+    }
     reading.parse(call);
+    end = reading.end;
     long entry = HashCommands.findForWrite(call);
     int first = reading.first;
     replyValues(call, entry, first);
@@ -128,7 +137,7 @@ final class FieldExchangeCommands implements CommandGroup {
     }
     boolean persist = at == FieldOptions.WORD;
     begin(call, first);
-    for (int i = first; i < call.argc(); i++) {
+    for (int i = first; i < end; i++) {
       long before = hashes.expireAt(entry, call.address(i), call.length(i));
       if (persist ? before >= 0 : before != HashType.NO_FIELD) {
         entry = expire(call, entry, i, persist ? HashType.NO_EXPIRY : at);
@@ -149,8 +158,9 @@ final class FieldExchangeCommands implements CommandGroup {
 
   private void set(Call call) {
     writing.parse(call);
+    end = writing.end;
     int first = writing.first;
-    long entry = HashCommands.findForWrite(call, hashes, first, 2);
+    long entry = HashCommands.findForWrite(call, hashes, first, end, 2);
     if (!isMet(call, entry, first)) {
       call.reply().integer(0);
       return;
@@ -158,22 +168,19 @@ final class FieldExchangeCommands implements CommandGroup {
     call.reply().integer(1);
     long at = writing.expiry;
     if (at >= 0 && call.keyspace().endsAtOnce(at)) {
-      // What would be set is gone at once: only what was there before goes.
-      if (entry != 0) {
-        remove(call, entry, first, 2);
-      }
+      setExpired(call, entry, first);
       return;
     }
     long hash = call.keyHash(1);
     if (entry == 0) {
       entry = hashes.create(call.database(), call.address(1), call.length(1), hash);
     }
-    Effects effect = named(call, 2 + call.argc() - first, HSET);
-    for (int i = first; i < call.argc(); i++) {
+    Effects effect = named(call, 2 + end - first, HSET);
+    for (int i = first; i < end; i++) {
       effect.argument(call.address(i), call.length(i));
     }
     begin(call, first);
-    for (int i = first; i < call.argc(); i += 2) {
+    for (int i = first; i < end; i += 2) {
       long before = hashes.expireAt(entry, call.address(i), call.length(i));
       entry =
           hashes.set(
@@ -197,7 +204,7 @@ final class FieldExchangeCommands implements CommandGroup {
     if (at >= 0) {
       expired(call, at);
     }
-    call.changed((call.argc() - first) / 2);
+    call.changed((end - first) / 2);
     call.keyChanged(1);
     call.notify(KeyspaceEvents.HASH, "hset", 1);
     if (at >= 0) {
@@ -205,13 +212,34 @@ final class FieldExchangeCommands implements CommandGroup {
     }
   }
 
-  /** Whether all fields are there (FXX), or none (FNX). */
+  /** The new values expire at once, so only the old ones are removed. Events tell of both. */
+  private void setExpired(Call call, long entry, int first) {
+    boolean announces = !call.repliesAsRedis70();
+    if (announces) {
+      call.notify(KeyspaceEvents.HASH, "hset", 1);
+    }
+    doneCount = 0;
+    if (entry != 0) {
+      remove(call, entry, first, 2);
+    }
+    if (announces && doneCount == 0) {
+      call.notify(KeyspaceEvents.HASH, "hdel", 1);
+      if (entry == 0) {
+        call.notify(KeyspaceEvents.GENERIC, "del", 1);
+      }
+    }
+  }
+
+  /** Whether all fields are there (FXX), or none (FNX), and likewise the key (XX, NX). */
   private boolean isMet(Call call, long entry, int first) {
+    if (writing.keyCondition.equals(entry == 0 ? "xx" : "nx")) {
+      return false;
+    }
     if (writing.condition.isEmpty()) {
       return true;
     }
     boolean wanted = writing.condition.equals("fxx");
-    for (int i = first; i < call.argc(); i += 2) {
+    for (int i = first; i < end; i += 2) {
       boolean there = entry != 0 && hashes.contains(entry, call.address(i), call.length(i));
       if (there != wanted) {
         return false;
@@ -221,8 +249,8 @@ final class FieldExchangeCommands implements CommandGroup {
   }
 
   private void replyValues(Call call, long entry, int first) {
-    call.reply().array(call.argc() - first);
-    for (int i = first; i < call.argc(); i++) {
+    call.reply().array(end - first);
+    for (int i = first; i < end; i++) {
       if (entry != 0 && hashes.get(entry, call.address(i), call.length(i), value)) {
         Elements.reply(call.reply(), value);
       } else {
@@ -233,8 +261,8 @@ final class FieldExchangeCommands implements CommandGroup {
 
   private void begin(Call call, int first) {
     doneCount = 0;
-    if (done.length < call.argc() - first) {
-      done = Arrays.copyOf(done, call.argc() - first);
+    if (done.length < end - first) {
+      done = Arrays.copyOf(done, end - first);
     }
   }
 
@@ -248,7 +276,7 @@ final class FieldExchangeCommands implements CommandGroup {
     long hash = call.keyHash(1);
     begin(call, first);
     boolean emptied = false;
-    for (int i = first; i < call.argc() && !emptied; i += step) {
+    for (int i = first; i < end && !emptied; i += step) {
       entry = hashes.remove(call.database(), entry, hash, call.address(i), call.length(i));
       if (hashes.changed()) {
         done[doneCount++] = i;

@@ -26,10 +26,6 @@ import java.nio.charset.StandardCharsets;
  * <p>Owned by: executor thread.
  */
 final class FieldExpiryCommands implements CommandGroup {
-  private static final byte[] NX = "nx".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] XX = "xx".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] GT = "gt".getBytes(StandardCharsets.US_ASCII);
-  private static final byte[] LT = "lt".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] HDEL = "HDEL".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] HPEXPIREAT = "HPEXPIREAT".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] FIELDS = "FIELDS".getBytes(StandardCharsets.US_ASCII);
@@ -44,10 +40,9 @@ final class FieldExpiryCommands implements CommandGroup {
 
   private static final CommandError NEGATIVE =
       new CommandError("ERR invalid expire time, must be >= 0");
-  private static final CommandError NO_COUNT =
-      new CommandError("ERR Parameter `numFields` should be greater than 0");
 
   private final HashType hashes;
+  private final ExpiryOptions options = new ExpiryOptions();
 
   /** What became of each field of the command that runs. */
   private byte[] outcomes = new byte[16];
@@ -117,16 +112,16 @@ final class FieldExpiryCommands implements CommandGroup {
   private void expire(Call call, int unit, boolean relative) {
     long entry = HashCommands.findForWrite(call);
     long at = moment(call, 2, unit, relative);
-    boolean conditional = call.is(3, NX) || call.is(3, XX) || call.is(3, GT) || call.is(3, LT);
-    int first = NamedFields.first(call, conditional ? 4 : 3, NO_COUNT);
+    options.parse(call);
+    int first = options.first;
     if (entry == 0) {
-      NamedFields.replyEach(call, first, NO_FIELD);
+      NamedFields.replyEach(call, first, options.end, NO_FIELD);
       return;
     }
     Database database = call.database();
     long hash = call.keyHash(1);
     boolean past = call.keyspace().endsAtOnce(at);
-    int count = call.argc() - first;
+    int count = options.end - first;
     outcomes = outcomes.length < count ? new byte[count] : outcomes;
     int done = 0;
     for (int i = 0; i < count; i++) {
@@ -136,7 +131,7 @@ final class FieldExpiryCommands implements CommandGroup {
       int outcome = NOT_SET;
       if (before == HashType.NO_FIELD) {
         outcome = NO_FIELD;
-      } else if (!conditional || allows(call, before, at)) {
+      } else if (options.allows(before, at)) {
         outcome = past ? DELETED : SET;
         entry =
             past
@@ -173,21 +168,13 @@ final class FieldExpiryCommands implements CommandGroup {
     }
     long base = relative ? call.nowMillis() : 0;
     if (given > LATEST_MILLIS / unit || given * unit > LATEST_MILLIS - base) {
+      if (call.client().isMasterOrInternal()) {
+        // Valkey allows later moments than the year 4199.
+        return LATEST_MILLIS;
+      }
       throw new CommandError("ERR invalid expire time in '" + call.command().name() + "' command");
     }
     return base + given * unit;
-  }
-
-  private static boolean allows(Call call, long before, long at) {
-    boolean has = before != HashType.NO_EXPIRY;
-    if (call.is(3, NX)) {
-      return !has;
-    }
-    if (call.is(3, XX)) {
-      return has;
-    }
-    // Without an expiry a field lives for ever: nothing is later, everything earlier.
-    return call.is(3, GT) ? has && at > before : !has || at < before;
   }
 
   private void propagate(Call call, int first, int count, int done, boolean past, long at) {

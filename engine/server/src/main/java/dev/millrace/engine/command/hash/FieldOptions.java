@@ -6,7 +6,7 @@ import dev.millrace.engine.memory.Decimal;
 import java.util.Locale;
 
 /**
- * What stands between the key and the fields of HGETEX and HSETEX.
+ * The options of HGETEX and HSETEX, before or after the fields.
  *
  * <p>Owned by: executor thread.
  */
@@ -38,6 +38,12 @@ final class FieldOptions {
   /** Index of the first field. */
   int first;
 
+  /** Index after the last field or value. */
+  int end;
+
+  /** Nothing, or the {@code nx} or {@code xx} of Valkey, which are about the key. */
+  String keyCondition = "";
+
   private FieldOptions(String word, boolean conditions, int wordsPerField) {
     this.word = word.toLowerCase(Locale.ROOT);
     this.conditions = conditions;
@@ -58,14 +64,13 @@ final class FieldOptions {
   /** Reads them. */
   void parse(Call call) {
     condition = "";
+    keyCondition = "";
     expiry = UNSAID;
+    first = 0;
     for (int i = 2; i < call.argc(); i++) {
       String option = call.text(i).toLowerCase(Locale.ROOT);
       switch (option) {
-        case "fields" -> {
-          fields(call, i + 1);
-          return;
-        }
+        case "fields" -> i = fields(call, i + 1) - 1;
         case "ex" -> expiry = moment(call, ++i, 1000, true);
         case "px" -> expiry = moment(call, ++i, 1, true);
         case "exat" -> expiry = moment(call, ++i, 1000, false);
@@ -73,7 +78,9 @@ final class FieldOptions {
         default -> word(call, i, option);
       }
     }
-    throw COUNT_DIFFERS;
+    if (first == 0) {
+      throw call.acceptsLaterOptions() ? NamedFields.ABSENT : COUNT_DIFFERS;
+    }
   }
 
   private void word(Call call, int at, String option) {
@@ -85,6 +92,11 @@ final class FieldOptions {
         throw TWO_CONDITIONS;
       }
       condition = option;
+    } else if (conditions && call.acceptsLaterOptions() && (option.equals("nx") || option.equals("xx"))) {
+      if (!keyCondition.isEmpty()) {
+        throw CommandError.SYNTAX;
+      }
+      keyCondition = option;
     } else {
       throw new CommandError("ERR unknown argument: " + call.text(at));
     }
@@ -104,7 +116,11 @@ final class FieldOptions {
     }
   }
 
-  private void fields(Call call, int at) {
+  /** Reads the count at an index; returns the index after the fields. */
+  private int fields(Call call, int at) {
+    if (first != 0) {
+      throw NamedFields.TWICE;
+    }
     long count = 0;
     if (at < call.argc() && Decimal.isLong(call.address(at), call.length(at))) {
       count = Decimal.parse(call.address(at), call.length(at));
@@ -112,9 +128,12 @@ final class FieldOptions {
     if (count < 1 || count > Integer.MAX_VALUE) {
       throw NO_COUNT;
     }
-    if (count * wordsPerField != call.argc() - at - 1) {
+    long rest = call.argc() - at - 1 - count * wordsPerField;
+    if (rest < 0 || (rest > 0 && !call.acceptsLaterOptions())) {
       throw COUNT_DIFFERS;
     }
     first = at + 1;
+    end = call.argc() - (int) rest;
+    return end;
   }
 }

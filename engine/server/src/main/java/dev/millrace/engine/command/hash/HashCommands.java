@@ -70,12 +70,17 @@ public final class HashCommands implements CommandGroup {
    * @param step the distance between two fields among the arguments, from {@code first} on
    */
   static long findForWrite(Call call, HashType hashes, int first, int step) {
+    return findForWrite(call, hashes, first, call.argc(), step);
+  }
+
+  /** The same for fields that end before {@code end}. */
+  static long findForWrite(Call call, HashType hashes, int first, int end, int step) {
     long entry = findForWrite(call);
     if (entry == 0 || !Entry.hasExpiringFields(entry)) {
       return entry;
     }
     long hash = call.keyHash(1);
-    for (int i = first; entry != 0 && i < call.argc(); i += step) {
+    for (int i = first; entry != 0 && i < end; i += step) {
       entry = hashes.deleteIfPast(call.database(), entry, hash, call.address(i), call.length(i));
     }
     if (entry == 0) {

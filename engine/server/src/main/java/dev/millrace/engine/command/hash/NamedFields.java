@@ -10,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 final class NamedFields {
   static final CommandError COUNT_NOT_POSITIVE =
       new CommandError("ERR Number of fields must be a positive integer");
-  private static final byte[] FIELDS = "fields".getBytes(StandardCharsets.US_ASCII);
+  static final CommandError TWICE = new CommandError("ERR FIELDS keyword specified multiple times");
+  static final CommandError ABSENT = new CommandError("ERR missing FIELDS argument");
+  static final byte[] FIELDS = "fields".getBytes(StandardCharsets.US_ASCII);
   private static final CommandError MISSING =
       new CommandError("ERR Mandatory argument FIELDS is missing or not at the right position");
   private static final CommandError COUNT_DIFFERS =
@@ -54,8 +56,13 @@ final class NamedFields {
 
   /** Replies the same for each field. */
   static void replyEach(Call call, int first, long value) {
-    call.reply().array(call.argc() - first);
-    for (int i = first; i < call.argc(); i++) {
+    replyEach(call, first, call.argc(), value);
+  }
+
+  /** The same for fields that end before {@code end}. */
+  static void replyEach(Call call, int first, int end, long value) {
+    call.reply().array(end - first);
+    for (int i = first; i < end; i++) {
       call.reply().integer(value);
     }
   }

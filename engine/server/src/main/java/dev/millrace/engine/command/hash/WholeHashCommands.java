@@ -72,6 +72,7 @@ final class WholeHashCommands implements CommandGroup {
                 Argument.of("cursor", "integer"),
                 Argument.of("pattern", "pattern").after("MATCH").optional(),
                 Argument.of("count", "integer").after("COUNT").optional())
+            .arguments(table.laterArguments(Argument.token("novalues", "NOVALUES").optional()))
             .handledBy(this::scan));
   }
 
@@ -116,7 +117,10 @@ final class WholeHashCommands implements CommandGroup {
 
   private void replyWanted(Element field, Element value) {
     if (scan.shows(field)) {
-      replyBoth(field, value);
+      replyField(field, value);
+      if (scan.showsValues()) {
+        replyValue(field, value);
+      }
     }
   }
 

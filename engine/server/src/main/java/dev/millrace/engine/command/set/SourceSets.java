@@ -1,5 +1,6 @@
 package dev.millrace.engine.command.set;
 
+import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.KeyspaceEvents;
@@ -109,7 +110,9 @@ final class SourceSets {
     if (size == 0) {
       deleteTarget(call);
     } else {
+      int before = Overwrites.before(call, 1);
       sets.store(result, database, call.address(1), call.length(1), hash);
+      Overwrites.after(call, 1, before);
       call.changed();
       call.keyChanged(1);
       call.notify(KeyspaceEvents.SET, event, 1);

@@ -1,5 +1,6 @@
 package dev.millrace.engine.command.sort;
 
+import dev.millrace.engine.command.Overwrites;
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
 import static dev.millrace.engine.command.CommandFlag.MOVABLEKEYS;
 import static dev.millrace.engine.command.CommandFlag.READONLY;
@@ -364,7 +365,9 @@ public final class SortCommands implements CommandGroup {
     int length = call.length(storeArgument);
     long hash = call.keyHash(storeArgument);
     if (stored > 0) {
+      int before = Overwrites.before(call, storeArgument);
       lists.storeBuilt(database, address, length, hash);
+      Overwrites.after(call, storeArgument, before);
       call.changed(stored);
       call.keyChanged(storeArgument);
       call.notify(KeyspaceEvents.LIST, "sortstore", storeArgument);

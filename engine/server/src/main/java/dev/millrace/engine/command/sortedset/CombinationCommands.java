@@ -33,6 +33,7 @@ final class CombinationCommands implements CommandGroup {
   private static final byte[] SUM = ascii("sum");
   private static final byte[] MIN = ascii("min");
   private static final byte[] MAX = ascii("max");
+  private static final byte[] COUNT = ascii("count");
   private static final byte[] WITHSCORES = ascii("withscores");
   private static final byte[] LIMIT = ascii("limit");
 
@@ -52,7 +53,9 @@ final class CombinationCommands implements CommandGroup {
   private enum Aggregate {
     SUM,
     MIN,
-    MAX
+    MAX,
+    /** The sum of the weights of the inputs that have the member. */
+    COUNT
   }
 
   private final SortedSetKeys keys;
@@ -63,6 +66,7 @@ final class CombinationCommands implements CommandGroup {
   // Arguments of the command that runs.
   private Source[] sources = {};
   private Aggregate aggregate = Aggregate.SUM;
+  private boolean laterOption;
   private boolean withScores;
   private long limit;
 
@@ -81,11 +85,11 @@ final class CombinationCommands implements CommandGroup {
 
   @Override
   public void declare(CommandTable table) {
-    table.add(CombinationDeclarations.zunion().handledBy(call -> reply(call, How.UNION)));
-    table.add(CombinationDeclarations.zinter().handledBy(call -> reply(call, How.INTER)));
+    table.add(CombinationDeclarations.zunion(table.version()).handledBy(call -> reply(call, How.UNION)));
+    table.add(CombinationDeclarations.zinter(table.version()).handledBy(call -> reply(call, How.INTER)));
     table.add(CombinationDeclarations.zdiff().handledBy(call -> reply(call, How.DIFF)));
-    table.add(CombinationDeclarations.zunionstore().handledBy(call -> store(call, How.UNION)));
-    table.add(CombinationDeclarations.zinterstore().handledBy(call -> store(call, How.INTER)));
+    table.add(CombinationDeclarations.zunionstore(table.version()).handledBy(call -> store(call, How.UNION)));
+    table.add(CombinationDeclarations.zinterstore(table.version()).handledBy(call -> store(call, How.INTER)));
     table.add(CombinationDeclarations.zdiffstore().handledBy(call -> store(call, How.DIFF)));
     table.add(CombinationDeclarations.zintercard().handledBy(this::countCommon));
   }
@@ -114,6 +118,9 @@ final class CombinationCommands implements CommandGroup {
     readSources(call, 2);
     readOptions(call, 3 + sources.length, how != How.DIFF, false, false);
     combine(how);
+    if (laterOption) {
+      keys.propagateResult(call, 1, result, cursor);
+    }
     keys.store(call, 1, result, how.event);
   }
 
@@ -162,6 +169,7 @@ final class CombinationCommands implements CommandGroup {
   private void readOptions(
       Call call, int first, boolean aggregates, boolean replies, boolean counts) {
     aggregate = Aggregate.SUM;
+    laterOption = false;
     withScores = false;
     limit = 0;
     int i = first;
@@ -174,6 +182,7 @@ final class CombinationCommands implements CommandGroup {
         i++;
       } else if (aggregates && remaining >= 2 && call.is(i, AGGREGATE)) {
         aggregate = aggregate(call, i + 1);
+        laterOption |= aggregate == Aggregate.COUNT;
         i += 2;
       } else if (replies && call.is(i, WITHSCORES)) {
         withScores = true;
@@ -199,6 +208,9 @@ final class CombinationCommands implements CommandGroup {
     }
     if (call.is(argument, MAX)) {
       return Aggregate.MAX;
+    }
+    if (call.is(argument, COUNT) && call.acceptsLaterOptions()) {
+      return Aggregate.COUNT;
     }
     throw CommandError.SYNTAX;
   }
@@ -250,7 +262,7 @@ final class CombinationCommands implements CommandGroup {
       if (!source.find(member)) {
         return;
       }
-      score = aggregated(score, source.score() * source.weight);
+      score = aggregated(score, counted(source.score()) * source.weight);
     }
     result.add(score, member);
   }
@@ -273,9 +285,13 @@ final class CombinationCommands implements CommandGroup {
     return true;
   }
 
+  private double counted(double score) {
+    return aggregate == Aggregate.COUNT ? 1 : score;
+  }
+
   /** Zero times infinity counts as zero. */
-  private static double weighted(double score, Source source) {
-    double weighted = score * source.weight;
+  private double weighted(double score, Source source) {
+    double weighted = counted(score) * source.weight;
     return Double.isNaN(weighted) ? 0 : weighted;
   }
 

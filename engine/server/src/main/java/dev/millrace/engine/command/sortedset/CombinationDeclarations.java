@@ -1,5 +1,6 @@
 package dev.millrace.engine.command.sortedset;
 
+import dev.millrace.engine.config.RedisVersion;
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
 import static dev.millrace.engine.command.CommandFlag.MOVABLEKEYS;
 import static dev.millrace.engine.command.CommandFlag.READONLY;
@@ -14,7 +15,7 @@ import java.util.List;
 final class CombinationDeclarations {
   private CombinationDeclarations() {}
 
-  static Command.Builder zunion() {
+  static Command.Builder zunion(RedisVersion version) {
     return Command.named("zunion")
         .group("sorted-set")
         .since("6.2.0")
@@ -28,17 +29,11 @@ final class CombinationDeclarations {
             Argument.of("numkeys", "integer"),
             Argument.key("key").multiple(),
             Argument.of("weight", "integer").after("WEIGHTS").optional().multiple(),
-            Argument.oneOf(
-                    "aggregate",
-                    Argument.token("sum", "SUM"),
-                    Argument.token("min", "MIN"),
-                    Argument.token("max", "MAX"))
-                .after("AGGREGATE")
-                .optional(),
+            aggregate(version),
             Argument.token("withscores", "WITHSCORES").optional());
   }
 
-  static Command.Builder zinter() {
+  static Command.Builder zinter(RedisVersion version) {
     return Command.named("zinter")
         .group("sorted-set")
         .since("6.2.0")
@@ -52,13 +47,7 @@ final class CombinationDeclarations {
             Argument.of("numkeys", "integer"),
             Argument.key("key").multiple(),
             Argument.of("weight", "integer").after("WEIGHTS").optional().multiple(),
-            Argument.oneOf(
-                    "aggregate",
-                    Argument.token("sum", "SUM"),
-                    Argument.token("min", "MIN"),
-                    Argument.token("max", "MAX"))
-                .after("AGGREGATE")
-                .optional(),
+            aggregate(version),
             Argument.token("withscores", "WITHSCORES").optional());
   }
 
@@ -78,7 +67,7 @@ final class CombinationDeclarations {
             Argument.token("withscores", "WITHSCORES").optional());
   }
 
-  static Command.Builder zunionstore() {
+  static Command.Builder zunionstore(RedisVersion version) {
     return Command.named("zunionstore")
         .group("sorted-set")
         .since("2.0.0")
@@ -94,16 +83,10 @@ final class CombinationDeclarations {
             Argument.of("numkeys", "integer"),
             key("key", 1).multiple(),
             Argument.of("weight", "integer").after("WEIGHTS").optional().multiple(),
-            Argument.oneOf(
-                    "aggregate",
-                    Argument.token("sum", "SUM"),
-                    Argument.token("min", "MIN"),
-                    Argument.token("max", "MAX"))
-                .after("AGGREGATE")
-                .optional());
+            aggregate(version));
   }
 
-  static Command.Builder zinterstore() {
+  static Command.Builder zinterstore(RedisVersion version) {
     return Command.named("zinterstore")
         .group("sorted-set")
         .since("2.0.0")
@@ -119,13 +102,7 @@ final class CombinationDeclarations {
             Argument.of("numkeys", "integer"),
             key("key", 1).multiple(),
             Argument.of("weight", "integer").after("WEIGHTS").optional().multiple(),
-            Argument.oneOf(
-                    "aggregate",
-                    Argument.token("sum", "SUM"),
-                    Argument.token("min", "MIN"),
-                    Argument.token("max", "MAX"))
-                .after("AGGREGATE")
-                .optional());
+            aggregate(version));
   }
 
   static Command.Builder zdiffstore() {
@@ -169,5 +146,14 @@ final class CombinationDeclarations {
 
   private static Argument key(String name, int keySpecIndex) {
     return new Argument(name, "key", "", keySpecIndex, "", List.of(), List.of());
+  }
+
+  private static Argument aggregate(RedisVersion version) {
+    Argument sum = Argument.token("sum", "SUM");
+    Argument min = Argument.token("min", "MIN");
+    Argument max = Argument.token("max", "MAX");
+    Argument count = Argument.token("count", "COUNT").since("8.8.0");
+    Argument choice = version.isRedis70() ? Argument.oneOf("aggregate", sum, min, max) : Argument.oneOf("aggregate", sum, min, max, count);
+    return choice.after("AGGREGATE").optional();
   }
 }

@@ -1,5 +1,7 @@
 package dev.millrace.engine.command.sortedset;
 
+import dev.millrace.engine.command.Argument;
+import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
@@ -19,6 +21,8 @@ final class MemberCommands implements CommandGroup {
   private static final byte[][] OPTIONS = {
     ascii("nx"), ascii("xx"), ascii("gt"), ascii("lt"), ascii("ch"), ascii("incr")
   };
+
+  private static final byte[] WITHSCORE = ascii("withscore");
 
   private final SortedSetKeys keys;
   private final SortedSetType type;
@@ -42,8 +46,14 @@ final class MemberCommands implements CommandGroup {
     table.add(MemberDeclarations.zcard().handledBy(this::count));
     table.add(MemberDeclarations.zscore().handledBy(this::score));
     table.add(MemberDeclarations.zmscore().handledBy(this::scores));
-    table.add(MemberDeclarations.zrank().handledBy(call -> rank(call, false)));
-    table.add(MemberDeclarations.zrevrank().handledBy(call -> rank(call, true)));
+    table.add(withScore(MemberDeclarations.zrank(), table).handledBy(call -> rank(call, false)));
+    table.add(withScore(MemberDeclarations.zrevrank(), table).handledBy(call -> rank(call, true)));
+  }
+
+  private static Command.Builder withScore(Command.Builder rank, CommandTable table) {
+    return table.version().isRedis70()
+        ? rank
+        : rank.arity(-3).arguments(Argument.token("withscore", "WITHSCORE").optional());
   }
 
   private void add(Call call, int given) {
@@ -128,13 +138,31 @@ final class MemberCommands implements CommandGroup {
   }
 
   private void rank(Call call, boolean fromHighest) {
+    if (call.argc() > 4) {
+      throw new CommandError(
+          "ERR wrong number of arguments for '" + call.command().fullName() + "' command");
+    }
+    boolean withScore = call.argc() == 4;
+    if (withScore && !call.is(3, WITHSCORE)) {
+      throw CommandError.SYNTAX;
+    }
     ReplyWriter reply = call.reply();
     long set = keys.find(call, 1);
     long rank = set == 0 ? -1 : type.rank(set, call.address(2), call.length(2));
     if (rank < 0) {
-      reply.nullBulk();
-    } else {
-      reply.integer(fromHighest ? type.size(set) - 1 - rank : rank);
+      if (withScore) {
+        reply.nullArray();
+      } else {
+        reply.nullBulk();
+      }
+      return;
+    }
+    if (withScore) {
+      reply.array(2);
+    }
+    reply.integer(fromHighest ? type.size(set) - 1 - rank : rank);
+    if (withScore) {
+      replyScore(call, set, 2);
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.command.sortedset;
 
+import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
@@ -52,7 +53,7 @@ final class SampleCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(MemberDeclarations.zrandmember().handledBy(this::randomMember));
-    table.add(MemberDeclarations.zscan().handledBy(this::scan));
+    table.add(MemberDeclarations.zscan().arguments(table.laterArguments(Argument.token("noscores", "NOSCORES").optional())).handledBy(this::scan));
   }
 
   private void randomMember(Call call) {
@@ -190,6 +191,9 @@ final class SampleCommands implements CommandGroup {
     }
     ReplyWriter reply = Objects.requireNonNull(shownTo);
     Elements.reply(reply, member);
+    if (!scan.showsValues()) {
+      return;
+    }
     // A small set keeps whole scores as numbers, which ZSCAN shows with all their digits.
     if (scansListpack && SortedSetType.isKeptAsNumber(score)) {
       reply.bulkInteger((long) score);

@@ -1,5 +1,9 @@
 package dev.millrace.engine.command.sortedset;
 
+import dev.millrace.engine.struct.Element;
+import dev.millrace.engine.value.SortedSetCursor;
+import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.KeyspaceEvents;
@@ -16,6 +20,7 @@ import dev.millrace.engine.value.SortedSetType;
  * <p>Owned by: executor thread.
  */
 public final class SortedSetKeys {
+  private static final int MEMBERS_PER_EFFECT = 512;
   final SortedSetType type;
   private final RealParser parser = new RealParser();
 
@@ -136,8 +141,10 @@ public final class SortedSetKeys {
     long hash = call.keyHash(argument);
     long size = members.size();
     if (size > 0) {
+      int replaced = Overwrites.before(call, argument);
       members.store(database, address, length, hash, Database.NO_EXPIRY);
       call.keyChanged(argument);
+      Overwrites.after(call, argument, replaced);
       call.notify(KeyspaceEvents.ZSET, event, argument);
       call.changed();
     } else {
@@ -149,5 +156,27 @@ public final class SortedSetKeys {
       }
     }
     call.reply().integer(size);
+  }
+
+  /**
+   * Propagates what {@link #store} is about to do as DEL and ZADD, for a command whose options Redis
+   * 7.0 does not know.
+   */
+  public void propagateResult(Call call, int argument, SortedSetBuilder members, SortedSetCursor cursor) {
+    long key = call.address(argument);
+    int length = call.length(argument);
+    if (call.database().findForWrite(key, length, call.keyHash(argument)) != 0) {
+      call.effect(2).argument("DEL").argument(key, length);
+    }
+    long left = members.size();
+    for (boolean on = members.at(0, cursor); on; ) {
+      int count = (int) Math.min(left, MEMBERS_PER_EFFECT);
+      Effects effect = call.effect(2 + 2 * count).argument("ZADD").argument(key, length);
+      for (int i = 0; i < count; i++, on = cursor.next()) {
+        Element member = cursor.member();
+        effect.argumentScore(cursor.score()).argument(member.address(), member.length());
+      }
+      left -= count;
+    }
   }
 }

@@ -107,7 +107,7 @@ final class CounterCommands implements CommandGroup {
     call.reply().integer(after);
   }
 
-  private static long number(long entry) {
+  static long number(long entry) {
     if (Entry.isInt(entry)) {
       return Entry.longValue(entry);
     }
@@ -125,25 +125,13 @@ final class CounterCommands implements CommandGroup {
     long entry = database.findForWrite(call.address(1), call.length(1), hash);
     StringValue.require(entry);
     LongDouble before = entry == 0 ? LongDouble.of(0) : real(entry);
-    LongDouble increment = real(call.address(2), call.length(2));
+    LongDouble increment = real(call.address(2), call.length(2), CommandError.NOT_A_FLOAT);
     LongDouble sum = before.plus(increment);
     if (sum == null || sum.isInfinite()) {
       throw NOT_FINITE;
     }
     byte[] text = sum.toString().getBytes(StandardCharsets.US_ASCII);
-    // Stored as text even when it is a whole number, which is what OBJECT ENCODING then tells.
-    int encoding = text.length <= Entry.EMBSTR_BYTES ? Entry.EMBSTR : Entry.RAW;
-    long changed =
-        database.put(
-            call.address(1),
-            call.length(1),
-            hash,
-            Entry.STRING,
-            encoding,
-            false,
-            text.length,
-            Database.KEEP_EXPIRY);
-    Memory.put(Entry.inlineAddress(changed), text, 0, text.length);
+    storeText(call, text, Database.KEEP_EXPIRY);
     call.changed();
     call.keyChanged(1);
     call.notify(KeyspaceEvents.STRING, "incrbyfloat", 1);
@@ -155,20 +143,36 @@ final class CounterCommands implements CommandGroup {
         .argument(KEEPTTL);
   }
 
-  private static LongDouble real(long entry) {
+  static void storeText(Call call, byte[] text, long expireAt) {
+    // Stored as text even when it is a whole number, which is what OBJECT ENCODING then tells.
+    int encoding = text.length <= Entry.EMBSTR_BYTES ? Entry.EMBSTR : Entry.RAW;
+    long changed =
+        call.database().put(
+            call.address(1),
+            call.length(1),
+            call.keyHash(1),
+            Entry.STRING,
+            encoding,
+            false,
+            text.length,
+            expireAt);
+    Memory.put(Entry.inlineAddress(changed), text, 0, text.length);
+  }
+
+  static LongDouble real(long entry) {
     if (Entry.isInt(entry)) {
       return LongDouble.of(Entry.longValue(entry));
     }
-    return real(Entry.valueAddress(entry), Entry.valueLength(entry));
+    return real(Entry.valueAddress(entry), Entry.valueLength(entry), CommandError.NOT_A_FLOAT);
   }
 
-  private static LongDouble real(long address, long length) {
+  static LongDouble real(long address, long length, CommandError error) {
     if (length >= LongDouble.TEXT_BYTES_MAX) {
-      throw CommandError.NOT_A_FLOAT;
+      throw error;
     }
     LongDouble value = LongDouble.parse(Memory.bytes(address, (int) length));
     if (value == null) {
-      throw CommandError.NOT_A_FLOAT;
+      throw error;
     }
     return value;
   }

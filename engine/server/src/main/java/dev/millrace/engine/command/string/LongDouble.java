@@ -35,6 +35,10 @@ public final class LongDouble {
   private static final int EXPONENT_DIGITS_MAX = 8;
   private static final BigInteger SCALE = BigInteger.TEN.pow(FRACTION_DIGITS);
 
+  /** The largest finite number. */
+  static final LongDouble MAX =
+      new LongDouble(false, false, BigInteger.ONE.shiftLeft(SIGNIFICAND_BITS).subtract(BigInteger.ONE), EXPONENT_MAX);
+
   private final boolean negative;
   private final boolean infinite;
   private final BigInteger significand;
@@ -76,6 +80,17 @@ public final class LongDouble {
       return new LongDouble(negative && other.negative, false, BigInteger.ZERO, 0);
     }
     return rounded(sum.signum() < 0, sum.abs(), lowest, false);
+  }
+
+  LongDouble negate() {
+    return new LongDouble(!negative, infinite, significand, exponent);
+  }
+
+  boolean isAbove(LongDouble other) {
+    LongDouble difference = plus(other.negate());
+    return difference != null
+        && !difference.negative
+        && (difference.infinite || difference.significand.signum() != 0);
   }
 
   /** The product with a positive number. */

@@ -1,5 +1,8 @@
 package dev.millrace.engine.command.string;
 
+import dev.millrace.engine.command.Overwrites;
+import java.util.ArrayList;
+import dev.millrace.engine.command.string.ValueComparison.Condition;
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
 import static dev.millrace.engine.command.CommandFlag.FAST;
 import static dev.millrace.engine.command.CommandFlag.WRITE;
@@ -23,18 +26,25 @@ import java.util.List;
  * Commands that give keys whole new values: SET, SETNX, SETEX, PSETEX, GETSET, MSET, MSETNX.
  *
  * <p>A time to live goes to the replication stream as a moment, for a replica or a recovery applies
- * it at another time: whatever set it, the effect is {@code SET key value PXAT milliseconds}.
+ * it at another time: whatever set it, the effect is {@code SET key value PXAT milliseconds}. A
+ * comparison such as IFEQ is not propagated, only its outcome.
  *
  * <p>Owned by: executor thread.
  */
 final class SetCommands implements CommandGroup {
   private static final byte[] SET = "SET".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] KEEPTTL = "KEEPTTL".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] PXAT = "PXAT".getBytes(StandardCharsets.US_ASCII);
 
   /** Arguments of {@code SET key value PXAT milliseconds}. */
   private static final int SET_PXAT_ARGC = 5;
 
   private final StringOptions options = new StringOptions();
+  private final ValueComparison comparison;
+
+  SetCommands(ValueComparison comparison) {
+    this.comparison = comparison;
+  }
 
   @Override
   public void declare(CommandTable table) {
@@ -61,9 +71,7 @@ final class SetCommands implements CommandGroup {
             .arguments(
                 Argument.key("key"),
                 Argument.of("value", "string"),
-                Argument.oneOf("condition", Argument.token("nx", "NX"), Argument.token("xx", "XX"))
-                    .since("2.6.12")
-                    .optional(),
+                condition(table),
                 Argument.token("get", "GET").since("6.2.0").optional(),
                 Argument.oneOf(
                         "expiration",
@@ -116,6 +124,15 @@ final class SetCommands implements CommandGroup {
     declareMany(table);
   }
 
+  private static Argument condition(CommandTable table) {
+    List<Argument> conditions =
+        new ArrayList<>(List.of(Argument.token("nx", "NX"), Argument.token("xx", "XX")));
+    if (!table.version().isRedis70()) {
+      ValueComparison.arguments().forEach(each -> conditions.add(each.since("8.4.0")));
+    }
+    return Argument.oneOf("condition", conditions.toArray(Argument[]::new)).since("2.6.12").optional();
+  }
+
   private void declareMany(CommandTable table) {
     Argument pairs =
         Argument.block("key_value", Argument.key("key"), Argument.of("value", "string")).multiple();
@@ -166,13 +183,15 @@ final class SetCommands implements CommandGroup {
     }
     options.readSet(call);
     boolean expires = options.expiry != Expiry.NONE;
-    long expireAt = Database.NO_EXPIRY;
-    if (expires) {
-      expireAt = options.expireAtMillis(call);
-    } else if (options.keepsExpiry) {
-      expireAt = Database.KEEP_EXPIRY;
-    }
+    long expireAt = options.expiryToStore(call);
     if (!mayStore(call)) {
+      return;
+    }
+    if (expires && !call.repliesAsRedis70() && isPast(call, expireAt)) {
+      ComparingCommands.delete(call);
+      if (!options.wantsOld) {
+        call.reply().ok();
+      }
       return;
     }
     store(call, 1, 2, expireAt);
@@ -183,36 +202,40 @@ final class SetCommands implements CommandGroup {
     if (!options.wantsOld) {
       call.reply().ok();
     }
-    if (expires) {
+    if (expires || options.comparison != Condition.NONE) {
       if (!isOwnEffect(call)) {
-        propagateWithExpiry(call, 2, expireAt);
+        propagate(call, 1, 2, expireAt);
       }
     } else if (options.wantsOld) {
       propagateWithoutGet(call);
     }
   }
 
-  /** True for a command that is just what {@link #propagateWithExpiry} would make of it. */
+  /** True for a command that is just what {@link #propagate} would make of it. */
   private boolean isOwnEffect(Call call) {
     return options.expiry == Expiry.PXAT
         && call.argc() == SET_PXAT_ARGC
         && Memory.equalAscii(call.address(3), call.length(3), PXAT);
   }
 
-  /** Judges NX and XX, and replies unless it is the OK of a value that will be stored. */
+  /** Checks the conditions, and replies unless it is the OK of a value that will be stored. */
   private boolean mayStore(Call call) {
-    boolean found = false;
+    boolean compares = options.comparison != Condition.NONE;
+    long entry;
     if (options.wantsOld) {
-      long entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
+      entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
       StringValue.require(entry);
       StringValue.reply(call, entry);
-      found = entry != 0;
-    } else if (options.onlyIfAbsent || options.onlyIfPresent) {
-      found = exists(call, 1);
+    } else if (compares || options.onlyIfAbsent || options.onlyIfPresent) {
+      entry = StringValue.findForWrite(call, 1);
     } else {
       return true;
     }
-    if (found ? !options.onlyIfAbsent : !options.onlyIfPresent) {
+    if (compares) {
+      StringValue.require(entry);
+    }
+    if ((entry != 0 ? !options.onlyIfAbsent : !options.onlyIfPresent)
+        && (!compares || comparison.holds(options.comparison, entry, call, options.comparedArgument))) {
       return true;
     }
     if (!options.wantsOld) {
@@ -237,7 +260,7 @@ final class SetCommands implements CommandGroup {
     call.changed();
     call.notify(KeyspaceEvents.GENERIC, "expire", 1);
     call.reply().ok();
-    propagateWithExpiry(call, 3, expireAt);
+    propagate(call, 1, 3, expireAt);
   }
 
   private void getSet(Call call) {
@@ -285,11 +308,25 @@ final class SetCommands implements CommandGroup {
   }
 
   private static boolean exists(Call call, int key) {
-    return call.database().findForWrite(call.address(key), call.length(key), call.keyHash(key))
-        != 0;
+    return StringValue.findForWrite(call, key) != 0;
+  }
+
+  /** Whether an expiry to store has passed. A replica leaves that decision to its master. */
+  static boolean isPast(Call call, long expireAt) {
+    return expireAt != Database.NO_EXPIRY
+        && expireAt != Database.KEEP_EXPIRY
+        && expireAt <= call.nowMillis()
+        && !call.client().isMasterOrInternal();
   }
 
   private static void store(Call call, int key, int value, long expireAt) {
+    storeSilently(call, key, value, expireAt);
+    call.notify(KeyspaceEvents.STRING, "set", key);
+  }
+
+  /** Stores a value; the {@code set} event is left to the caller. */
+  static void storeSilently(Call call, int key, int value, long expireAt) {
+    int replaced = Overwrites.before(call, key);
     call.database()
         .setString(
             call.address(key),
@@ -299,16 +336,26 @@ final class SetCommands implements CommandGroup {
             call.length(value),
             expireAt);
     call.keyChanged(key);
-    call.notify(KeyspaceEvents.STRING, "set", key);
+    Overwrites.after(call, key, replaced);
   }
 
-  private static void propagateWithExpiry(Call call, int value, long expireAt) {
-    call.effect(SET_PXAT_ARGC)
-        .argument(SET)
-        .argument(call.address(1), call.length(1))
-        .argument(call.address(value), call.length(value))
-        .argument(PXAT)
-        .argument(expireAt);
+  /** Propagates a stored value as a SET without conditions. */
+  static void propagate(Call call, int key, int value, long expireAt) {
+    endEffect(beginEffect(call, key, expireAt).argument(call.address(value), call.length(value)), expireAt);
+  }
+
+  /** Begins such an effect; its value and {@link #endEffect} follow. */
+  static Effects beginEffect(Call call, int key, long expireAt) {
+    int argc = expireAt == Database.NO_EXPIRY ? 3 : expireAt == Database.KEEP_EXPIRY ? 4 : SET_PXAT_ARGC;
+    return call.effect(argc).argument(SET).argument(call.address(key), call.length(key));
+  }
+
+  static void endEffect(Effects effect, long expireAt) {
+    if (expireAt == Database.KEEP_EXPIRY) {
+      effect.argument(KEEPTTL);
+    } else if (expireAt != Database.NO_EXPIRY) {
+      effect.argument(PXAT).argument(expireAt);
+    }
   }
 
   /** The old value is for the client alone, so the stream carries SET without GET. */

@@ -1,5 +1,6 @@
 package dev.millrace.engine.command.string;
 
+import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import java.util.function.LongSupplier;
@@ -11,6 +12,7 @@ import java.util.function.LongSupplier;
  */
 public final class StringCommands implements CommandGroup {
   private final LongSupplier valueBytesMax;
+  private final ValueComparison comparison;
 
   /**
    * The commands under a limit asked for at each use.
@@ -18,7 +20,8 @@ public final class StringCommands implements CommandGroup {
    * @param valueBytesMax the setting {@code proto-max-bulk-len}: how long a string may grow, and
    *     how large a table LCS may need
    */
-  public StringCommands(LongSupplier valueBytesMax) {
+  public StringCommands(LongSupplier valueBytesMax, Scratch scratch) {
+    this.comparison = new ValueComparison(scratch);
     this.valueBytesMax = valueBytesMax;
   }
 
@@ -26,7 +29,10 @@ public final class StringCommands implements CommandGroup {
   public void declare(CommandTable table) {
     table.addAll(
         new GetCommands(),
-        new SetCommands(),
+        new SetCommands(comparison),
+        new MultiSetExCommand(),
+        new ComparingCommands(comparison),
+        new IncrementExCommand(),
         new CounterCommands(),
         new RangeCommands(valueBytesMax),
         new LcsCommand(valueBytesMax));

@@ -1,11 +1,14 @@
 package dev.millrace.engine.command.string;
 
+import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.command.string.ValueComparison.Condition;
+import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The options of SET and GETEX: a condition, what becomes of the expiry, and whether the old value
+ * The options of SET, MSETEX and GETEX: a condition, what becomes of the expiry, and whether the old value
  * is wanted. One instance is used for call after call.
  *
  * <p>Owned by: executor thread.
@@ -28,6 +31,12 @@ final class StringOptions {
     }
   }
 
+  private enum Form {
+    SET,
+    MSETEX,
+    GETEX
+  }
+
   private static final byte[] NX = word("nx");
   private static final byte[] XX = word("xx");
   private static final byte[] GET = word("get");
@@ -44,6 +53,8 @@ final class StringOptions {
   boolean keepsExpiry;
   boolean persists;
   Expiry expiry = Expiry.NONE;
+  Condition comparison = Condition.NONE;
+  int comparedArgument;
   private int expiryArgument;
 
   private static byte[] word(String text) {
@@ -57,15 +68,33 @@ final class StringOptions {
 
   /** Reads SET's options, which begin at argument 3. */
   void readSet(Call call) {
-    read(call, 3, true);
+    read(call, 3, Form.SET);
+  }
+
+  /** Reads MSETEX's options, which follow its pairs. */
+  void readMultiSet(Call call, int from) {
+    read(call, from, Form.MSETEX);
+  }
+
+  /** The expiry options as COMMAND DOCS shows them, with one more alternative. */
+  static Argument expiration(Argument other) {
+    return Argument.oneOf(
+            "expiration",
+            Argument.of("seconds", "integer").after("EX"),
+            Argument.of("milliseconds", "integer").after("PX"),
+            Argument.of("unix-time-seconds", "unix-time").after("EXAT"),
+            Argument.of("unix-time-milliseconds", "unix-time").after("PXAT"),
+            other)
+        .optional();
   }
 
   /** Reads GETEX's options, which begin at argument 2. */
   void readGetEx(Call call) {
-    read(call, 2, false);
+    read(call, 2, Form.GETEX);
   }
 
-  private void read(Call call, int from, boolean set) {
+  private void read(Call call, int from, Form form) {
+    comparison = Condition.NONE;
     onlyIfAbsent = false;
     onlyIfPresent = false;
     wantsOld = false;
@@ -82,18 +111,29 @@ final class StringOptions {
         }
         expiry = kind;
         expiryArgument = ++i;
-      } else if (!(set ? readSetWord(call, i) : readGetExWord(call, i))) {
-        throw CommandError.SYNTAX;
+      } else if (!(form == Form.GETEX ? readGetExWord(call, i) : readSetWord(call, i, form))) {
+        readComparison(call, i++, form);
       }
     }
   }
 
-  private boolean readSetWord(Call call, int i) {
+  private void readComparison(Call call, int i, Form form) {
+    Condition named = ValueComparison.condition(call, i);
+    boolean free = !onlyIfAbsent && !onlyIfPresent && (comparison == Condition.NONE || comparison == named);
+    boolean known = named != Condition.NONE && form == Form.SET && call.acceptsLaterOptions();
+    if (!free || !known || i + 1 == call.argc()) {
+      throw CommandError.SYNTAX;
+    }
+    comparison = named;
+    comparedArgument = i + 1;
+  }
+
+  private boolean readSetWord(Call call, int i, Form form) {
     if (!onlyIfPresent && call.is(i, NX)) {
       onlyIfAbsent = true;
     } else if (!onlyIfAbsent && call.is(i, XX)) {
       onlyIfPresent = true;
-    } else if (call.is(i, GET)) {
+    } else if (form == Form.SET && call.is(i, GET)) {
       wantsOld = true;
     } else if (expiry == Expiry.NONE && call.is(i, KEEPTTL)) {
       keepsExpiry = true;
@@ -111,7 +151,8 @@ final class StringOptions {
     return false;
   }
 
-  private static Expiry kind(Call call, int i) {
+  /** The kind of expiry that an argument names, or NONE. */
+  static Expiry kind(Call call, int i) {
     int length = call.length(i);
     if (length == 2) {
       return call.is(i, EX) ? Expiry.EX : call.is(i, PX) ? Expiry.PX : Expiry.NONE;
@@ -120,6 +161,14 @@ final class StringOptions {
       return call.is(i, EXAT) ? Expiry.EXAT : call.is(i, PXAT) ? Expiry.PXAT : Expiry.NONE;
     }
     return Expiry.NONE;
+  }
+
+  /** The expiry as {@link Database#setString} takes it: a moment, none, or the present one. */
+  long expiryToStore(Call call) {
+    if (expiry != Expiry.NONE) {
+      return expireAtMillis(call);
+    }
+    return keepsExpiry ? Database.KEEP_EXPIRY : Database.NO_EXPIRY;
   }
 
   /** When the value is to expire, in Unix milliseconds; only when {@link #expiry} is given. */

@@ -24,6 +24,11 @@ public final class StringValue {
     }
   }
 
+  /** The entry under a key argument, of any type, or 0. */
+  static long findForWrite(Call call, int key) {
+    return call.database().findForWrite(call.address(key), call.length(key), call.keyHash(key));
+  }
+
   /** Replies the entry's string, or null for no entry. */
   static void reply(Call call, long entry) {
     ReplyWriter reply = call.reply();

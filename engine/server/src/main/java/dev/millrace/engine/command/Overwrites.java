@@ -1,0 +1,57 @@
+package dev.millrace.engine.command;
+
+import dev.millrace.engine.config.KeyspaceEvents;
+import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.Entry;
+
+/**
+ * The keyspace events {@code overwritten} and {@code type_changed} of Redis 8.2, for commands that
+ * replace a key's whole value. The key is looked up only if these events are enabled.
+ *
+ * <p>Stateless; executor thread.
+ */
+public final class Overwrites {
+  private static final int NOTHING = -1;
+
+  private Overwrites() {}
+
+  /** Call before a key argument is replaced, and pass the result to {@link #after}. */
+  public static int before(Call call, int key) {
+    return isWanted(call) ? typeOf(call, call.database(), key) : NOTHING;
+  }
+
+  /** The same for a key in another database. */
+  public static int before(Call call, Database database, int key) {
+    return isWanted(call) ? typeOf(call, database, key) : NOTHING;
+  }
+
+  /** Publishes the events if a value was replaced. */
+  public static void after(Call call, int key, int before) {
+    if (before != NOTHING) {
+      after(call, call.database(), key, before);
+    }
+  }
+
+  /** The same for a key in another database. */
+  public static void after(Call call, Database database, int key, int before) {
+    int now = before == NOTHING ? NOTHING : typeOf(call, database, key);
+    if (now == NOTHING) {
+      return;
+    }
+    long address = call.address(key);
+    call.notify(KeyspaceEvents.OVERWRITTEN, "overwritten", database, address, call.length(key));
+    if (now != before) {
+      call.notify(KeyspaceEvents.TYPE_CHANGED, "type_changed", database, address, call.length(key));
+    }
+  }
+
+  private static boolean isWanted(Call call) {
+    return call.wantsEvents(KeyspaceEvents.OVERWRITTEN | KeyspaceEvents.TYPE_CHANGED);
+  }
+
+  private static int typeOf(Call call, Database database, int key) {
+    long entry = database.present(call.address(key), call.length(key), call.keyHash(key));
+    boolean exists = entry != 0 && !(Entry.hasExpiry(entry) && call.keyspace().isPastMoment(Entry.expireAt(entry)));
+    return exists ? Entry.type(entry) : NOTHING;
+  }
+}

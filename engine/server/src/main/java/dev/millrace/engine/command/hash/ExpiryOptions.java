@@ -1,0 +1,106 @@
+package dev.millrace.engine.command.hash;
+
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.value.HashType;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The condition and the fields of HEXPIRE and related commands. Redis 8.8 takes them in any order.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class ExpiryOptions {
+  private static final int NX = 1;
+  private static final int XX = 2;
+  private static final int GT = 4;
+  private static final byte[][] WORDS = {ascii("nx"), ascii("xx"), ascii("gt"), ascii("lt")};
+  private static final CommandError NO_COUNT =
+      new CommandError("ERR Parameter `numFields` should be greater than 0");
+  private static final CommandError NO_FIELD =
+      new CommandError("ERR FIELDS requires at least numfields and one field argument");
+  private static final CommandError TOO_FEW = new CommandError("ERR wrong number of arguments");
+  private static final CommandError TWO_CONDITIONS =
+      new CommandError("ERR Multiple condition flags specified");
+
+  /** Index of the first field. */
+  int first;
+
+  /** Index after the last field. */
+  int end;
+
+  /** One bit for each of the words that was given. */
+  private int conditions;
+
+  private static byte[] ascii(String word) {
+    return word.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Reads what follows the time. */
+  void parse(Call call) {
+    if (!call.acceptsLaterOptions()) {
+      conditions = condition(call, 3);
+      first = NamedFields.first(call, conditions == 0 ? 3 : 4, NO_COUNT);
+      end = call.argc();
+      return;
+    }
+    conditions = 0;
+    first = 0;
+    for (int i = 3; i < call.argc(); i++) {
+      if (call.is(i, NamedFields.FIELDS)) {
+        readFields(call, i + 1);
+        i = end - 1;
+      } else if (condition(call, i) != 0) {
+        conditions |= condition(call, i);
+      } else {
+        throw new CommandError("ERR unknown argument: " + call.text(i));
+      }
+    }
+    if (first == 0) {
+      throw NamedFields.ABSENT;
+    }
+    if (Integer.bitCount(conditions) > 1) {
+      throw TWO_CONDITIONS;
+    }
+  }
+
+  private void readFields(Call call, int countAt) {
+    if (first != 0) {
+      throw NamedFields.TWICE;
+    }
+    if (countAt + 1 >= call.argc()) {
+      throw NO_FIELD;
+    }
+    long count = call.longArgument(countAt, NO_COUNT);
+    if (count < 1 || count > Integer.MAX_VALUE) {
+      throw NO_COUNT;
+    }
+    first = countAt + 1;
+    if (count > call.argc() - first) {
+      throw TOO_FEW;
+    }
+    end = first + (int) count;
+  }
+
+  private static int condition(Call call, int argument) {
+    for (int i = 0; i < WORDS.length; i++) {
+      if (call.is(argument, WORDS[i])) {
+        return 1 << i;
+      }
+    }
+    return 0;
+  }
+
+  /** Whether a field's expiry may change from {@code before} to {@code at}. */
+  boolean allows(long before, long at) {
+    boolean has = before != HashType.NO_EXPIRY;
+    // Without an expiry a field lives for ever: nothing is later, everything earlier.
+    return switch (conditions) {
+      case 0 -> true;
+      case NX -> !has;
+      case XX -> has;
+      case GT -> has && at > before;
+      default -> !has || at < before;
+    };
+  }
+}

@@ -1,0 +1,248 @@
+package dev.millrace.engine.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.config.KeyspaceEvents;
+import dev.millrace.engine.config.RedisVersion;
+import dev.millrace.engine.keyspace.Database;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Commands and options after Redis 7.0, without a later server. Expected replies were recorded from
+ * Redis 8.8.0 and Valkey 9.1.0.
+ */
+class LaterCommandsTest {
+  private final CommandRunner runner = new CommandRunner(RedisVersion.DEFAULT, 1);
+
+  @AfterEach
+  void close() {
+    runner.close();
+  }
+
+  private static String run(CommandRunner on, String command) {
+    String wire = on.wire((Object[]) command.split(" "));
+    return wire.replaceAll("\\$\\d+\r\n", "").replace("\r\n", " ").strip();
+  }
+
+  /** Runs lines of {@code command | reply | effects}; the parts that a line has are checked. */
+  private void check(String script) {
+    for (String line : script.lines().toList()) {
+      String[] parts = line.split("\\|", -1);
+      String reply = run(runner, parts[0].strip());
+      String effects = String.join("; ", runner.takeStream()).replace("0> ", "");
+      assertThat(reply).as(line).isEqualTo(parts[1].strip());
+      if (parts.length > 2) {
+        assertThat(effects).as(line).isEqualTo(parts[2].strip());
+      }
+    }
+  }
+
+  @Test
+  void shouldPropagateAConditionalSetAsAPlainOne() {
+    check(
+        """
+        SET k v | +OK
+        SET k w IFEQ x | $-1 |
+        SET k w IFDEQ F7042BE43FB80714 GET | v | SET k w
+        SET k 12 IFNE v KEEPTTL | +OK | SET k 12 KEEPTTL
+        SET k x IFEQ 12 EX 1 | +OK | SET k x PXAT 1700000001000
+        SET k y IFDNE short | -ERR must be exactly 16 hexadecimal characters |
+        SET k y XX IFEQ x | -ERR syntax error
+        SET none v IFEQ v | $-1 |
+        SET none v IFNE v | +OK | SET none v
+        SET k v PXAT 1 | +OK | DEL k
+        SET k v PXAT 1 | +OK |
+        """);
+  }
+
+  @Test
+  void shouldPropagateAConditionalDeletionAsDel() {
+    check(
+        """
+        MSET a 1 b 2 | +OK
+        RPUSH l x | :1
+        DELEX a IFNE 1 | :0 |
+        DELEX a IFEQ 1 | :1 | DEL a
+        DELIFEQ b 2 | :1 | DEL b
+        DELEX l IFEQ x | -ERR Key should be of string type if conditions are specified
+        DELEX l | :1 | DEL l
+        """);
+  }
+
+  @Test
+  void shouldPropagateMsetexAsATransaction() {
+    check(
+        """
+        MSETEX 2 a 1 b 2 PX 5 | :1 | MULTI; SET a 1 PXAT 1700000000005; SET b 2 PXAT 1700000000005; EXEC
+        MSETEX 2 c 1 b 2 NX | :0 |
+        MSETEX 1 a 3 XX KEEPTTL | :1 | SET a 3 KEEPTTL
+        PTTL a | :5
+        MSETEX 2 a 1 | -ERR wrong number of key-value pairs
+        """);
+  }
+
+  @Test
+  void shouldIncrementWithinBounds() {
+    check(
+        """
+        INCREX n BYINT 2 EX 1 | *2 :2 :2 | SET n 2 PXAT 1700000001000
+        INCREX n BYINT 5 UBOUND 3 | *2 :2 :0 |
+        INCREX n BYINT 5 UBOUND 3 SATURATE EX 9 ENX | *2 :3 :1 | SET n 3 KEEPTTL
+        INCREX n BYFLOAT -0.5 PERSIST | *2 2.5 -0.5 | SET n 2.5
+        INCREX n BYFLOAT 1 PXAT 1 | *2 3.5 1 | DEL n
+        SET m 9223372036854775807 | +OK
+        INCREX m | *2 :9223372036854775807 :0 |
+        INCREX m UBOUND -9223372036854775808 SATURATE | -ERR applied increment would overflow |
+        """);
+  }
+
+  @Test
+  void shouldPropagateTheResultOfALaterBitOrSetOperation() {
+    check(
+        """
+        MSET a o b A c C | +OK
+        BITOP DIFF d a b | :1 | SET d .
+        BITOP ANDOR d a b c | :1 | SET d C
+        BITOP DIFF1 d b a | :1 | SET d .
+        BITOP ONE d a b c | :1 | SET d ,
+        BITOP ONE d none | :0 | DEL d
+        BITCOUNT a 0 | :6
+        ZADD z 2 a 3 b | :2
+        ZADD y 5 a | :1
+        ZUNIONSTORE y 2 z y WEIGHTS 2 0.1 AGGREGATE COUNT | :2 | MULTI; DEL y; ZADD y 2 b 2.1 a; EXEC
+        ZINTERSTORE u 2 z none AGGREGATE COUNT | :0 |
+        ZRANK z b WITHSCORE | *2 :1 3
+        ZREVRANK z c WITHSCORE | *-1
+        ZSCAN z 0 NOSCORES | *2 0 *2 a b
+        """);
+  }
+
+  @Test
+  void shouldTakeTheOptionsOfFieldCommandsInAnyOrder() {
+    check(
+        """
+        HSETEX h FIELDS 1 f v PX 5 | :1 | MULTI; HSET h f v; HPEXPIREAT h 1700000000005 FIELDS 1 f; EXEC
+        OBJECT ENCODING h | listpackex
+        HPEXPIRE h 9 FIELDS 1 f GT | *1 :1 | HPEXPIREAT h 1700000000009 FIELDS 1 f
+        HGETEX h FIELDS 1 f PERSIST | *1 v | HPERSIST h FIELDS 1 f
+        HSETEX h NX FIELDS 1 g v | :0 |
+        HSETEX h XX FIELDS 1 g v | :1 | HSET h g v
+        HSCAN h 0 NOVALUES | *2 0 *2 f g
+        """);
+  }
+
+  @Test
+  void shouldSearchAPolygon() {
+    check(
+        """
+        GEOADD g 1 1 a 2 2 b 5 5 c 1.5 1.2 d | :4
+        GEOSEARCH g BYPOLYGON 3 0 0 4 0 2 4 WITHDIST ASC | *3 *2 d 57551.9352 *2 b 74117.4003 *2 a 117231.4063
+        GEOSEARCH g BYPOLYGON 3 -170 -80 170 -80 0 85 COUNT 1 DESC | *1 c
+        GEOSEARCH g BYPOLYGON 2 0 0 4 0 | -ERR GEOSEARCH BYPOLYGON must have at least 3 vertices
+        """);
+    run(runner, "GEOSEARCHSTORE d g BYPOLYGON 3 4 4 6 4 5 6");
+    assertThat(runner.takeStream()).containsExactly("0> ZADD d " + run(runner, "ZSCORE g c") + " c");
+  }
+
+  @Test
+  void shouldKeepSmallSetsAndListsAsListpacksWithinTheDirectives() {
+    runner.config().encodings.setMaxListpackEntries.value(2);
+    runner.config().encodings.setMaxListpackValue.value(3);
+    runner.config().encodings.listMaxListpackSize.value(2);
+    check(
+        """
+        SADD s 1 a | :2
+        OBJECT ENCODING s | listpack
+        SADD s b | :1
+        OBJECT ENCODING s | hashtable
+        SADD t 1234 a | :2
+        OBJECT ENCODING t | hashtable
+        RPUSH l a b | :2
+        OBJECT ENCODING l | listpack
+        RPUSH l c | :3
+        OBJECT ENCODING l | quicklist
+        """);
+  }
+
+  @Test
+  void shouldTurnALargeIntsetIntoAListpackIfTheDirectivesAllowIt() {
+    runner.config().encodings.setMaxIntsetEntries.value(9000);
+    runner.config().encodings.setMaxListpackEntries.value(9000);
+    for (long i = 0; i < 3000; i++) {
+      runner.wire("SADD", "s", Long.MAX_VALUE - i);
+    }
+    check(
+        """
+        SADD s a | :1
+        OBJECT ENCODING s | listpack
+        SMISMEMBER s a 9223372036854775807 b | *3 :1 :1 :0
+        """);
+  }
+
+  @Test
+  void shouldAnnounceOverwrittenValues() {
+    List<String> events = new ArrayList<>();
+    runner.call().onKeyEvent(
+        new KeyEventListener() {
+          @Override
+          public void happened(int kind, String event, Database database, long key, int length) {
+            events.add(event);
+          }
+
+          @Override
+          public boolean wants(int eventClasses) {
+            return (eventClasses & KeyspaceEvents.OVERWRITTEN) != 0;
+          }
+        });
+    List.of("SET k v", "SET k w", "SADD s a", "RENAME s k").forEach(line -> run(runner, line));
+    assertThat(String.join(" ", events))
+        .isEqualTo("set overwritten set sadd rename_from rename_to overwritten type_changed");
+  }
+
+  @Test
+  void shouldRefuseLaterOptionsAndKeepOldFormatsAsRedis70() {
+    try (CommandRunner old = new CommandRunner(RedisVersion.V7_0, 1)) {
+      run(old, "ZADD z 0.1 m");
+      run(old, "SADD s a");
+      assertThat(run(old, "ZSCORE z m")).isEqualTo("0.10000000000000001");
+      assertThat(run(old, "OBJECT ENCODING s")).isEqualTo("hashtable");
+      assertThat(run(old, "SET k v IFNE w")).isEqualTo("-ERR syntax error");
+      assertThat(run(old, "ZRANK z m WITHSCORE")).startsWith("-ERR wrong number of arguments");
+      assertThat(old.table().shown()).map(Command::name).contains("mset").doesNotContain("msetex");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 2d06800538d394c2", "1, e6c632b61e964e1f", "3, e2af69bada306fec", "4, 7dab5ed31253e003", "8, d68b72a42c4488cd", "9, f7eb7718884b34cf", "16, 8038043d7de82fd4", "17, a48f61a4e97c52f6", "100, f833c70c7939a883", "128, 930893e1f47a2f89", "129, 036495b1df927fb3", "240, 023ada7a0cb39848", "241, 15c94c1e8220d1b0", "1024, 0ac8840b62c4f241", "1025, e8a4e950e276b9f0", "3000, 87c6060e24a61ff1"})
+  void shouldComputeTheDigestOfRedis(int length, String digest) {
+    StringBuilder value = new StringBuilder();
+    for (int i = 0; i < length; i++) {
+      value.append((char) ('a' + i * i % 26));
+    }
+    runner.wire("SET", "k", value);
+    assertThat(run(runner, "DIGEST k")).isEqualTo(digest);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0.1, 0.1", "19.99, 19.99", "-2.5, -2.5", "1e17, 100000000000000000", "1e19, 1e+19", "1e22, 1e+22", "1e23, 99999999999999990000000", "1e-7, 1e-7", "0.000001, 0.000001", "0.00012345678, 1.2345678e-4", "123456.1234567, 1.234561234567e+5", "5e-324, 5e-324", "1.7976931348623157e308, 1.7976931348623157e+308", "12345678901234567890, 12345678901234567000", "0.3000000000000000444, 0.30000000000000004", "4.35, 4.35"})
+  void shouldWriteAScoreAsRedisDoes(String given, String text) {
+    runner.wire("ZADD", "z", given, "m");
+    assertThat(run(runner, "ZSCORE z m")).isEqualTo(text);
+  }
+
+  @Test
+  void shouldWriteEveryScoreSoThatItReadsBack() {
+    SplittableRandom random = new SplittableRandom(44);
+    for (int i = 0; i < 5_000; i++) {
+      double score = Double.longBitsToDouble(random.nextLong(1, 0x7FF0_0000_0000_0000L));
+      runner.wire("ZADD", "z", score, "m");
+      assertThat(Double.parseDouble(run(runner, "ZSCORE z m"))).isEqualTo(score);
+    }
+  }
+}
