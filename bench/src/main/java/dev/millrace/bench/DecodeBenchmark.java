@@ -1,9 +1,9 @@
 package dev.millrace.bench;
 
-import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.string.StringCommands;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.protocol.RequestDecoder;
 import dev.millrace.engine.protocol.RequestLimits;

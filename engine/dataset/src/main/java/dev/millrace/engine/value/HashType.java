@@ -490,10 +490,24 @@ public final class HashType extends PackedOrTable {
 
   @Override
   public String encodingName(long entry) {
-    if (isTable(entry)) {
-      return "hashtable";
+    if (!isTable(entry)) {
+      return "listpack";
     }
-    return Entry.hasExpiringFields(entry) && !settings.usesRedis70Names() ? "listpackex" : "listpack";
+    boolean later = Entry.hasExpiringFields(entry) && !settings.usesRedis70Names();
+    return later && isWithinListpackLimits(entry) ? "listpackex" : "hashtable";
+  }
+
+  /** A hash with expiring fields is always a table here; Redis names it by these limits. */
+  private boolean isWithinListpackLimits(long entry) {
+    if (length(entry) > settings.hashMaxListpackEntries()) {
+      return false;
+    }
+    int[] longest = {0};
+    forEach(
+        entry,
+        (field, value) ->
+            longest[0] = Math.max(longest[0], Math.max(field.length(), value.length())));
+    return longest[0] <= settings.hashMaxListpackValue();
   }
 
   @Override

@@ -1,17 +1,17 @@
 package dev.millrace.engine.command;
 
-import java.util.HashSet;
-import java.util.Set;
-import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.CommandLookup;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,10 +1,10 @@
 package dev.millrace.engine.command;
 
-import dev.millrace.engine.memory.ShortRealText;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.ShortRealText;
 import dev.millrace.engine.protocol.Request;
 import java.nio.charset.StandardCharsets;
 

@@ -51,7 +51,9 @@ public final class Overwrites {
 
   private static int typeOf(Call call, Database database, int key) {
     long entry = database.present(call.address(key), call.length(key), call.keyHash(key));
-    boolean exists = entry != 0 && !(Entry.hasExpiry(entry) && call.keyspace().isPastMoment(Entry.expireAt(entry)));
+    boolean exists =
+        entry != 0
+            && !(Entry.hasExpiry(entry) && call.keyspace().isPastMoment(Entry.expireAt(entry)));
     return exists ? Entry.type(entry) : NOTHING;
   }
 }

@@ -35,7 +35,20 @@ public final class KeyspaceEvents {
 
   private static final String LETTERS = "g$lshzxetdnaoc";
   private static final int[] CLASSES = {
-    GENERIC, STRING, LIST, SET, HASH, ZSET, EXPIRED, EVICTED, STREAM, MODULE, NEW, ARRAY, OVERWRITTEN, TYPE_CHANGED
+    GENERIC,
+    STRING,
+    LIST,
+    SET,
+    HASH,
+    ZSET,
+    EXPIRED,
+    EVICTED,
+    STREAM,
+    MODULE,
+    NEW,
+    ARRAY,
+    OVERWRITTEN,
+    TYPE_CHANGED
   };
 
   private KeyspaceEvents() {}

@@ -209,9 +209,8 @@ public final class CommandRunner implements AutoCloseable {
   /** What went to the stream since the last call, each as {@code db> argument argument}. */
   public List<String> takeStream() {
     return takeStreamArguments().stream()
-        .map(
-            command ->
-                command.getFirst() + "> " + String.join(" ", command.subList(1, command.size())))
+        .map(command ->
+            command.getFirst() + "> " + String.join(" ", command.subList(1, command.size())))
         .toList();
   }
 

@@ -147,7 +147,8 @@ class LaterCommandsTest {
         GEOSEARCH g BYPOLYGON 2 0 0 4 0 | -ERR GEOSEARCH BYPOLYGON must have at least 3 vertices
         """);
     run(runner, "GEOSEARCHSTORE d g BYPOLYGON 3 4 4 6 4 5 6");
-    assertThat(runner.takeStream()).containsExactly("0> ZADD d " + run(runner, "ZSCORE g c") + " c");
+    assertThat(runner.takeStream())
+        .containsExactly("0> ZADD d " + run(runner, "ZSCORE g c") + " c");
   }
 
   @Test
@@ -188,18 +189,21 @@ class LaterCommandsTest {
   @Test
   void shouldAnnounceOverwrittenValues() {
     List<String> events = new ArrayList<>();
-    runner.call().onKeyEvent(
-        new KeyEventListener() {
-          @Override
-          public void happened(int kind, String event, Database database, long key, int length) {
-            events.add(event);
-          }
+    runner
+        .call()
+        .onKeyEvent(
+            new KeyEventListener() {
+              @Override
+              public void happened(
+                  int kind, String event, Database database, long key, int length) {
+                events.add(event);
+              }
 
-          @Override
-          public boolean wants(int eventClasses) {
-            return (eventClasses & KeyspaceEvents.OVERWRITTEN) != 0;
-          }
-        });
+              @Override
+              public boolean wants(int eventClasses) {
+                return (eventClasses & KeyspaceEvents.OVERWRITTEN) != 0;
+              }
+            });
     List.of("SET k v", "SET k w", "SADD s a", "RENAME s k").forEach(line -> run(runner, line));
     assertThat(String.join(" ", events))
         .isEqualTo("set overwritten set sadd rename_from rename_to overwritten type_changed");
@@ -219,7 +223,24 @@ class LaterCommandsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0, 2d06800538d394c2", "1, e6c632b61e964e1f", "3, e2af69bada306fec", "4, 7dab5ed31253e003", "8, d68b72a42c4488cd", "9, f7eb7718884b34cf", "16, 8038043d7de82fd4", "17, a48f61a4e97c52f6", "100, f833c70c7939a883", "128, 930893e1f47a2f89", "129, 036495b1df927fb3", "240, 023ada7a0cb39848", "241, 15c94c1e8220d1b0", "1024, 0ac8840b62c4f241", "1025, e8a4e950e276b9f0", "3000, 87c6060e24a61ff1"})
+  @CsvSource({
+    "0, 2d06800538d394c2",
+    "1, e6c632b61e964e1f",
+    "3, e2af69bada306fec",
+    "4, 7dab5ed31253e003",
+    "8, d68b72a42c4488cd",
+    "9, f7eb7718884b34cf",
+    "16, 8038043d7de82fd4",
+    "17, a48f61a4e97c52f6",
+    "100, f833c70c7939a883",
+    "128, 930893e1f47a2f89",
+    "129, 036495b1df927fb3",
+    "240, 023ada7a0cb39848",
+    "241, 15c94c1e8220d1b0",
+    "1024, 0ac8840b62c4f241",
+    "1025, e8a4e950e276b9f0",
+    "3000, 87c6060e24a61ff1"
+  })
   void shouldComputeTheDigestOfRedis(int length, String digest) {
     StringBuilder value = new StringBuilder();
     for (int i = 0; i < length; i++) {
@@ -230,7 +251,24 @@ class LaterCommandsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0.1, 0.1", "19.99, 19.99", "-2.5, -2.5", "1e17, 100000000000000000", "1e19, 1e+19", "1e22, 1e+22", "1e23, 99999999999999990000000", "1e-7, 1e-7", "0.000001, 0.000001", "0.00012345678, 1.2345678e-4", "123456.1234567, 1.234561234567e+5", "5e-324, 5e-324", "1.7976931348623157e308, 1.7976931348623157e+308", "12345678901234567890, 12345678901234567000", "0.3000000000000000444, 0.30000000000000004", "4.35, 4.35"})
+  @CsvSource({
+    "0.1, 0.1",
+    "19.99, 19.99",
+    "-2.5, -2.5",
+    "1e17, 100000000000000000",
+    "1e19, 1e+19",
+    "1e22, 1e+22",
+    "1e23, 99999999999999990000000",
+    "1e-7, 1e-7",
+    "0.000001, 0.000001",
+    "0.00012345678, 1.2345678e-4",
+    "123456.1234567, 1.234561234567e+5",
+    "5e-324, 5e-324",
+    "1.7976931348623157e308, 1.7976931348623157e+308",
+    "12345678901234567890, 12345678901234567000",
+    "0.3000000000000000444, 0.30000000000000004",
+    "4.35, 4.35"
+  })
   void shouldWriteAScoreAsRedisDoes(String given, String text) {
     runner.wire("ZADD", "z", given, "m");
     assertThat(run(runner, "ZSCORE z m")).isEqualTo(text);

@@ -51,14 +51,13 @@ class UnsupportedCommandTest {
   }
 
   private static ScriptedMaster sending(String commands) {
-    return ScriptedMaster.start(
-        link -> {
-          link.shakeHands();
-          link.send("+FULLRESYNC " + ID + " " + START + "\r\n");
-          link.sendDataset(emptyRdb);
-          link.send(bytes(commands));
-          link.stay();
-        });
+    return ScriptedMaster.start(link -> {
+      link.shakeHands();
+      link.send("+FULLRESYNC " + ID + " " + START + "\r\n");
+      link.sendDataset(emptyRdb);
+      link.send(bytes(commands));
+      link.stay();
+    });
   }
 
   private static void followUntilStuck(InProcessServer replica, ScriptedMaster master) {
@@ -71,7 +70,11 @@ class UnsupportedCommandTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {LATER_OPTION, "MULTI;SET k half;" + LATER_OPTION + ";EXEC", "MULTI;SET k half;SET k;EXEC"})
+      strings = {
+        LATER_OPTION,
+        "MULTI;SET k half;" + LATER_OPTION + ";EXEC",
+        "MULTI;SET k half;SET k;EXEC"
+      })
   void l5_aReplicaShouldStopBeforeItAndBePromotedOnlyByHand(String commands) {
     try (ScriptedMaster master = sending(GOOD + ";" + commands + ";SET k later");
         InProcessServer replica = InProcessServer.start()) {

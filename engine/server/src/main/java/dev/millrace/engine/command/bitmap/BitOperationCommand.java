@@ -1,8 +1,5 @@
 package dev.millrace.engine.command.bitmap;
 
-import java.util.List;
-import java.util.Locale;
-import dev.millrace.engine.command.Overwrites;
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
 import static dev.millrace.engine.command.CommandFlag.WRITE;
 
@@ -12,6 +9,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.string.StringValue;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
@@ -21,6 +19,8 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Scratch;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
 
 /**
  * BITOP: combines strings into another, each as if it went on with zeros to the longest one's end.
@@ -86,8 +86,7 @@ final class BitOperationCommand implements CommandGroup {
             .arguments(
                 operation(table),
                 Argument.key("destkey"),
-                new Argument(
-                    "key", "key", "", 1, "", List.of("multiple"), List.of()))
+                new Argument("key", "key", "", 1, "", List.of("multiple"), List.of()))
             .handledBy(this::run));
   }
 
@@ -97,7 +96,9 @@ final class BitOperationCommand implements CommandGroup {
     }
     return Argument.oneOf(
         "operation",
-        KINDS.stream().map(kind -> Argument.token(kind.word(), kind.name())).toArray(Argument[]::new));
+        KINDS.stream()
+            .map(kind -> Argument.token(kind.word(), kind.name()))
+            .toArray(Argument[]::new));
   }
 
   private void run(Call call) {
@@ -107,7 +108,8 @@ final class BitOperationCommand implements CommandGroup {
       throw ONE_SOURCE;
     }
     if (kind.isLater() && kind != Kind.ONE && count < 2) {
-      throw new CommandError("ERR BITOP " + kind + " must be called with at least two source keys.");
+      throw new CommandError(
+          "ERR BITOP " + kind + " must be called with at least two source keys.");
     }
     long length = findSources(call, count);
     long destination = call.address(DESTINATION);
@@ -117,14 +119,18 @@ final class BitOperationCommand implements CommandGroup {
       int replaced = Overwrites.before(call, DESTINATION);
       store(call, result, length);
       if (kind.isLater()) {
-        call.effect(3).argument(SET).argument(destination, call.length(DESTINATION)).argument(result, length);
+        call.effect(3)
+            .argument(SET)
+            .argument(destination, call.length(DESTINATION))
+            .argument(result, length);
       }
       scratch.done();
       call.changed();
       call.keyChanged(DESTINATION);
       Overwrites.after(call, DESTINATION, replaced);
       call.notify(KeyspaceEvents.STRING, "set", DESTINATION);
-    } else if (call.database().delete(destination, call.length(DESTINATION), call.keyHash(DESTINATION))) {
+    } else if (call.database()
+        .delete(destination, call.length(DESTINATION), call.keyHash(DESTINATION))) {
       if (kind.isLater()) {
         call.effect(2).argument(DEL).argument(destination, call.length(DESTINATION));
       }
@@ -219,7 +225,8 @@ final class BitOperationCommand implements CommandGroup {
       for (; at < n; at++) {
         int bits = Memory.getByte(source + at);
         int before = Memory.getByte(seen + at);
-        Memory.putByte(result + at, (byte) ((Memory.getByte(result + at) & ~bits) | (bits & ~before)));
+        Memory.putByte(
+            result + at, (byte) ((Memory.getByte(result + at) & ~bits) | (bits & ~before)));
         Memory.putByte(seen + at, (byte) (before | bits));
       }
     }

@@ -23,8 +23,10 @@ final class GeoArguments {
   private static final CommandError NEGATIVE_BOX =
       new CommandError("ERR height or width cannot be negative");
 
-  private static final CommandError BAD_VERTEX_COUNT = new CommandError("ERR invalid number of vertices");
-  private static final CommandError FEW_VERTICES = new CommandError("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
+  private static final CommandError BAD_VERTEX_COUNT =
+      new CommandError("ERR invalid number of vertices");
+  private static final CommandError FEW_VERTICES =
+      new CommandError("ERR GEOSEARCH BYPOLYGON must have at least 3 vertices");
   private static final byte[][] UNITS = {ascii("m"), ascii("km"), ascii("ft"), ascii("mi")};
   private static final double[] METRES = {1, 1000, 0.3048, 1609.34};
   private static final int PRINTED_DECIMALS = 6;

@@ -14,8 +14,8 @@ import dev.millrace.engine.value.SortedSetType;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Commands that search a circle, a box or a polygon: GEOSEARCH, GEOSEARCHSTORE, GEORADIUS, GEORADIUSBYMEMBER
- * and their forms that only read.
+ * Commands that search a circle, a box or a polygon: GEOSEARCH, GEOSEARCHSTORE, GEORADIUS,
+ * GEORADIUSBYMEMBER and their forms that only read.
  *
  * <p>Owned by: executor thread.
  */

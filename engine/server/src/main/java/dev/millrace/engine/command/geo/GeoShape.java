@@ -1,6 +1,7 @@
 package dev.millrace.engine.command.geo;
 
 import org.jspecify.annotations.Nullable;
+
 /**
  * What is searched: a circle, or a box that is aligned with the meridians, round a position; and
  * the cells that cover it.

@@ -136,7 +136,7 @@ final class FieldExchangeCommands implements CommandGroup {
       return;
     }
     boolean persist = at == FieldOptions.WORD;
-    begin(call, first);
+    begin(first);
     for (int i = first; i < end; i++) {
       long before = hashes.expireAt(entry, call.address(i), call.length(i));
       if (persist ? before >= 0 : before != HashType.NO_FIELD) {
@@ -179,7 +179,7 @@ final class FieldExchangeCommands implements CommandGroup {
     for (int i = first; i < end; i++) {
       effect.argument(call.address(i), call.length(i));
     }
-    begin(call, first);
+    begin(first);
     for (int i = first; i < end; i += 2) {
       long before = hashes.expireAt(entry, call.address(i), call.length(i));
       entry =
@@ -259,7 +259,7 @@ final class FieldExchangeCommands implements CommandGroup {
     }
   }
 
-  private void begin(Call call, int first) {
+  private void begin(int first) {
     doneCount = 0;
     if (done.length < end - first) {
       done = Arrays.copyOf(done, end - first);
@@ -274,7 +274,7 @@ final class FieldExchangeCommands implements CommandGroup {
   /** Removes every {@code step}th argument from the first field on, and the hash with the last. */
   private void remove(Call call, long entry, int first, int step) {
     long hash = call.keyHash(1);
-    begin(call, first);
+    begin(first);
     boolean emptied = false;
     for (int i = first; i < end && !emptied; i += step) {
       entry = hashes.remove(call.database(), entry, hash, call.address(i), call.length(i));

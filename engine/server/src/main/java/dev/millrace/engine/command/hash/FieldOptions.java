@@ -92,7 +92,9 @@ final class FieldOptions {
         throw TWO_CONDITIONS;
       }
       condition = option;
-    } else if (conditions && call.acceptsLaterOptions() && (option.equals("nx") || option.equals("xx"))) {
+    } else if (conditions
+        && call.acceptsLaterOptions()
+        && (option.equals("nx") || option.equals("xx"))) {
       if (!keyCondition.isEmpty()) {
         throw CommandError.SYNTAX;
       }

@@ -1,8 +1,8 @@
 package dev.millrace.engine.command.set;
 
-import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.value.MemberSet;

@@ -1,6 +1,5 @@
 package dev.millrace.engine.command.sort;
 
-import dev.millrace.engine.command.Overwrites;
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
 import static dev.millrace.engine.command.CommandFlag.MOVABLEKEYS;
 import static dev.millrace.engine.command.CommandFlag.READONLY;
@@ -14,6 +13,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Elements;
 import dev.millrace.engine.command.KeySpec;
+import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;

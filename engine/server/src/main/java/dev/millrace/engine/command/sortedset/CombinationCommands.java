@@ -85,11 +85,17 @@ final class CombinationCommands implements CommandGroup {
 
   @Override
   public void declare(CommandTable table) {
-    table.add(CombinationDeclarations.zunion(table.version()).handledBy(call -> reply(call, How.UNION)));
-    table.add(CombinationDeclarations.zinter(table.version()).handledBy(call -> reply(call, How.INTER)));
+    table.add(
+        CombinationDeclarations.zunion(table.version()).handledBy(call -> reply(call, How.UNION)));
+    table.add(
+        CombinationDeclarations.zinter(table.version()).handledBy(call -> reply(call, How.INTER)));
     table.add(CombinationDeclarations.zdiff().handledBy(call -> reply(call, How.DIFF)));
-    table.add(CombinationDeclarations.zunionstore(table.version()).handledBy(call -> store(call, How.UNION)));
-    table.add(CombinationDeclarations.zinterstore(table.version()).handledBy(call -> store(call, How.INTER)));
+    table.add(
+        CombinationDeclarations.zunionstore(table.version())
+            .handledBy(call -> store(call, How.UNION)));
+    table.add(
+        CombinationDeclarations.zinterstore(table.version())
+            .handledBy(call -> store(call, How.INTER)));
     table.add(CombinationDeclarations.zdiffstore().handledBy(call -> store(call, How.DIFF)));
     table.add(CombinationDeclarations.zintercard().handledBy(this::countCommon));
   }

@@ -1,6 +1,5 @@
 package dev.millrace.engine.command.sortedset;
 
-import dev.millrace.engine.config.RedisVersion;
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
 import static dev.millrace.engine.command.CommandFlag.MOVABLEKEYS;
 import static dev.millrace.engine.command.CommandFlag.READONLY;
@@ -9,6 +8,7 @@ import static dev.millrace.engine.command.CommandFlag.WRITE;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.KeySpec;
+import dev.millrace.engine.config.RedisVersion;
 import java.util.List;
 
 /** What COMMAND tells of the commands that combine sorted sets. */
@@ -153,7 +153,10 @@ final class CombinationDeclarations {
     Argument min = Argument.token("min", "MIN");
     Argument max = Argument.token("max", "MAX");
     Argument count = Argument.token("count", "COUNT").since("8.8.0");
-    Argument choice = version.isRedis70() ? Argument.oneOf("aggregate", sum, min, max) : Argument.oneOf("aggregate", sum, min, max, count);
+    Argument choice =
+        version.isRedis70()
+            ? Argument.oneOf("aggregate", sum, min, max)
+            : Argument.oneOf("aggregate", sum, min, max, count);
     return choice.after("AGGREGATE").optional();
   }
 }

@@ -1,8 +1,8 @@
 package dev.millrace.engine.command.sortedset;
 
 import dev.millrace.engine.command.Argument;
-import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;

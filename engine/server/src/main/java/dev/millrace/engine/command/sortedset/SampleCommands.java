@@ -53,7 +53,10 @@ final class SampleCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(MemberDeclarations.zrandmember().handledBy(this::randomMember));
-    table.add(MemberDeclarations.zscan().arguments(table.laterArguments(Argument.token("noscores", "NOSCORES").optional())).handledBy(this::scan));
+    table.add(
+        MemberDeclarations.zscan()
+            .arguments(table.laterArguments(Argument.token("noscores", "NOSCORES").optional()))
+            .handledBy(this::scan));
   }
 
   private void randomMember(Call call) {

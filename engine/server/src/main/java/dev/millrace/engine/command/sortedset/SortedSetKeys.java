@@ -1,17 +1,17 @@
 package dev.millrace.engine.command.sortedset;
 
-import dev.millrace.engine.struct.Element;
-import dev.millrace.engine.value.SortedSetCursor;
-import dev.millrace.engine.command.Effects;
-import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.RealParser;
+import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.value.SortedSetBuilder;
+import dev.millrace.engine.value.SortedSetCursor;
 import dev.millrace.engine.value.SortedSetType;
 
 /**
@@ -159,10 +159,11 @@ public final class SortedSetKeys {
   }
 
   /**
-   * Propagates what {@link #store} is about to do as DEL and ZADD, for a command whose options Redis
-   * 7.0 does not know.
+   * Propagates what {@link #store} is about to do as DEL and ZADD, for a command whose options
+   * Redis 7.0 does not know.
    */
-  public void propagateResult(Call call, int argument, SortedSetBuilder members, SortedSetCursor cursor) {
+  public void propagateResult(
+      Call call, int argument, SortedSetBuilder members, SortedSetCursor cursor) {
     long key = call.address(argument);
     int length = call.length(argument);
     if (call.database().findForWrite(key, length, call.keyHash(argument)) != 0) {

@@ -147,15 +147,16 @@ final class CounterCommands implements CommandGroup {
     // Stored as text even when it is a whole number, which is what OBJECT ENCODING then tells.
     int encoding = text.length <= Entry.EMBSTR_BYTES ? Entry.EMBSTR : Entry.RAW;
     long changed =
-        call.database().put(
-            call.address(1),
-            call.length(1),
-            call.keyHash(1),
-            Entry.STRING,
-            encoding,
-            false,
-            text.length,
-            expireAt);
+        call.database()
+            .put(
+                call.address(1),
+                call.length(1),
+                call.keyHash(1),
+                Entry.STRING,
+                encoding,
+                false,
+                text.length,
+                expireAt);
     Memory.put(Entry.inlineAddress(changed), text, 0, text.length);
   }
 

@@ -154,7 +154,8 @@ final class IncrementExCommand implements CommandGroup {
     boolean hadExpiry = entry != 0 && Entry.hasExpiry(entry);
     byte[] text = text(after);
     CounterCommands.storeText(call, text, expireAt);
-    SetCommands.endEffect(stored(call, "incrbyfloat", expireAt, hadExpiry).argument(text), expireAt);
+    SetCommands.endEffect(
+        stored(call, "incrbyfloat", expireAt, hadExpiry).argument(text), expireAt);
   }
 
   private long askedExpiry(Call call) {

@@ -37,7 +37,11 @@ public final class LongDouble {
 
   /** The largest finite number. */
   static final LongDouble MAX =
-      new LongDouble(false, false, BigInteger.ONE.shiftLeft(SIGNIFICAND_BITS).subtract(BigInteger.ONE), EXPONENT_MAX);
+      new LongDouble(
+          false,
+          false,
+          BigInteger.ONE.shiftLeft(SIGNIFICAND_BITS).subtract(BigInteger.ONE),
+          EXPONENT_MAX);
 
   private final boolean negative;
   private final boolean infinite;

@@ -1,8 +1,5 @@
 package dev.millrace.engine.command.string;
 
-import dev.millrace.engine.command.Overwrites;
-import java.util.ArrayList;
-import dev.millrace.engine.command.string.ValueComparison.Condition;
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
 import static dev.millrace.engine.command.CommandFlag.FAST;
 import static dev.millrace.engine.command.CommandFlag.WRITE;
@@ -15,11 +12,14 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.KeySpec;
+import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.string.StringOptions.Expiry;
+import dev.millrace.engine.command.string.ValueComparison.Condition;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -130,7 +130,9 @@ final class SetCommands implements CommandGroup {
     if (!table.version().isRedis70()) {
       ValueComparison.arguments().forEach(each -> conditions.add(each.since("8.4.0")));
     }
-    return Argument.oneOf("condition", conditions.toArray(Argument[]::new)).since("2.6.12").optional();
+    return Argument.oneOf("condition", conditions.toArray(Argument[]::new))
+        .since("2.6.12")
+        .optional();
   }
 
   private void declareMany(CommandTable table) {
@@ -235,7 +237,8 @@ final class SetCommands implements CommandGroup {
       StringValue.require(entry);
     }
     if ((entry != 0 ? !options.onlyIfAbsent : !options.onlyIfPresent)
-        && (!compares || comparison.holds(options.comparison, entry, call, options.comparedArgument))) {
+        && (!compares
+            || comparison.holds(options.comparison, entry, call, options.comparedArgument))) {
       return true;
     }
     if (!options.wantsOld) {
@@ -341,12 +344,15 @@ final class SetCommands implements CommandGroup {
 
   /** Propagates a stored value as a SET without conditions. */
   static void propagate(Call call, int key, int value, long expireAt) {
-    endEffect(beginEffect(call, key, expireAt).argument(call.address(value), call.length(value)), expireAt);
+    endEffect(
+        beginEffect(call, key, expireAt).argument(call.address(value), call.length(value)),
+        expireAt);
   }
 
   /** Begins such an effect; its value and {@link #endEffect} follow. */
   static Effects beginEffect(Call call, int key, long expireAt) {
-    int argc = expireAt == Database.NO_EXPIRY ? 3 : expireAt == Database.KEEP_EXPIRY ? 4 : SET_PXAT_ARGC;
+    int argc =
+        expireAt == Database.NO_EXPIRY ? 3 : expireAt == Database.KEEP_EXPIRY ? 4 : SET_PXAT_ARGC;
     return call.effect(argc).argument(SET).argument(call.address(key), call.length(key));
   }
 

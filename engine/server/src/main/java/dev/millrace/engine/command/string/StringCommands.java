@@ -1,8 +1,8 @@
 package dev.millrace.engine.command.string;
 
-import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.memory.Scratch;
 import java.util.function.LongSupplier;
 
 /**

@@ -1,15 +1,15 @@
 package dev.millrace.engine.command.string;
 
-import dev.millrace.engine.keyspace.Database;
-import dev.millrace.engine.command.string.ValueComparison.Condition;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.string.ValueComparison.Condition;
+import dev.millrace.engine.keyspace.Database;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The options of SET, MSETEX and GETEX: a condition, what becomes of the expiry, and whether the old value
- * is wanted. One instance is used for call after call.
+ * The options of SET, MSETEX and GETEX: a condition, what becomes of the expiry, and whether the
+ * old value is wanted. One instance is used for call after call.
  *
  * <p>Owned by: executor thread.
  */
@@ -119,7 +119,8 @@ final class StringOptions {
 
   private void readComparison(Call call, int i, Form form) {
     Condition named = ValueComparison.condition(call, i);
-    boolean free = !onlyIfAbsent && !onlyIfPresent && (comparison == Condition.NONE || comparison == named);
+    boolean free =
+        !onlyIfAbsent && !onlyIfPresent && (comparison == Condition.NONE || comparison == named);
     boolean known = named != Condition.NONE && form == Form.SET && call.acceptsLaterOptions();
     if (!free || !known || i + 1 == call.argc()) {
       throw CommandError.SYNTAX;

@@ -17,7 +17,14 @@ final class Xxh3 {
   private static final long PRIME64_2 = 0xC2B2AE3D27D4EB4FL;
   private static final long PRIME64_3 = 0x165667B19E3779F9L;
   private static final long[] LANES_AT_START = {
-    0xC2B2AE3DL, PRIME64_1, PRIME64_2, PRIME64_3, 0x85EBCA77C2B2AE63L, 0x85EBCA77L, 0x27D4EB2F165667C5L, PRIME32_1
+    0xC2B2AE3DL,
+    PRIME64_1,
+    PRIME64_2,
+    PRIME64_3,
+    0x85EBCA77C2B2AE63L,
+    0x85EBCA77L,
+    0x27D4EB2F165667C5L,
+    PRIME32_1
   };
   private static final int STRIPE_BYTES = 64;
   private static final int STRIPES_PER_BLOCK = 16;
@@ -73,7 +80,8 @@ final class Xxh3 {
     long sum = length * PRIME64_1;
     if (length <= 128) {
       for (int i = 0; i <= (length - 1) / 32; i++) {
-        sum += pair(address + 16L * i, 32 * i) + pair(address + length - 16L * (i + 1), 32 * i + 16);
+        sum +=
+            pair(address + 16L * i, 32 * i) + pair(address + length - 16L * (i + 1), 32 * i + 16);
       }
       return avalanche(sum);
     }

@@ -1,0 +1,158 @@
+package dev.millrace.engine.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.LaterPeers;
+import dev.millrace.engine.testing.Peer;
+import dev.millrace.engine.testing.RealRedis;
+import dev.millrace.engine.testing.RespClient;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Random commands of later versions give the replies of Redis 8.8, and the same data on every kind
+ * of replica and after a restart. Each file under {@code differential/} is one mix of commands.
+ */
+@Tag("server")
+@Tag("long")
+class LaterDifferentialTest {
+  private static final int COMMANDS = Integer.getInteger("millrace.later.commands", 50_000);
+  private static final String[] DEFAULT_VERSION = {"--redis-version", "7.4"};
+
+  @Test
+  void shouldAgreeWithRedis8AndBeFollowedByRedis7() throws IOException {
+    try (RealRedis oldReplica = RealRedis.start()) {
+      compare("later-commands.txt", oldReplica);
+    }
+  }
+
+  @Test
+  void shouldAgreeWithRedis8OnFieldsThatExpire() throws IOException {
+    compare("later-fields.txt");
+  }
+
+  private static void compare(String mix, Peer... moreReplicas) throws IOException {
+    try (InProcessServer ours = InProcessServer.start(DEFAULT_VERSION);
+        RealRedis theirs = LaterPeers.REDIS_8.start();
+        RealRedis laterReplica = LaterPeers.REDIS_8.start();
+        InProcessServer ownReplica = InProcessServer.start(DEFAULT_VERSION);
+        InProcessServer theirReplica = InProcessServer.start(DEFAULT_VERSION)) {
+      Map<Peer, Peer> masters = new LinkedHashMap<>();
+      masters.put(laterReplica, ours);
+      masters.put(ownReplica, ours);
+      masters.put(theirReplica, theirs);
+      List.of(moreReplicas).forEach(replica -> masters.put(replica, ours));
+      masters.forEach((replica, master) -> replica.follow(master.port()));
+      masters.keySet().forEach(Followers::awaitLink);
+
+      sendToBoth(mix, ours, theirs);
+
+      Map<String, String> expected = values(theirs);
+      assertThat(expected).isNotEmpty();
+      assertThat(values(ours)).isEqualTo(expected);
+      masters.forEach((replica, master) -> {
+        Followers.awaitOffset(master, replica);
+        assertThat(values(replica)).as("the replica on %d", replica.port()).isEqualTo(expected);
+      });
+      ours.stop();
+      ours.restart();
+      assertThat(values(ours)).as("after a restart").isEqualTo(expected);
+    }
+  }
+
+  private static void sendToBoth(String mix, Peer ours, Peer theirs) throws IOException {
+    CommandGrammar grammar;
+    try (InputStream in =
+        Objects.requireNonNull(
+            LaterDifferentialTest.class.getResourceAsStream("/differential/" + mix))) {
+      List<String> lines = new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
+      grammar = new CommandGrammar(lines, name -> true);
+    }
+    SplittableRandom random = new SplittableRandom(DifferentialTest.SEED);
+    RandomArguments arguments = new RandomArguments(random);
+    try (RespClient our = RespClient.connect(ours.port());
+        RespClient their = RespClient.connect(theirs.port())) {
+      for (int i = 0; i < COMMANDS; i++) {
+        if (i == COMMANDS / 2) {
+          our.text("HELLO", 3);
+          their.text("HELLO", 3);
+        }
+        CommandGrammar.Form form = grammar.any(random);
+        List<Object> command = form.make(arguments);
+        String ourReply = our.wire(command.toArray());
+        String theirReply = their.wire(command.toArray());
+        if (!Replies.same(bytes(ourReply), bytes(theirReply), form.comparison())) {
+          assertThat(ourReply)
+              .as("command %d: %s", i, RespClient.render(command))
+              .isEqualTo(theirReply);
+        }
+      }
+    }
+  }
+
+  private static byte[] bytes(String reply) {
+    return reply.getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  /** Every key's value in a form that all versions share; DEBUG DIGEST differs between them. */
+  private static Map<String, String> values(Peer server) {
+    RespClient client = server.client();
+    Map<String, String> values = new TreeMap<>();
+    for (Object key : list(client, "KEYS", "*")) {
+      String value =
+          switch (client.text("TYPE", key)) {
+            case "string" -> client.wire("GET", key);
+            case "list" -> client.wire("LRANGE", key, 0, -1);
+            case "set" ->
+                list(client, "SMEMBERS", key).stream()
+                    .map(RespClient::render)
+                    .sorted()
+                    .toList()
+                    .toString();
+            case "zset" -> scores(client, key);
+            case "hash" -> fields(client, key);
+            default -> client.wire("XRANGE", key, "-", "+");
+          };
+      boolean expires = !client.text("PTTL", key).equals("-1");
+      values.put(RespClient.render(key), value + (expires ? " expires" : ""));
+    }
+    return values;
+  }
+
+  /** Adding zero drops the sign of a zero, which depends on the encoding. */
+  private static String scores(RespClient client, Object key) {
+    List<?> pairs = list(client, "ZRANGE", key, 0, -1, "WITHSCORES");
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < pairs.size(); i += 2) {
+      String score = RespClient.render(pairs.get(i + 1)).replace("inf", "Infinity");
+      text.append(RespClient.render(pairs.get(i))).append(Double.parseDouble(score) + 0.0);
+    }
+    return text.toString();
+  }
+
+  private static String fields(RespClient client, Object key) {
+    Map<String, String> fields = new TreeMap<>();
+    for (Object field : list(client, "HKEYS", key)) {
+      String expiry = client.wire("HPEXPIRETIME", key, "FIELDS", 1, field);
+      // Redis 7.0 lacks the command, and none of its fields expires.
+      boolean persistent = expiry.startsWith("-") || expiry.contains(":-1");
+      fields.put(
+          RespClient.render(field), client.wire("HGET", key, field) + (persistent ? "" : expiry));
+    }
+    return fields.toString();
+  }
+
+  private static List<?> list(RespClient client, Object... command) {
+    return (List<?>) Objects.requireNonNull(client.call(command));
+  }
+}
