@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * The changes as a stream of ours. It has the groups for good, and of the entries those that the
@@ -57,7 +58,12 @@ final class ChangeStream implements AutoCloseable {
    *
    * @param times by when which part of it was written
    */
-  ChangeStream(SegmentedLog log, OwnDataset dataset, byte[] name, ArrivalTimes times) {
+  ChangeStream(
+      SegmentedLog log,
+      LongSupplier committed,
+      OwnDataset dataset,
+      byte[] name,
+      ArrivalTimes times) {
     this.log = log;
     this.dataset = dataset;
     this.name = name;
@@ -66,7 +72,7 @@ final class ChangeStream implements AutoCloseable {
     hash = dataset.keyspace().hash(key.address(), name.length);
     StreamType type = dataset.types().streams();
     long _ = type.create(database(), key.address(), name.length, hash);
-    layout = new Layout(log, dataset.commands(), times, type, this::stream);
+    layout = new Layout(log, committed, dataset.commands(), times, type, this::stream);
     groups = new Groups(type.groups(), this::stream);
   }
 

@@ -31,6 +31,7 @@ final class Layout implements AutoCloseable {
   private static final int LOOK_BACK_GROWTH = 8;
 
   private final SegmentedLog log;
+  private final LongSupplier committed;
   private final ChangeLog changes;
   private final ChangeFields fields = new ChangeFields();
   private final ArrivalTimes times;
@@ -53,20 +54,24 @@ final class Layout implements AutoCloseable {
    */
   Layout(
       SegmentedLog log,
+      LongSupplier committed,
       CommandTable commands,
       ArrivalTimes times,
       StreamType type,
       LongSupplier stream) {
     this.log = log;
+    this.committed = committed;
     this.changes = new ChangeLog(log, commands);
     this.times = times;
     this.type = type;
     this.stream = stream;
   }
 
-  /** Up to where changes are shown: not yet those that a power cut can take back. */
+  /** Up to where changes are shown: not yet those that a power cut or a failover can take back. */
   long end() {
-    return log.options().fsync() == FsyncPolicy.NO ? log.writtenOffset() : log.durableOffset();
+    long stored =
+        log.options().fsync() == FsyncPolicy.NO ? log.writtenOffset() : log.durableOffset();
+    return Math.min(stored, committed.getAsLong());
   }
 
   /** Up to where the log was read last. */

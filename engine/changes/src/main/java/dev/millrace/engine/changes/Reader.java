@@ -196,7 +196,8 @@ final class Reader implements AutoCloseable {
     OwnDataset dataset = server.datasets().get();
     ArrivalTimes times =
         ArrivalTimes.of(log.notes().times(), log.writtenOffset(), System.currentTimeMillis());
-    ChangeStream stream = new ChangeStream(log, dataset, name, times);
+    ChangeStream stream =
+        new ChangeStream(log, server.replication()::committedOffset, dataset, name, times);
     Session opened = new Session(log, log.history().id(), dataset, times, stream);
     String id;
     if (before == null || groups == null) {

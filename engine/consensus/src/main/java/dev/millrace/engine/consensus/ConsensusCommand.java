@@ -83,7 +83,7 @@ final class ConsensusCommand implements CommandHandler {
       throw UNKNOWN;
     }
     List<String> question =
-        isChange ? List.of("VOTER", change, call.text(4)) : List.of("VOTER", "LIST");
+        isChange ? List.of("VOTER", change, call.text(4)) : List.of("VOTER", "STATUS");
     Waiting waiting = Waiting.begin(clients.get(), call);
     node.get()
         .voters()
@@ -95,6 +95,8 @@ final class ConsensusCommand implements CommandHandler {
                     client
                         .reply()
                         .error("TRYAGAIN " + (failure == null ? "" : failure.getMessage()));
+                  } else if (isChange) {
+                    client.reply().ok();
                   } else {
                     client.reply().array(words.size());
                     words.forEach(client.reply()::bulk);

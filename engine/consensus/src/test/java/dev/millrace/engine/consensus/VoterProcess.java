@@ -51,6 +51,22 @@ final class VoterProcess implements AutoCloseable {
     process.close();
   }
 
+  /** Stops it cleanly, which makes it write a snapshot. */
+  void stop() {
+    process.process().destroy();
+    boolean _ = process.awaitEnd();
+  }
+
+  Path directory() {
+    return directory;
+  }
+
+  /** Kills it and deletes its Raft state. */
+  void loseDisk() {
+    kill();
+    ServerProcess.delete(directory.resolve("votes"));
+  }
+
   void restart() throws IOException, InterruptedException {
     process = started();
   }

@@ -1,10 +1,14 @@
 package dev.millrace.engine.consensus;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,6 +69,64 @@ class VotersTest {
       soon(() -> assertThat(change(ours, "ADD", stranger)).contains("has Raft state of its own"));
 
       assertThat(list(ours)).isEqualTo("[" + VoterProcess.address(ours.port()) + "]");
+    }
+  }
+
+  private static String named(VoterProcess at) {
+    try (RespClient client = at.connect()) {
+      return client.text("SENTINEL", "get-master-addr-by-name", "g");
+    }
+  }
+
+  private static void awaitReady(List<VoterProcess> voters) {
+    for (VoterProcess each : voters) {
+      soon(() -> assertThat(named(each)).isEqualTo("[10.0.0.1, 6379]"));
+    }
+  }
+
+  @Test
+  void shouldCatchUpFromASnapshotAfterLosingDisksAndNameNoLeaderWithoutAQuorum() throws Exception {
+    List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
+    String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
+    try (VoterProcess a = new VoterProcess(ports.get(0), all);
+        VoterProcess b = new VoterProcess(ports.get(1), all);
+        VoterProcess c = new VoterProcess(ports.get(2), all)) {
+      soon(() -> assertThat(lead(a, 1, "a")).startsWith("[granted"));
+      awaitReady(List.of(a, b, c));
+      a.stop();
+      a.restart();
+      awaitReady(List.of(a));
+      b.loseDisk();
+      c.loseDisk();
+      soon(() -> assertThat(named(a)).doesNotContain("10.0.0.1"));
+      try (RespClient client = a.connect()) {
+        assertThat(client.text("INFO", "voter")).contains("voter_ready:0");
+        assertThat(client.text("VOTER", "STATUS"))
+            .contains(VoterProcess.address(b.port()) + " state=unreachable lag=-1");
+      }
+      b.restart();
+      c.restart();
+      awaitReady(List.of(a, b, c));
+      a.kill();
+      soon(() -> assertThat(lead(b, 2, "a")).startsWith("[granted, id, 2"));
+    }
+  }
+
+  @Test
+  void shouldRefuseToStartFromACorruptSnapshot() throws Exception {
+    try (VoterProcess voter = alone()) {
+      soon(() -> assertThat(lead(voter, 1, "a")).startsWith("[granted"));
+      voter.stop();
+      try (Stream<Path> files = Files.walk(voter.directory())) {
+        Path snapshot =
+            files
+                .filter(each -> each.toString().matches(".*snapshot\\.\\d+_\\d+"))
+                .findAny()
+                .orElseThrow();
+        Files.writeString(snapshot, Files.readString(snapshot).replace(":6379", ":6378"));
+      }
+      assertThatThrownBy(voter::restart).isInstanceOf(IOException.class);
+      assertThat(voter.directory().resolve("voter.log")).content().contains("is corrupt");
     }
   }
 

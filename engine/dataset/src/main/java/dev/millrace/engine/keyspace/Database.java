@@ -83,6 +83,11 @@ public final class Database {
     return tables.size();
   }
 
+  /** Whether any key or hash field has an expiry. */
+  public boolean hasExpiries() {
+    return tables.expiring().size() > 0 || tables.withExpiringFields().size() > 0;
+  }
+
   /** How many entries have an expiry. */
   public long expiring() {
     return tables.expiring().size();

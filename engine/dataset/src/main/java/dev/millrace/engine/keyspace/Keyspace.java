@@ -494,7 +494,8 @@ public final class Keyspace implements AutoCloseable {
     missedListener.happened(database, keyAddress, keyLength);
   }
 
-  KeyspaceClock clock() {
+  /** The time by which keys expire. */
+  public KeyspaceClock clock() {
     return clock;
   }
 

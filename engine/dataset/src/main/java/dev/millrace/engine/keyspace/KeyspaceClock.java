@@ -11,6 +11,11 @@ public interface KeyspaceClock {
   /** Unix time in milliseconds, as of the command being executed. */
   long millis();
 
+  /** By how much {@link #millis} is behind the server's clock. */
+  default long lagMillis() {
+    return 0;
+  }
+
   /** A monotonic time in nanoseconds that goes on within a command; budgets are measured by it. */
   long nanos();
 

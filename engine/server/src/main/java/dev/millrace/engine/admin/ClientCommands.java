@@ -180,8 +180,8 @@ public final class ClientCommands implements CommandGroup {
     for (Client client : shown) {
       reply.part(
           master != null && client == master.client()
-              ? ClientDescription.line(master, call.nowMillis())
-              : ClientDescription.line(client, call.nowMillis()));
+              ? ClientDescription.line(master, call.serverMillis())
+              : ClientDescription.line(client, call.serverMillis()));
       reply.part("\n");
     }
     reply.endVerbatim();
@@ -212,7 +212,7 @@ public final class ClientCommands implements CommandGroup {
   }
 
   private static void info(Call call) {
-    String line = ClientDescription.line(call.client(), call.nowMillis()) + "\n";
+    String line = ClientDescription.line(call.client(), call.serverMillis()) + "\n";
     call.reply().verbatim("txt", line.getBytes(StandardCharsets.ISO_8859_1));
   }
 
@@ -270,8 +270,8 @@ public final class ClientCommands implements CommandGroup {
     if (millis < 0) {
       throw NEGATIVE_TIMEOUT;
     }
-    long until = call.nowMillis() + millis;
-    clients.pause(until < 0 ? Long.MAX_VALUE : until, writesOnly, call.nowMillis());
+    long until = call.serverMillis() + millis;
+    clients.pause(until < 0 ? Long.MAX_VALUE : until, writesOnly, call.serverMillis());
     call.reply().ok();
   }
 

@@ -245,7 +245,7 @@ final class ClientFilter {
   }
 
   private long secondsSince(long millis) {
-    return (call.nowMillis() - millis) / 1000;
+    return (call.serverMillis() - millis) / 1000;
   }
 
   private boolean matches(Peer peer) {

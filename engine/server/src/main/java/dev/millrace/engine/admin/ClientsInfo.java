@@ -47,12 +47,12 @@ public record ClientsInfo(
     out.field("total_watched_keys", call.watches().watchedKeys());
     out.field("total_blocking_keys", call.waiters().waitedKeys());
     out.field("total_blocking_keys_on_nokey", call.waiters().keysWaitedForAnything());
-    long pausedMillis = Math.max(0, clients.pausedUntilMillis() - call.nowMillis());
+    long pausedMillis = Math.max(0, clients.pausedUntilMillis() - call.serverMillis());
     out.field(
         "paused_actions",
-        !clients.isPaused(call.nowMillis())
+        !clients.isPaused(call.serverMillis())
             ? "none"
-            : clients.isPauseForWritesOnly(call.nowMillis()) ? "write" : "all");
+            : clients.isPauseForWritesOnly(call.serverMillis()) ? "write" : "all");
     out.field("paused_timeout_milliseconds", pausedMillis);
   }
 }

@@ -139,8 +139,13 @@ public final class Call {
     return keyspace.database(client.database());
   }
 
-  /** The time this command sees throughout, in milliseconds since the epoch. */
+  /** The dataset's time during this command: for expiry and for times that are stored. */
   public long nowMillis() {
+    return nowMillis - keyspace().clock().lagMillis();
+  }
+
+  /** The server's time during this command: for timeouts. It differs only with voters. */
+  public long serverMillis() {
     return nowMillis;
   }
 

@@ -91,6 +91,7 @@ public final class Client {
   private boolean suspended;
   private boolean outputPending;
   private boolean sawData;
+  private boolean gotMessage;
   private int repliesHeld;
 
   private long writtenOffset;
@@ -414,6 +415,15 @@ public final class Client {
 
   public void sawData(boolean value) {
     this.sawData = value;
+  }
+
+  /** Whether its unsent output contains a message that it did not request. */
+  public boolean gotMessage() {
+    return gotMessage;
+  }
+
+  public void gotMessage(boolean value) {
+    this.gotMessage = value;
   }
 
   /** How many of its replies are held back until the stream is safe up to where they stand. */

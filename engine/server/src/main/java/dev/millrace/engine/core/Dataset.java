@@ -1,7 +1,5 @@
 package dev.millrace.engine.core;
 
-import dev.millrace.engine.protocol.DoubleFormat;
-import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
@@ -10,6 +8,7 @@ import dev.millrace.engine.command.DeletionPropagation;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.KeyWaiters;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.KeyspaceClock;
 import dev.millrace.engine.keyspace.Watches;
@@ -18,6 +17,7 @@ import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.pipeline.Clock;
+import dev.millrace.engine.protocol.DoubleFormat;
 import dev.millrace.engine.protocol.DroppedReplies;
 import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplyWriter;
@@ -73,8 +73,9 @@ public final class Dataset implements AutoCloseable {
 
   public Dataset(Config config, Clients clients) {
     RedisVersion version = config.server.redisVersion.value();
-    replies = new ReplyPool(version.isRedis70() ? DoubleFormat.SEVENTEEN_DIGITS : DoubleFormat.SHORTEST);
-    keyspace = newKeyspace(config, memory, KeyspaceClock.of(clock));
+    replies =
+        new ReplyPool(version.isRedis70() ? DoubleFormat.SEVENTEEN_DIGITS : DoubleFormat.SHORTEST);
+    keyspace = newKeyspace(config, memory, clock.forKeyspace());
     types = new ValueTypes(memory, config.encodings, keyspace);
     watches = new Watches(keyspace, clientMemory);
     waiters = new KeyWaiters(keyspace, clientMemory, clients);

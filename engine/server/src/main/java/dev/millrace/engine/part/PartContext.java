@@ -5,6 +5,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigRewriter;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.net.SocketLayer;
+import dev.millrace.engine.pipeline.Clock;
 import dev.millrace.engine.pipeline.ReplyGate;
 import dev.millrace.engine.pubsub.PubSub;
 import dev.millrace.engine.replication.Replication;
@@ -27,6 +28,7 @@ import java.util.function.Supplier;
  * @param role whether this server follows another
  * @param replication the replication stream, its AOF and the replicas
  * @param replies what waits to be told to clients
+ * @param clock the executor's
  * @param datasets makes a dataset of a part's own, for the thread that asks
  */
 public record PartContext(
@@ -42,6 +44,7 @@ public record PartContext(
     Role role,
     Replication replication,
     ReplyGate replies,
+    Clock clock,
     Supplier<OwnDataset> datasets) {
   /**
    * What is spoken between the nodes of a cluster.

@@ -1,6 +1,8 @@
 package dev.millrace.engine.pipeline;
 
+import dev.millrace.engine.keyspace.KeyspaceClock;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Wall time, read once per round of the executor and seen by every command of that round.
@@ -9,7 +11,9 @@ import java.util.function.LongSupplier;
  */
 public final class Clock implements LongSupplier {
   private final LongSupplier source;
+  private LongUnaryOperator lagSource = _ -> 0;
   private long millis;
+  private long lagMillis;
 
   /** A clock over {@code source}, which tells milliseconds since the epoch. */
   public Clock(LongSupplier source) {
@@ -20,7 +24,43 @@ public final class Clock implements LongSupplier {
   /** Reads the source. */
   public long refresh() {
     millis = source.getAsLong();
+    lagMillis = lagSource.applyAsLong(millis);
     return millis;
+  }
+
+  /**
+   * Holds the dataset's time back, while timeouts and periodic jobs stay on this clock.
+   *
+   * @param lagAt the lag in milliseconds at a reading of this clock
+   */
+  public void keyspaceLag(LongUnaryOperator lagAt) {
+    lagSource = lagAt;
+    lagMillis = lagAt.applyAsLong(millis);
+  }
+
+  /** By how much the dataset's time is behind, as of the last refresh. */
+  public long keyspaceLagMillis() {
+    return lagMillis;
+  }
+
+  /** The time by which keys expire. */
+  public KeyspaceClock forKeyspace() {
+    return new KeyspaceClock() {
+      @Override
+      public long millis() {
+        return millis - lagMillis;
+      }
+
+      @Override
+      public long lagMillis() {
+        return lagMillis;
+      }
+
+      @Override
+      public long nanos() {
+        return System.nanoTime();
+      }
+    };
   }
 
   /** Milliseconds since the epoch, as of the last refresh. */

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   private static final int NO_DATABASE = -1;
   private static final int CONSTANT_BYTES = 64;
+  private static final int PING_BYTES_MAX = 128;
   private static final byte[] PING = "*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] GETACK =
       "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -57,7 +58,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     this.segmentBytes = segmentBytes;
     this.segmentStart = backlog.appendedOffset();
     this.announced = segmentStart;
-    this.constants = new Region((long) (databases + 2) * CONSTANT_BYTES);
+    this.constants = new Region((long) (databases + 2) * CONSTANT_BYTES + PING_BYTES_MAX);
     this.selectLength = new int[databases];
     for (int i = 0; i < databases; i++) {
       String number = Integer.toString(i);
@@ -174,6 +175,16 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   /** Appends the PING that tells replicas the link is alive. */
   public void ping() {
     appendNeutral(selectLength.length, PING.length);
+  }
+
+  /** Appends a PING with a short ASCII argument, which only Millrace replicas interpret. */
+  public void ping(String text) {
+    byte[] ping =
+        ("*2\r\n$4\r\nPING\r\n$" + text.length() + "\r\n" + text + "\r\n")
+            .getBytes(StandardCharsets.US_ASCII);
+    Check.that(ping.length <= PING_BYTES_MAX, "a PING of %d bytes", ping.length);
+    Memory.put(constant(selectLength.length + 2), ping, 0, ping.length);
+    appendNeutral(selectLength.length + 2, ping.length);
   }
 
   /** Appends the REPLCONF GETACK that asks every replica for its offset. */

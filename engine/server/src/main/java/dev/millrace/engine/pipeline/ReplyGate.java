@@ -45,6 +45,7 @@ public final class ReplyGate {
   private final ArrayDeque<Held> spare = new ArrayDeque<>();
   private Until until = Until.NOW;
   private @Nullable LongSupplier agreedOffset;
+  private LongSupplier messagesOffset = () -> Long.MAX_VALUE;
 
   /**
    * A gate that is open.
@@ -74,6 +75,14 @@ public final class ReplyGate {
   }
 
   /**
+   * On a follower, holds messages (pub/sub, keyspace events, invalidations, MONITOR) until the
+   * stream is committed up to where they arose. Its replies are stale by contract, and do not wait.
+   */
+  public void holdMessagesUntil(LongSupplier offset) {
+    messagesOffset = offset;
+  }
+
+  /**
    * Sends what was replied to {@code client} in this round.
    *
    * @param completes the client's batch when it is done with
@@ -81,13 +90,15 @@ public final class ReplyGate {
    */
   void send(Client client, @Nullable RequestBatch completes, long offset) {
     boolean sawData = client.sawData();
+    boolean gotMessage = client.gotMessage();
+    client.gotMessage(false);
     // A command that is still waiting may reply in a later round with what it has seen.
     client.sawData(sawData && completes == null);
     Connection connection = client.connection();
     if (connection == null) {
       return;
     }
-    if (mayLeave(client, sawData, offset)) {
+    if (mayLeave(client, sawData, offset) && !(gotMessage && holdsMessage(offset))) {
       client.reply().flush(completes, client.isClosing());
       return;
     }
@@ -101,6 +112,10 @@ public final class ReplyGate {
     entry.completes = completes;
     entry.closeAfter = client.isClosing();
     held.add(entry);
+  }
+
+  private boolean holdsMessage(long offset) {
+    return agreedOffset != null && offset > safeOffset();
   }
 
   private boolean mayLeave(Client client, boolean sawData, long offset) {
@@ -138,7 +153,8 @@ public final class ReplyGate {
   private long safeOffset() {
     LongSupplier agreed = agreedOffset;
     if (agreed != null) {
-      return agreed.getAsLong();
+      long committed = agreed.getAsLong();
+      return committed == Long.MAX_VALUE ? messagesOffset.getAsLong() : committed;
     }
     return switch (until) {
       case NOW -> Long.MAX_VALUE;

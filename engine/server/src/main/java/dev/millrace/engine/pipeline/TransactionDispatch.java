@@ -46,7 +46,7 @@ final class TransactionDispatch implements TransactionRunner {
       return;
     }
     outer.watches().unwatch(client.watcher());
-    long nowMillis = outer.nowMillis();
+    long nowMillis = outer.serverMillis();
     Request execRequest = outer.request();
     Command exec = outer.command();
     long replyStart = client.reply().bytesPending();

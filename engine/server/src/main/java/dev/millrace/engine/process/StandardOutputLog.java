@@ -45,8 +45,9 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
     context.getLogger("dev.millrace").setLevel(quiet ? Level.ERROR : Level.INFO);
     // It would tell of each client that does not wait for our farewell.
     context.getLogger("io.netty.handler.ssl").setLevel(Level.ERROR);
-    // Nor is each voter that is away for a while news.
-    context.getLogger("org.apache.ratis").setLevel(Level.ERROR);
+    RepeatedWarnings raft = new RepeatedWarnings("org.apache.ratis", System::nanoTime);
+    raft.start();
+    context.addTurboFilter(raft);
     ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.WARN);
     root.addAppender(out);

@@ -107,6 +107,7 @@ public final class Outbox implements OutputBound {
       client.reply().raw(head, headBytes);
       client.reply().raw(tail, tailBytes);
     }
+    client.gotMessage(true);
     clients.wrote(client);
     check(client);
   }

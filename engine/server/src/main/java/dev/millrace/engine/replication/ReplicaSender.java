@@ -79,7 +79,7 @@ final class ReplicaSender implements AutoCloseable {
   /**
    * A sender for one connection.
    *
-   * @param shownUpTo what comes after that is sent from memory later; any thread
+   * @param shownUpTo what comes after that is sent once it is committed; any thread
    */
   ReplicaSender(
       Connection connection,
@@ -184,6 +184,11 @@ final class ReplicaSender implements AutoCloseable {
   /** Whether the base goes through {@link ValkeyBase}. */
   boolean readsValkeyFormat() {
     return valkeyFormat;
+  }
+
+  /** The offset from which nothing may be sent yet, because it is not committed. Any thread. */
+  long shownUpTo() {
+    return shownUpTo.getAsLong();
   }
 
   /** Whether nothing follows the base. */

@@ -43,6 +43,7 @@ public final class Replication implements Periodic {
   private final DatasetPosition position;
   private volatile Consensus consensus = Consensus.NONE;
   private volatile long agreedOffset = Long.MAX_VALUE;
+  private volatile long announcedCommit = Long.MAX_VALUE;
   private long lastPingMillis;
   private long nextSecondMillis;
 
@@ -123,9 +124,34 @@ public final class Replication implements Periodic {
     agreedOffset = offset;
   }
 
-  /** The last {@link Consensus#commitOffset} that was not negative. Any thread. */
+  /**
+   * Up to where the stream may leave this server: a leader's commit offset, the one announced to a
+   * follower, or {@link Long#MAX_VALUE} without voters. Any thread.
+   */
   public long committedOffset() {
-    return agreedOffset;
+    long own = agreedOffset;
+    return own == Long.MAX_VALUE ? announcedCommit : Math.max(own, announcedCommit);
+  }
+
+  /** Sets the commit offset that applies while this server is not the leader. */
+  public void announcedCommit(long offset) {
+    announcedCommit = offset;
+  }
+
+  /** The end of the last command in the stream that is not a PING or GETACK of this server. */
+  public long changesEnd() {
+    return stream.changesEnd();
+  }
+
+  /**
+   * Sends replicas a PING with an argument; false if there are none or the stream must not grow.
+   */
+  public boolean ping(String text) {
+    if (replicas.isEmpty() || clients.holdsWrites() || !stream.hasRoom()) {
+      return false;
+    }
+    stream.ping(text);
+    return true;
   }
 
   /** The consensus plugin, or {@link Consensus#NONE}. Any thread. */
@@ -197,7 +223,7 @@ public final class Replication implements Periodic {
     boolean agrees = !replica.nodeName().isEmpty();
     ReplicaSender sender =
         feeds.senderTo(
-            connection, new Progress(replica), () -> agrees ? Long.MAX_VALUE : agreedOffset);
+            connection, new Progress(replica), () -> agrees ? Long.MAX_VALUE : committedOffset());
     replica.sender(sender);
     replica.client().replyMode(Client.ReplyMode.STREAM);
     replica.heardOf(nowMillis);

@@ -158,7 +158,7 @@ public final class ReplicationCommands implements CommandGroup {
       takeOver(call);
     }
     refuseWithoutStream();
-    replication.resyncs().psync(call.client(), call.text(1), firstByte, call.nowMillis());
+    replication.resyncs().psync(call.client(), call.text(1), firstByte, call.serverMillis());
   }
 
   /** The master we follow hands its part over to us: from here on it follows us. */
@@ -185,7 +185,7 @@ public final class ReplicationCommands implements CommandGroup {
 
   private void sync(Call call) {
     refuseWithoutStream();
-    replication.resyncs().sync(call.client(), call.nowMillis());
+    replication.resyncs().sync(call.client(), call.serverMillis());
   }
 
   private void replconf(Call call) {
@@ -237,7 +237,7 @@ public final class ReplicationCommands implements CommandGroup {
         // Never answered: the peer does not read replies once it follows the stream.
         boolean saysDurable = i + 3 < call.argc() && call.is(i + 2, FACK);
         long durable = saysDurable ? call.longArgument(i + 3) : -1;
-        replication.acknowledged(replica, call.longArgument(i + 1), durable, call.nowMillis());
+        replication.acknowledged(replica, call.longArgument(i + 1), durable, call.serverMillis());
         return;
       } else if (call.is(i, RDB_FILTER_ONLY)) {
         replica.wantedPart(wantedPart(call.text(i + 1)));

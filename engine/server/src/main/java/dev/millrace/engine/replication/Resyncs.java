@@ -226,7 +226,7 @@ final class Resyncs {
       note(channel, decide(connection, null, -1), nowMillis);
     }
     ReplicaSender sender =
-        feeds.senderTo(connection, rdbChannels.progressOf(channel), () -> Long.MAX_VALUE);
+        feeds.senderTo(connection, rdbChannels.progressOf(channel), master::committedOffset);
     channel.sender(sender);
     channel.heardOf(nowMillis);
     channel.client().replyMode(Client.ReplyMode.STREAM);

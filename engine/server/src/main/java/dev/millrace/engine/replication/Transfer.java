@@ -110,6 +110,9 @@ final class Transfer implements Runnable {
   private boolean sendBase(BaseFile from) throws IOException {
     boolean whole = false;
     try (SegmentFile file = log.openBase(from.info())) {
+      if (!awaitCommit(from.offset())) {
+        return false;
+      }
       boolean converted =
           sender.readsValkeyFormat()
               && new ValkeyBase(file, this::sendFromMemory).sendIfConverted(from.bytes());
@@ -126,6 +129,14 @@ final class Transfer implements Runnable {
     }
     counters.sentFromBase(length);
     keepPace(length);
+  }
+
+  /** Waits until the stream up to there may be sent; false when the replica is gone. */
+  private boolean awaitCommit(long end) {
+    while (sender.shownUpTo() < end && !sender.isClosed()) {
+      LockSupport.parkNanos(JOURNAL_WAIT_NANOS);
+    }
+    return !sender.isClosed();
   }
 
   private boolean sendWhole(SegmentFile file, long bytes) throws IOException {
@@ -148,7 +159,12 @@ final class Transfer implements Runnable {
       if (reader != null) {
         return reader;
       }
-      SegmentPiece piece = source.next(terms.pace().step(PIECE_BYTES_MAX));
+      if (!awaitCommit(source.offset() + 1)) {
+        return null;
+      }
+      long committedBytes = Math.max(1, sender.shownUpTo() - source.offset());
+      SegmentPiece piece =
+          source.next(terms.pace().step(Math.min(PIECE_BYTES_MAX, committedBytes)));
       if (piece == null) {
         // Everything written is sent, and what is only in memory is too much to hand over yet.
         reader = source.handOver(backlog, Long.MAX_VALUE);

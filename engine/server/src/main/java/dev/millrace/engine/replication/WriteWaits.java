@@ -146,7 +146,7 @@ final class WriteWaits {
     waits.add(wait);
     waitsForOwnLog += wait.isForOwnLog() ? 1 : 0;
     begun = true;
-    clients.block(wait.client, wait, timeoutMillis == 0 ? 0 : call.nowMillis() + timeoutMillis);
+    clients.block(wait.client, wait, timeoutMillis == 0 ? 0 : call.serverMillis() + timeoutMillis);
   }
 
   private void forget(Wait wait) {

@@ -89,6 +89,7 @@ record Subsystems(
         following.role(),
         master.replication(),
         storage.replyGate(),
+        core.clock(),
         () -> new DatasetOfPart(config));
   }
 

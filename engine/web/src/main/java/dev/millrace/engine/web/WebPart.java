@@ -2,6 +2,7 @@ package dev.millrace.engine.web;
 
 import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.Declarations.Trait;
+import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.NumberDirective;
 import dev.millrace.engine.config.TextDirective;
 import dev.millrace.engine.part.PartContext;
@@ -17,6 +18,11 @@ public final class WebPart implements ServerPart {
   private @Nullable NumberDirective port;
   private @Nullable TextDirective address;
   private @Nullable WebServer server;
+
+  @Override
+  public boolean joins(Mode mode) {
+    return mode.keepsData() || mode == Mode.VOTER;
+  }
 
   @Override
   public void declare(Declarations directives) {

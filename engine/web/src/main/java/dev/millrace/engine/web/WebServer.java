@@ -120,10 +120,14 @@ final class WebServer implements AutoCloseable {
    * stuck at a command of its master.
    */
   private Answer ready() throws IOException {
-    String info = questions.info("persistence", "replication");
+    String info = questions.info("persistence", "replication", "voter");
     for (String reason :
         new String[] {
-          "loading:1", "aof_last_write_status:err", "master_sync_in_progress:1", "repl_stuck:1"
+          "loading:1",
+          "aof_last_write_status:err",
+          "master_sync_in_progress:1",
+          "repl_stuck:1",
+          "voter_ready:0"
         }) {
       if (info.contains("\r\n" + reason + "\r\n")) {
         return Answer.text(UNAVAILABLE, TEXT, reason + "\n");

@@ -24,7 +24,9 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.SimpleStateMachineStorage;
 import org.apache.ratis.statemachine.impl.SingleFileSnapshotInfo;
 import org.apache.ratis.util.AtomicFileOutputStream;
+import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.MD5FileUtil;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The register as Ratis has it: changed by the log that all voters share, kept in snapshots.
@@ -38,11 +40,13 @@ final class RegisterMachine extends BaseStateMachine {
   private final Register register = new Register();
   private final Listener listener;
 
-  /** Is told of each group that has another leader than before. */
-  @FunctionalInterface
+  /** Is notified of what the voter must act on. */
   interface Listener {
-    /** Both are {@code host:port}. */
+    /** A group has a new leader; both addresses are {@code host:port}. */
     void switched(String group, String before, String now);
+
+    /** The Raft log cannot be written. Ratis does not recover from that. */
+    void failed(String reason);
   }
 
   /** An empty register. */
@@ -73,12 +77,26 @@ final class RegisterMachine extends BaseStateMachine {
       throws IOException {
     super.initialize(server, group, raftStorage);
     storage.init(raftStorage);
-    load();
+    getLifeCycle().startAndTransition(this::load, IOException.class);
+  }
+
+  /** Ratis calls this, possibly more than once, before it installs the leader's snapshot. */
+  @Override
+  public synchronized void pause() {
+    if (getLifeCycle().compareAndTransition(LifeCycle.State.RUNNING, LifeCycle.State.PAUSING)) {
+      getLifeCycle().transition(LifeCycle.State.PAUSED);
+    }
+  }
+
+  /** Loads the snapshot that was installed during the pause. */
+  @Override
+  public synchronized void reinitialize() throws IOException {
+    getLifeCycle().startAndTransition(this::load, IOException.class);
   }
 
   @Override
-  public void reinitialize() throws IOException {
-    load();
+  public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
+    listener.failed("cannot write the Raft log: " + cause);
   }
 
   private void load() throws IOException {
@@ -87,9 +105,14 @@ final class RegisterMachine extends BaseStateMachine {
       return;
     }
     File file = latest.getFile().getPath().toFile();
-    MD5Hash hash = latest.getFile().getFileDigest();
-    if (hash != null) {
-      MD5FileUtil.verifySavedMD5(file, hash);
+    // A crash between writing the snapshot and its checksum leaves no checksum.
+    MD5Hash stored = MD5FileUtil.readStoredMd5ForFile(file);
+    if (stored != null && !stored.equals(MD5FileUtil.computeMd5ForFile(file))) {
+      throw new IOException(
+          "the snapshot "
+              + file
+              + " is corrupt (checksum mismatch). Delete the votes directory and start the voter"
+              + " again: it catches up from the other voters");
     }
     register.restore(Files.readAllLines(file.toPath(), StandardCharsets.UTF_8));
     setLastAppliedTermIndex(latest.getTermIndex());

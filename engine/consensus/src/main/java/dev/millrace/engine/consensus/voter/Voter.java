@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus.voter;
 
+import dev.millrace.engine.admin.InfoWriter;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
@@ -8,20 +9,26 @@ import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.pubsub.PubSub;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.NetworkInterface;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * One voter: the register that it keeps with the others, and who is told of it.
+ * One voter: the register that it replicates with the other voters, its health, and its commands.
  *
- * <p>Owned by: the starting thread, then the executor thread; Ratis has threads of its own tell of
- * a new leader.
+ * <p>Owned by: the starting thread, then the executor thread; Ratis's threads call the listener.
  */
-final class Voter implements AutoCloseable {
-  private final RegisterMachine machine = new RegisterMachine(this::switched);
+final class Voter implements RegisterMachine.Listener, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Voter.class);
+
+  private final RegisterMachine machine = new RegisterMachine(this);
   private volatile @Nullable PartContext server;
+  private volatile @Nullable VoterHealth health;
+  private volatile boolean isClosing;
   private @Nullable RaftVoters voters;
 
   /** Joins the other voters. */
@@ -29,37 +36,61 @@ final class Voter implements AutoCloseable {
     server = around;
     Config config = around.config();
     List<ReplicaOf> named = config.consensus.voters.value();
-    ReplicaOf self = self(named, config.network.port.intValue());
-    List<ReplicaOf> there = OtherVoters.known(named, self, around);
-    voters = new RaftVoters(config, self, there.isEmpty() ? named : there, machine);
-  }
-
-  private static ReplicaOf self(List<ReplicaOf> voters, int port) throws IOException {
-    for (ReplicaOf voter : voters) {
-      if (voter.port() == port && isHere(voter.host())) {
-        return voter;
-      }
+    OwnAddress address = new OwnAddress(config.network.bind.value(), InetAddress::getByName);
+    List<Integer> ports =
+        Stream.of(config.network.port.intValue(), config.tls.port.intValue())
+            .sorted(Comparator.comparing(port -> port == 0))
+            .toList();
+    ReplicaOf self = address.among(named, ports);
+    CatchUp catchUp = new CatchUp(config.persistence.directory());
+    RaftPortGuard guard =
+        new RaftPortGuard(
+            List.of(config.replication.masterauth.bytes(), config.server.requirepass.bytes()),
+            self.text(),
+            catchUp::mayVoteFor);
+    List<InetAddress> listening = address.listening();
+    if (!guard.requiresPassword()
+        && !config.tls.replication.value()
+        && !listening.stream().allMatch(InetAddress::isLoopbackAddress)) {
+      LOG.warn(
+          "The Raft port {} accepts any connection: set requirepass and masterauth on all voters",
+          RaftPeers.raftPort(self));
     }
-    throw new IOException(
-        "consensus-voters does not include this server (port "
-            + port
-            + "): add the address at which the other voters reach it");
-  }
-
-  private static boolean isHere(String host) throws IOException {
-    InetAddress address = InetAddress.getByName(host);
-    return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    RaftSettings settings = new RaftSettings(config, listening, RaftPeers.raftPort(self), guard);
+    List<ReplicaOf> there = OtherVoters.known(named, self, around);
+    RaftVoters raft = new RaftVoters(settings, self, there.isEmpty() ? named : there, machine);
+    voters = raft;
+    health = new VoterHealth(raft, new RaftProbe(settings, self), catchUp, this::failed);
   }
 
   CommandGroup commands() {
     return new VoterCommands(
         machine.register(),
         () -> Objects.requireNonNull(server),
-        () -> Objects.requireNonNull(voters));
+        () -> Objects.requireNonNull(voters),
+        () -> Objects.requireNonNull(health));
+  }
+
+  /** The Voter section of INFO. */
+  void write(InfoWriter out) {
+    Objects.requireNonNull(health).write(out);
+    out.field("voter_groups", machine.register().all().size());
+  }
+
+  /** Exits, so that a supervisor restarts the voter. Its state is on disk, as after a crash. */
+  @Override
+  public void failed(String reason) {
+    if (!isClosing) {
+      LOG.error(
+          "This voter cannot vote any more and exits: {}. Check its disk, then restart it.",
+          reason);
+      Runtime.getRuntime().halt(1);
+    }
   }
 
   /** Clients that know the leader by a Sentinel hear of a new one on its channel. */
-  private void switched(String group, String before, String now) {
+  @Override
+  public void switched(String group, String before, String now) {
     PartContext around = server;
     ReplicaOf from = ReplicaOf.parse(before);
     ReplicaOf to = ReplicaOf.parse(now);
@@ -87,6 +118,11 @@ final class Voter implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    isClosing = true;
+    VoterHealth watching = health;
+    if (watching != null) {
+      watching.close();
+    }
     if (voters != null) {
       voters.close();
     }

@@ -49,9 +49,15 @@ final class VoterCommands implements CommandGroup {
   private final Register register;
   private final Supplier<PartContext> server;
   private final Supplier<RaftVoters> voters;
+  private final Supplier<VoterHealth> health;
 
   /** The commands of parts that exist when the first of them runs. */
-  VoterCommands(Register register, Supplier<PartContext> server, Supplier<RaftVoters> voters) {
+  VoterCommands(
+      Register register,
+      Supplier<PartContext> server,
+      Supplier<RaftVoters> voters,
+      Supplier<VoterHealth> health) {
+    this.health = health;
     this.register = register;
     this.server = server;
     this.voters = voters;
@@ -95,6 +101,7 @@ final class VoterCommands implements CommandGroup {
                     this::propose,
                     text("proposal")))
             .subcommand(one("list", 2, "Lists all voters.", this::list))
+            .subcommand(one("status", 2, "Returns the state and lag of each voter.", this::status))
             .subcommand(
                 one("add", 3, "Adds a running voter.", call -> change(call, RaftVoters::add)))
             .subcommand(
@@ -161,12 +168,33 @@ final class VoterCommands implements CommandGroup {
         "PUT <proposal>",
         "    Internal: submits a node's proposal to the voters.",
         "REMOVE <host:port>",
-        "    Removes a voter.");
+        "    Removes a voter.",
+        "STATUS",
+        "    Returns the state and lag of each voter.");
   }
 
+  /**
+   * Without a quorum a restarted node must still find its leader, so a candidate answers. It then
+   * closes the connection, which makes the node try a voter that may know better.
+   */
   private void ask(Call call) {
-    Group group = register.find(call.text(2));
-    write(call.reply(), new Answer(true, group).words());
+    String problem = health.get().problem();
+    if (problem != null && health.get().state() != VoterState.CANDIDATE) {
+      throw new CommandError("TRYAGAIN " + problem);
+    }
+    write(call.reply(), new Answer(true, register.find(call.text(2))).words());
+    if (problem != null) {
+      call.client().closeAfterReply();
+    }
+  }
+
+  /** The groups that clients may be told of: none while this voter's knowledge may be stale. */
+  private Map<String, Group> current() {
+    return health.get().problem() == null ? register.all() : Map.of();
+  }
+
+  private void status(Call call) {
+    later(call, health.get()::status, VoterCommands::write);
   }
 
   private static void write(ReplyWriter reply, List<String> words) {
@@ -190,7 +218,7 @@ final class VoterCommands implements CommandGroup {
   }
 
   private void list(Call call) {
-    write(call.reply(), voters.get().all().stream().map(ReplicaOf::text).toList());
+    write(call.reply(), health.get().voters().stream().map(ReplicaOf::text).toList());
   }
 
   /** A change of who votes. */
@@ -207,6 +235,7 @@ final class VoterCommands implements CommandGroup {
         call,
         () -> {
           change.make(voters.get(), voter);
+          health.get().refresh();
           return true;
         },
         (reply, _) -> reply.ok());
@@ -245,7 +274,7 @@ final class VoterCommands implements CommandGroup {
   }
 
   private void leader(Call call) {
-    Group group = register.find(call.text(2));
+    Group group = current().get(call.text(2));
     ReplicaOf leader = group == null ? null : ReplicaOf.parse(group.leader().address());
     if (leader == null) {
       call.reply().nullArray();
@@ -265,18 +294,22 @@ final class VoterCommands implements CommandGroup {
   }
 
   private void master(Call call) {
-    write(call.reply(), call.text(2), group(call));
+    Group group = current().get(call.text(2));
+    if (group == null) {
+      throw NO_SUCH_GROUP;
+    }
+    write(call.reply(), call.text(2), group);
   }
 
   private void masters(Call call) {
-    Map<String, Group> all = register.all();
+    Map<String, Group> all = current();
     call.reply().array(all.size());
     all.forEach((name, group) -> write(call.reply(), name, group));
   }
 
   private void write(ReplyWriter reply, String name, Group group) {
     ReplicaOf leader = ReplicaOf.parse(group.leader().address());
-    int others = voters.get().all().size() - 1;
+    int others = health.get().voters().size() - 1;
     fields(
         reply,
         "name",
@@ -314,7 +347,7 @@ final class VoterCommands implements CommandGroup {
   private void sentinels(Call call) {
     Group _ = group(call);
     List<ReplicaOf> others =
-        voters.get().all().stream().filter(voter -> !voters.get().isSelf(voter)).toList();
+        health.get().voters().stream().filter(voter -> !voters.get().isSelf(voter)).toList();
     call.reply().array(others.size());
     for (ReplicaOf voter : others) {
       fields(

@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus.voter;
 
+import dev.millrace.engine.admin.InfoSection;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Mode;
@@ -40,6 +41,11 @@ public final class VoterPart implements ServerPart {
   @Override
   public List<CommandGroup> commands() {
     return voter == null ? List.of() : List.of(voter.commands());
+  }
+
+  @Override
+  public List<InfoSection> sections() {
+    return voter == null ? List.of() : List.of(InfoSection.of("Voter", voter::write));
   }
 
   @Override

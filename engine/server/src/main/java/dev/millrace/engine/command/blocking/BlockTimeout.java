@@ -58,7 +58,7 @@ public final class BlockTimeout {
     if (millis == 0) {
       return 0;
     }
-    long until = call.nowMillis() + millis;
+    long until = call.serverMillis() + millis;
     return until < 0 ? Long.MAX_VALUE : until;
   }
 }

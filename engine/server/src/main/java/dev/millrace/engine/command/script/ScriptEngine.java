@@ -215,7 +215,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     Client client = call.client();
     Request request = call.request();
     Command command = call.command();
-    long nowMillis = call.nowMillis();
+    long nowMillis = call.serverMillis();
     ScriptRunner runs = runner.get();
     ScriptRun run =
         new ScriptRun(client, request, name, function, flags, onlyReads, nowMillis, runs.effects());

@@ -1,0 +1,64 @@
+package dev.millrace.engine.consensus.marks;
+
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.part.PartContext;
+
+/**
+ * The real server behind {@link Marks}.
+ *
+ * <p>Owned by: executor thread.
+ */
+record MarkedServer(PartContext server) implements Marks.Node {
+  private static final int HISTORY_CHARS = 8;
+
+  @Override
+  public long commitOffset() {
+    return server.replication().consensus().commitOffset();
+  }
+
+  @Override
+  public long end() {
+    return server.replication().offset();
+  }
+
+  @Override
+  public long changesEnd() {
+    return server.replication().changesEnd();
+  }
+
+  @Override
+  public String history() {
+    return server.replication().history().id().toString().substring(0, HISTORY_CHARS);
+  }
+
+  @Override
+  public long wallMillis() {
+    return server.clock().getAsLong();
+  }
+
+  @Override
+  public boolean hasExpiries() {
+    Keyspace keyspace = server.keyspace();
+    for (int i = 0; i < keyspace.databases(); i++) {
+      if (keyspace.database(i).hasExpiries()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public boolean append(Mark mark) {
+    return server.replication().ping(mark.text());
+  }
+
+  @Override
+  public void show(long offset) {
+    server.replication().announcedCommit(offset);
+  }
+
+  @Override
+  public void discardHeldMessages() {
+    server.replies().giveUp("UNCOMMITTED The leader has changed; messages may have been lost.");
+  }
+}

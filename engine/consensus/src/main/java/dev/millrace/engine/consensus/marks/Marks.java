@@ -1,0 +1,104 @@
+package dev.millrace.engine.consensus.marks;
+
+/**
+ * Sends a leader's marks and applies them on a follower.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class Marks {
+  private static final int TICKS_BETWEEN_IDLE_MARKS = 10;
+
+  /** The server, as far as marks concern it. */
+  interface Node {
+    /** As {@link dev.millrace.engine.replication.Consensus#commitOffset}. */
+    long commitOffset();
+
+    /** The end of the replication stream. */
+    long end();
+
+    /** The end of the last write or message in a leader's replication stream. */
+    long changesEnd();
+
+    /** Identifies the replication history, which every new leader changes. */
+    String history();
+
+    long wallMillis();
+
+    /** Whether any key or hash field has a TTL. */
+    boolean hasExpiries();
+
+    /** Appends a mark to the replication stream; false if that is not possible now. */
+    boolean append(Mark mark);
+
+    /** Lets everything up to this offset leave the node while it is not the leader. */
+    void show(long offset);
+
+    /** Discards the messages that wait for a commit, and disconnects their receivers. */
+    void discardHeldMessages();
+  }
+
+  private final Node node;
+  private final GroupClock clock;
+  private String history = "";
+  private long shown;
+  private long announced;
+  private int idleTicks;
+
+  Marks(Node node, GroupClock clock) {
+    this.node = node;
+    this.clock = clock;
+    node.show(0);
+  }
+
+  /** Call this ten times a second. */
+  void tick() {
+    long commit = node.commitOffset();
+    if (commit == Long.MAX_VALUE) {
+      noticeNewLeader();
+    } else if (commit >= 0) {
+      lead(commit);
+    }
+  }
+
+  private void lead(long commit) {
+    history = node.history();
+    show(Math.max(shown, commit));
+    long wall = node.wallMillis();
+    if (clock.lagMillis(wall) == 0 || (commit >= node.changesEnd() && !node.hasExpiries())) {
+      clock.release();
+    }
+    boolean isNews = announced < node.changesEnd() && announced < shown;
+    if ((isNews || ++idleTicks >= TICKS_BETWEEN_IDLE_MARKS)
+        && node.append(new Mark(history, wall - clock.lagMillis(wall), shown))) {
+      announced = shown;
+      idleTicks = 0;
+    }
+  }
+
+  /** A follower has applied a mark, and the commands before it. */
+  void received(Mark mark) {
+    if (node.commitOffset() != Long.MAX_VALUE) {
+      return;
+    }
+    noticeNewLeader();
+    show(mark.commitOffset());
+    // A follower that catches up also replays the marks of earlier leaders.
+    if (mark.history().equals(history)) {
+      clock.refine(mark.millis());
+    }
+  }
+
+  /** Held messages may describe writes that were rolled back, at offsets that are now reused. */
+  private void noticeNewLeader() {
+    if (!history.equals(node.history())) {
+      history = node.history();
+      node.discardHeldMessages();
+      show(Math.min(shown, node.end()));
+    }
+  }
+
+  private void show(long offset) {
+    shown = offset;
+    node.show(offset);
+  }
+}

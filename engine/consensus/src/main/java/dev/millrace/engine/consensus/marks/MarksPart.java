@@ -1,0 +1,178 @@
+package dev.millrace.engine.consensus.marks;
+
+import dev.millrace.engine.admin.BackgroundThread;
+import dev.millrace.engine.admin.InfoSection;
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.CommandHandler;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.following.MasterCheck;
+import dev.millrace.engine.following.MasterConnection;
+import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.part.ServerPart;
+import dev.millrace.engine.pipeline.Periodic;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Connects {@link Marks} and the {@link GroupClock} to a node that runs with voters. */
+public final class MarksPart implements ServerPart {
+  private static final Logger LOG = LoggerFactory.getLogger(MarksPart.class);
+
+  /** The option of REPLCONF by which a follower reads the leader's clock before it syncs. */
+  private static final String CLOCK_OPTION = "consensus-clock";
+
+  private static final long UNSAVED_MILLIS_MAX = 100;
+  private static final long WARNING_MILLIS = 5000;
+
+  private boolean isOn;
+  private volatile @Nullable Running running;
+  private long savedLagMillis;
+  private long warnedLagMillis;
+  private boolean isSaving;
+
+  private record Running(
+      PartContext server, GroupClock clock, Marks marks, ClockFile file, BackgroundThread files) {}
+
+  @Override
+  public void prepare(Config config) {
+    isOn = config.consensus.isOn();
+  }
+
+  @Override
+  public void settle(PartContext server) throws IOException {
+    if (!isOn) {
+      return;
+    }
+    GroupClock clock = new GroupClock(System::nanoTime);
+    ClockFile file = ClockFile.in(server.config().persistence.directory());
+    savedLagMillis = file.read();
+    if (savedLagMillis > 0) {
+      clock.set(System.currentTimeMillis() - savedLagMillis);
+    }
+    server.clock().keyspaceLag(clock::lagMillis);
+    server.replies().holdMessagesUntil(server.replication()::committedOffset);
+    Marks marks = new Marks(new MarkedServer(server), clock);
+    running = new Running(server, clock, marks, file, new BackgroundThread(server.executor()));
+  }
+
+  private Running running() {
+    return Objects.requireNonNull(running);
+  }
+
+  @Override
+  public CommandHandler around(String command, CommandHandler handler) {
+    if (isOn && command.equals("ping")) {
+      return call -> {
+        if (call.argc() == 2 && call.client().isMasterOrInternal()) {
+          receive(call.text(1));
+        }
+        handler.run(call);
+      };
+    }
+    if (isOn && command.equals("replconf")) {
+      return call -> {
+        if (asksForClock(call)) {
+          call.reply().integer(call.nowMillis());
+        } else {
+          handler.run(call);
+        }
+      };
+    }
+    return handler;
+  }
+
+  private static boolean asksForClock(Call call) {
+    return call.argc() == 3 && call.text(1).equalsIgnoreCase(CLOCK_OPTION);
+  }
+
+  /** Applied between two rounds, when every message of this round is held. */
+  private void receive(String text) {
+    Mark mark = Mark.parse(text);
+    Running now = running();
+    if (mark != null) {
+      now.server().executor().execute(() -> now.marks().received(mark));
+    }
+  }
+
+  @Override
+  public MasterCheck masterCheck() {
+    return isOn ? this::readLeaderClock : MasterCheck.NONE;
+  }
+
+  /** Before the sync, so that a follower never has a leader's writes without its clock. */
+  private void readLeaderClock(MasterConnection leader) throws IOException {
+    String reply = leader.ask("REPLCONF", CLOCK_OPTION, "get");
+    if (reply.matches(":\\d{1,18}")) {
+      long millis = Long.parseLong(reply.substring(1));
+      Running now = running();
+      now.server().executor().execute(() -> now.clock().set(millis));
+    } else {
+      LOG.warn(
+          "The leader does not report its clock, so keys may expire early after a failover: {}",
+          reply);
+    }
+  }
+
+  @Override
+  public List<Periodic> jobs() {
+    return isOn ? List.of(_ -> running().server().executor().execute(this::tick)) : List.of();
+  }
+
+  private void tick() {
+    Running now = running();
+    now.marks().tick();
+    long lag = lagMillis();
+    if (Math.abs(lag - warnedLagMillis) > WARNING_MILLIS) {
+      warnedLagMillis = lag;
+      LOG.warn(
+          "Keys expire by the group's clock, which is now {} ms behind this machine's: check NTP on"
+              + " all nodes",
+          lag);
+    }
+    if (!isSaving && Math.abs(lag - savedLagMillis) > UNSAVED_MILLIS_MAX) {
+      save(now, lag);
+    }
+  }
+
+  private void save(Running now, long lag) {
+    isSaving = true;
+    now.files()
+        .run(
+            () -> {
+              now.file().write(lag);
+              return true;
+            },
+            (_, failure) -> {
+              isSaving = false;
+              savedLagMillis = lag;
+              if (failure != null) {
+                LOG.warn(
+                    "Cannot save consensus.clock, so keys may expire early if this node restarts"
+                        + " and is elected: {}",
+                    failure.toString());
+              }
+            });
+  }
+
+  private long lagMillis() {
+    return running().server().clock().keyspaceLagMillis();
+  }
+
+  @Override
+  public List<InfoSection> sections() {
+    return isOn
+        ? List.of(InfoSection.of("Clock", out -> out.field("consensus_clock_lag_ms", lagMillis())))
+        : List.of();
+  }
+
+  @Override
+  public void close() {
+    Running now = running;
+    if (now != null) {
+      now.files().close();
+    }
+  }
+}

@@ -1,0 +1,106 @@
+package dev.millrace.engine.consensus.voter;
+
+import dev.millrace.engine.config.ReplicaOf;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds where this voter listens, and which entry of {@code consensus-voters} it is. */
+final class OwnAddress {
+  private static final Logger LOG = LoggerFactory.getLogger(OwnAddress.class);
+
+  /** Resolves a host name. */
+  @FunctionalInterface
+  interface Resolver {
+    InetAddress resolve(String host) throws UnknownHostException;
+  }
+
+  private final Resolver resolver;
+  private final List<InetAddress> bound = new ArrayList<>();
+
+  /** Resolves the entries of {@code bind}; one that begins with {@code -} is optional. */
+  OwnAddress(List<String> bind, Resolver resolver) throws IOException {
+    this.resolver = resolver;
+    for (String entry : bind) {
+      boolean isOptional = entry.startsWith("-");
+      String host = isOptional ? entry.substring(1) : entry;
+      try {
+        InetAddress address = resolve(host);
+        if (!bound.contains(address) && (!isOptional || isLocal(address))) {
+          bound.add(address);
+        }
+      } catch (UnknownHostException e) {
+        if (!isOptional) {
+          throw new IOException("cannot resolve the bind address " + host, e);
+        }
+      }
+    }
+    if (bound.isEmpty()) {
+      throw new IOException("a voter must listen on TCP: bind has no usable address");
+    }
+  }
+
+  private InetAddress resolve(String host) throws UnknownHostException {
+    return switch (host) {
+      case "*" -> InetAddress.ofLiteral("0.0.0.0");
+      case "::*" -> InetAddress.ofLiteral("::");
+      default -> resolver.resolve(host);
+    };
+  }
+
+  /** Where the Raft port listens. A wildcard socket serves both IP versions, so it stands alone. */
+  List<InetAddress> listening() {
+    return bound.stream().anyMatch(InetAddress::isAnyLocalAddress)
+        ? List.of(InetAddress.ofLiteral("0.0.0.0"))
+        : List.copyOf(bound);
+  }
+
+  /**
+   * This voter's entry: one with a port of ours on a local address, preferably a bound one. Names
+   * that do not resolve are skipped, because a stopped container has no name.
+   */
+  ReplicaOf among(List<ReplicaOf> voters, List<Integer> ports) throws IOException {
+    ReplicaOf unbound = null;
+    List<String> unresolved = new ArrayList<>();
+    for (ReplicaOf voter : voters.stream().filter(each -> ports.contains(each.port())).toList()) {
+      try {
+        InetAddress address = resolver.resolve(voter.host());
+        if (isLocal(address) && isBound(address)) {
+          return voter;
+        }
+        if (unbound == null && isLocal(address)) {
+          unbound = voter;
+        }
+      } catch (UnknownHostException e) {
+        unresolved.add(voter.host());
+      }
+    }
+    if (unbound == null) {
+      throw new IOException(
+          "consensus-voters does not include this server (port "
+              + ports.getFirst()
+              + "): add the address at which the other voters reach it"
+              + (unresolved.isEmpty() ? "" : "; these names do not resolve: " + unresolved));
+    }
+    LOG.warn(
+        "This voter is listed as {}, but bind does not include that address: other voters cannot"
+            + " reach it. Add the address to bind.",
+        unbound.text());
+    return unbound;
+  }
+
+  private boolean isBound(InetAddress address) {
+    return bound.stream().anyMatch(each -> each.isAnyLocalAddress() || each.equals(address));
+  }
+
+  private static boolean isLocal(InetAddress address) throws IOException {
+    return address.isAnyLocalAddress()
+        || address.isLoopbackAddress()
+        || NetworkInterface.getByInetAddress(address) != null;
+  }
+}

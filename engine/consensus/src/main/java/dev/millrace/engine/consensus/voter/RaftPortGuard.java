@@ -1,0 +1,137 @@
+package dev.millrace.engine.consensus.voter;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import org.apache.ratis.thirdparty.io.grpc.InternalConfigurator;
+import org.apache.ratis.thirdparty.io.grpc.InternalConfiguratorRegistry;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+
+/**
+ * Checks every call on the Raft port, in both directions: it must carry a digest of the password,
+ * and a voter grants and requests only the votes that {@link CatchUp} allows.
+ *
+ * <p>Threads: gRPC's.
+ */
+final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
+  private static final Metadata.Key<byte[]> PASSWORD =
+      Metadata.Key.of("millrace-password-bin", Metadata.BINARY_BYTE_MARSHALLER);
+  private static final Metadata.Key<String> SENDER =
+      Metadata.Key.of("millrace-voter", Metadata.ASCII_STRING_MARSHALLER);
+  private static final String REQUEST_VOTE = "requestVote";
+  private static final Status WRONG_PASSWORD =
+      Status.UNAUTHENTICATED.withDescription(
+          "wrong or missing password: give all voters the same requirepass and masterauth");
+  private static final Status CATCHING_UP =
+      Status.FAILED_PRECONDITION.withDescription("this voter is catching up and cannot vote yet");
+
+  /** The guard of this process's voter. */
+  private static final AtomicReference<RaftPortGuard> INSTALLED = new AtomicReference<>();
+
+  private final List<byte[]> digests;
+  private final String self;
+  private final Predicate<String> mayVoteFor;
+
+  /** Sends the first of the passwords that is not empty, and accepts any of them. */
+  RaftPortGuard(List<byte[]> passwords, String self, Predicate<String> mayVoteFor) {
+    this.digests =
+        passwords.stream().filter(each -> each.length > 0).map(RaftPortGuard::digest).toList();
+    this.self = self;
+    this.mayVoteFor = mayVoteFor;
+  }
+
+  private static byte[] digest(byte[] password) {
+    try {
+      MessageDigest sha = MessageDigest.getInstance("SHA-256");
+      sha.update("millrace raft port ".getBytes(StandardCharsets.US_ASCII));
+      return sha.digest(password);
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("every JDK has SHA-256", e);
+    }
+  }
+
+  boolean requiresPassword() {
+    return !digests.isEmpty();
+  }
+
+  /**
+   * Guards the outgoing calls of this process. Ratis has no hook for its channels, so this uses
+   * gRPC's process-wide one, which can be set only once and before the first channel is built.
+   */
+  void guardOutgoingCalls() {
+    if (INSTALLED.getAndSet(this) == null) {
+      InternalConfiguratorRegistry.setConfigurators(
+          List.of(
+              new InternalConfigurator() {
+                @Override
+                public void configureChannelBuilder(ManagedChannelBuilder<?> channel) {
+                  channel.intercept(INSTALLED.get());
+                }
+              }));
+    }
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    Status status = check(call.getMethodDescriptor(), headers);
+    if (status.isOk()) {
+      return next.startCall(call, headers);
+    }
+    call.close(status, new Metadata());
+    return new ServerCall.Listener<>() {};
+  }
+
+  /** Whether an incoming call is served. */
+  Status check(MethodDescriptor<?, ?> method, Metadata headers) {
+    byte[] sent = headers.get(PASSWORD);
+    if (requiresPassword() && digests.stream().noneMatch(d -> MessageDigest.isEqual(d, sent))) {
+      return WRONG_PASSWORD;
+    }
+    return isBarredVote(method, Objects.requireNonNullElse(headers.get(SENDER), ""))
+        ? CATCHING_UP
+        : Status.OK;
+  }
+
+  private boolean isBarredVote(MethodDescriptor<?, ?> method, String candidate) {
+    return REQUEST_VOTE.equals(method.getBareMethodName()) && !mayVoteFor.test(candidate);
+  }
+
+  @Override
+  public <Q, R> ClientCall<Q, R> interceptCall(
+      MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+    if (isBarredVote(method, self)) {
+      throw CATCHING_UP.asRuntimeException();
+    }
+    return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+      @Override
+      public void start(Listener<R> listener, Metadata headers) {
+        super.start(listener, signed(headers));
+      }
+    };
+  }
+
+  /** Adds the sender and the password to the headers of an outgoing call. */
+  Metadata signed(Metadata headers) {
+    headers.put(SENDER, self);
+    if (requiresPassword()) {
+      headers.put(PASSWORD, digests.getFirst());
+    }
+    return headers;
+  }
+}

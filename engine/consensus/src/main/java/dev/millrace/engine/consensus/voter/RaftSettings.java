@@ -1,0 +1,113 @@
+package dev.millrace.engine.consensus.voter;
+
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.TlsSettings;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.apache.ratis.client.RaftClient;
+import org.apache.ratis.client.RaftClientConfigKeys;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.util.SizeInBytes;
+import org.apache.ratis.util.TimeDuration;
+
+/** Ratis's configuration: timeouts, storage, and the Raft port with its password and TLS. */
+final class RaftSettings {
+  /** Short, because a failover waits for this election if a machine had both leaders. */
+  static final int ELECTION_MILLIS_MIN = 500;
+
+  static final int ELECTION_MILLIS_MAX = 900;
+
+  /** How long a leader that lost its quorum abstains. Ratis's 10 s would delay a failover. */
+  private static final int STEP_DOWN_MILLIS = 2000;
+
+  private static final int SNAPSHOT_EACH = 1000;
+
+  /** Held here, because an unreferenced logger is collected and loses its level. */
+  private static final Logger GRPC = Logger.getLogger("org.apache.ratis.thirdparty.io.grpc");
+
+  private final RaftProperties properties = new RaftProperties();
+  private final Parameters parameters = new Parameters();
+
+  RaftSettings(Config config, List<InetAddress> addresses, int port, RaftPortGuard guard)
+      throws IOException {
+    GRPC.setLevel(Level.WARNING);
+    Path directory = config.persistence.directory();
+    setTimeouts();
+    setStorage(storageIn(directory));
+    GrpcConfigKeys.Server.setHost(properties, addresses.getFirst().getHostAddress());
+    GrpcConfigKeys.Server.setPort(properties, port);
+    GrpcConfigKeys.Server.setServicesCustomizer(
+        parameters,
+        (server, _) -> {
+          for (InetAddress further : addresses.subList(1, addresses.size())) {
+            server.addListenAddress(new InetSocketAddress(further, port));
+          }
+          return server.intercept(guard);
+        });
+    guard.guardOutgoingCalls();
+    if (config.tls.replication.value()) {
+      GrpcConfigKeys.TLS.setConf(parameters, tlsOf(config.tls, directory));
+    }
+  }
+
+  /** Where Ratis keeps its state in a voter's directory. */
+  static Path storageIn(Path directory) {
+    return directory.resolve("votes");
+  }
+
+  private void setTimeouts() {
+    RaftServerConfigKeys.Rpc.setTimeoutMin(properties, millis(ELECTION_MILLIS_MIN));
+    RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(ELECTION_MILLIS_MAX));
+    RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
+        properties, millis(STEP_DOWN_MILLIS));
+    // By default Ratis closes itself after a pause of 60 s. Raft is safe after any pause.
+    RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(3650, TimeUnit.DAYS));
+  }
+
+  private void setStorage(Path storage) {
+    RaftServerConfigKeys.setStorageDir(properties, List.of(storage.toFile()));
+    RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, true);
+    RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(properties, SNAPSHOT_EACH);
+    RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, 2);
+    RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
+    RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("1MB"));
+    RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("64KB"));
+  }
+
+  private static GrpcTlsConfig tlsOf(TlsSettings tls, Path directory) throws IOException {
+    if (!tls.caCertFile.isSet() || tls.keyFilePass.isSet()) {
+      throw new IOException(
+          "TLS between voters requires tls-ca-cert-file and a tls-key-file without a passphrase");
+    }
+    return new GrpcTlsConfig(
+        directory.resolve(tls.keyFile.value()).toFile(),
+        directory.resolve(tls.certFile.value()).toFile(),
+        directory.resolve(tls.caCertFile.value()).toFile(),
+        true);
+  }
+
+  static TimeDuration millis(int count) {
+    return TimeDuration.valueOf(count, TimeUnit.MILLISECONDS);
+  }
+
+  RaftServer.Builder server() {
+    return RaftServer.newBuilder().setProperties(properties).setParameters(parameters);
+  }
+
+  RaftClient.Builder client(int requestMillis) {
+    RaftProperties its = new RaftProperties(properties);
+    RaftClientConfigKeys.Rpc.setRequestTimeout(its, millis(requestMillis));
+    return RaftClient.newBuilder().setProperties(its).setParameters(parameters);
+  }
+}

@@ -1,0 +1,251 @@
+package dev.millrace.engine.consensus.voter;
+
+import dev.millrace.engine.admin.InfoWriter;
+import dev.millrace.engine.config.ReplicaOf;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks whether this voter can vote and whether what it knows is current, and gets it to catch up
+ * when it has lost entries.
+ *
+ * <p>Threads: one samples the local state and one polls the other voters, which can take a timeout.
+ * The executor reads only what they publish in volatile fields.
+ */
+final class VoterHealth implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(VoterHealth.class);
+  private static final int SAMPLE_MILLIS = 50;
+  private static final int POLL_MILLIS = 200;
+  private static final int POLLS_SKIPPED_WHILE_HEALTHY = 4;
+
+  /** Longer than an election, so that clients do not notice one. */
+  private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long BETWEEN_TRANSFERS_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private final RaftVoters raft;
+  private final RaftProbe probe;
+  private final CatchUp catchUp;
+  private final Consumer<String> failed;
+  private final ScheduledExecutorService threads =
+      Executors.newScheduledThreadPool(
+          2, Thread.ofPlatform().daemon().name("voter-health-", 0).factory());
+
+  private volatile VoterReport own;
+  private volatile long healthyNanos = System.nanoTime() - CURRENT_NANOS;
+  private volatile long lagEntries;
+  private volatile Finding finding = Finding.NONE;
+
+  // The polling thread's own.
+  private int polls;
+  private long progressIndex = -1;
+  private long progressNanos = System.nanoTime();
+  private long nextTransferNanos = System.nanoTime();
+
+  // The sampling thread's own.
+  private VoterState logged = VoterState.CANDIDATE;
+
+  /** What only the other voters can tell. */
+  private enum Finding {
+    NONE,
+    STUCK,
+    REMOVED
+  }
+
+  /**
+   * Starts watching; {@code failed} is called with the reason if the voter can never vote again.
+   */
+  VoterHealth(RaftVoters raft, RaftProbe probe, CatchUp catchUp, Consumer<String> failed) {
+    this.raft = raft;
+    this.probe = probe;
+    this.catchUp = catchUp;
+    this.failed = failed;
+    own = raft.report();
+    repeat(this::sample, SAMPLE_MILLIS);
+    repeat(this::poll, POLL_MILLIS);
+  }
+
+  private interface Check {
+    void run() throws IOException;
+  }
+
+  private void repeat(Check check, int millis) {
+    Runnable guarded =
+        () -> {
+          try {
+            check.run();
+          } catch (IOException | RuntimeException e) {
+            fail(e.toString());
+          }
+        };
+    var _ = threads.scheduleWithFixedDelay(guarded, 0, millis, TimeUnit.MILLISECONDS);
+  }
+
+  private void fail(String reason) {
+    if (!threads.isShutdown()) {
+      failed.accept(reason);
+    }
+  }
+
+  VoterState state() {
+    VoterState state = own.state();
+    if (finding == Finding.REMOVED) {
+      return VoterState.NOT_A_MEMBER;
+    }
+    boolean isRunning = state.isHealthy() || state == VoterState.CANDIDATE;
+    boolean isBehind = !catchUp.mayVote() || finding == Finding.STUCK;
+    return isRunning && isBehind ? VoterState.CATCHING_UP : state;
+  }
+
+  /** Why this voter's knowledge may be stale; null if it is current. */
+  @Nullable String problem() {
+    VoterState state = state();
+    boolean isElecting =
+        state == VoterState.CANDIDATE && System.nanoTime() - healthyNanos < CURRENT_NANOS;
+    return state.isHealthy() || isElecting ? null : state.problem();
+  }
+
+  /** All voters, as far as this one knows. */
+  List<ReplicaOf> voters() {
+    return own.voters();
+  }
+
+  /** Publishes the local state now instead of at the next sample. Not for the executor. */
+  synchronized void refresh() {
+    own = raft.report();
+  }
+
+  private void sample() {
+    refresh();
+    VoterState state = state();
+    if (state.isHealthy()) {
+      healthyNanos = System.nanoTime();
+    }
+    if (state != logged && state.isHealthy()) {
+      LOG.info("This voter is voting, as Raft {} in term {}", state.word(), own.term());
+      logged = state;
+    } else if (state != logged && problem() != null) {
+      LOG.warn("Not ready: {}", state.problem());
+      logged = state;
+    }
+  }
+
+  private void poll() throws IOException {
+    if (state().isHealthy() && polls++ % (POLLS_SKIPPED_WHILE_HEALTHY + 1) != 0) {
+      return;
+    }
+    List<VoterReport> others = probe.ask(othersThan(own));
+    VoterReport now = raft.report();
+    catchUp.consider(Stream.concat(others.stream(), Stream.of(now)).toList());
+    VoterReport leader = now.state() == VoterState.LEADER ? null : VoterReport.leaderOf(others);
+    lagEntries = leader == null ? 0 : Math.max(0, leader.appliedIndex() - now.appliedIndex());
+    if (now.appliedIndex() != progressIndex || lagEntries == 0) {
+      progressIndex = now.appliedIndex();
+      progressNanos = System.nanoTime();
+    }
+    if (leader != null) {
+      boolean isStuck = System.nanoTime() - progressNanos > STUCK_NANOS;
+      finding =
+          !leader.voters().contains(now.voter())
+              ? Finding.REMOVED
+              : isStuck ? Finding.STUCK : Finding.NONE;
+    } else if (now.state() == VoterState.LEADER) {
+      finding = Finding.NONE;
+    }
+    if (now.state() == VoterState.FAILED && finding != Finding.REMOVED) {
+      fail("the Raft server has stopped");
+    } else if (leader != null && finding == Finding.STUCK && needsNewLeader(now, leader)) {
+      recover(leader, others);
+    } else if (!catchUp.mayVote() && CatchUp.isComplete(now, others)) {
+      catchUp.end();
+    }
+  }
+
+  /** The leader may also remember entries that this voter acknowledged but never saw committed. */
+  private boolean needsNewLeader(VoterReport now, VoterReport leader) {
+    return CatchUp.hasLostEntries(now, leader)
+        || (!catchUp.mayVote() && System.nanoTime() - progressNanos > BETWEEN_TRANSFERS_NANOS);
+  }
+
+  private static List<ReplicaOf> othersThan(VoterReport report) {
+    return report.voters().stream().filter(each -> !each.equals(report.voter())).toList();
+  }
+
+  /**
+   * A Ratis leader never resends entries that a follower has acknowledged. A new leader starts
+   * without that memory, so leadership moves to another voter, or is elected again if none has the
+   * log.
+   */
+  private void recover(VoterReport leader, List<VoterReport> others) throws IOException {
+    if (catchUp.mayVote()) {
+      LOG.warn("This voter's directory lacks Raft entries that it once had; catching up");
+      catchUp.begin();
+    }
+    ReplicaOf next =
+        others.stream()
+            .filter(each -> each.state() == VoterState.FOLLOWER)
+            .filter(each -> each.lastIndex() >= leader.appliedIndex())
+            .map(VoterReport::voter)
+            .findFirst()
+            .orElse(null);
+    boolean canElect = next != null || others.stream().allMatch(VoterReport::isReachable);
+    if (canElect && System.nanoTime() - nextTransferNanos >= 0) {
+      nextTransferNanos = System.nanoTime() + BETWEEN_TRANSFERS_NANOS;
+      try {
+        raft.transferLeadership(next);
+      } catch (IOException e) {
+        LOG.warn(
+            "Cannot change the Raft leader in order to catch up, will retry: {}", e.toString());
+      }
+    }
+  }
+
+  /** One line per voter, with its state and lag in Raft entries. Waits: not for the executor. */
+  List<String> status() {
+    VoterReport self = raft.report();
+    List<VoterReport> all = new ArrayList<>(probe.ask(othersThan(self)));
+    all.add(self);
+    all.sort(Comparator.comparing(each -> each.voter().text()));
+    long newest = all.stream().mapToLong(VoterReport::appliedIndex).max().orElse(-1);
+    return all.stream()
+        .map(each ->
+            each.voter().text()
+                + " state="
+                + (each.voter().equals(self.voter()) ? state() : each.state()).word()
+                + " lag="
+                + (each.isReachable() ? newest - each.appliedIndex() : -1))
+        .toList();
+  }
+
+  /** The voter's fields of INFO. */
+  void write(InfoWriter out) {
+    VoterReport report = own;
+    ReplicaOf leader = report.leader();
+    out.field("voter_address", report.voter().text());
+    out.field("voter_state", state().word());
+    out.field("voter_ready", problem() == null);
+    out.field("voter_count", report.voters().size());
+    out.field("voter_raft_leader", leader == null ? "" : leader.text());
+    out.field("voter_raft_term", report.term());
+    out.field("voter_last_index", report.lastIndex());
+    out.field("voter_applied_index", report.appliedIndex());
+    out.field("voter_lag_entries", lagEntries);
+  }
+
+  @Override
+  public void close() throws IOException {
+    threads.shutdownNow();
+    probe.close();
+  }
+}

@@ -1,0 +1,54 @@
+package dev.millrace.engine.consensus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.RealRedis;
+import dev.millrace.engine.testing.RespClient;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What leaves a node while a write cannot be committed, and afterwards. */
+@Timeout(300)
+@Tag("server")
+@Tag("long")
+class UncommittedWritesTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  @Test
+  void shouldShowAWriteToSubscribersAndStockReplicasOnlyOnceItIsCommitted() throws Exception {
+    try (LiveGroup group =
+            new LiveGroup(3, "--notify-keyspace-events", "E$", "--consensus-timeout", "9000");
+        RealRedis stock = RealRedis.start()) {
+      int leader = group.awaitLeader(2);
+      int follower = (leader + 1) % 3;
+      try (RespClient writer = group.node(leader).connect();
+          RespClient atLeader = group.node(leader).connect();
+          RespClient atFollower = group.node(follower).connect()) {
+        atLeader.text("SUBSCRIBE", "__keyevent@0__:set");
+        atFollower.text("SUBSCRIBE", "__keyevent@0__:set");
+        // Nothing is committed until the third node is removed from the in-sync replicas.
+        group.node((leader + 2) % 3).kill();
+        writer.send("SET", "order", "paid");
+        stock.client().text("REPLICAOF", "127.0.0.1", group.node(leader).port());
+
+        await()
+            .during(Duration.ofSeconds(2))
+            .atMost(PATIENCE)
+            .until(() ->
+                !atLeader.hasInput()
+                    && !atFollower.hasInput()
+                    && !stock.client().text("GET", "order").contains("paid"));
+
+        assertThat(RespClient.render(writer.read())).isEqualTo("OK");
+        assertThat(RespClient.render(atLeader.read())).endsWith("order]");
+        assertThat(RespClient.render(atFollower.read())).endsWith("order]");
+        await().atMost(PATIENCE).until(() -> stock.client().text("GET", "order").equals("paid"));
+        assertThat(writer.text("SET", "order", "sent")).isEqualTo("OK");
+        await().atMost(PATIENCE).until(() -> stock.client().text("GET", "order").equals("sent"));
+      }
+    }
+  }
+}

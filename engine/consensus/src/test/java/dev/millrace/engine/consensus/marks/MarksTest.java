@@ -1,0 +1,176 @@
+package dev.millrace.engine.consensus.marks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class MarksTest {
+  private static final long NOT_LEADER = Long.MAX_VALUE;
+  private static final long HOUR = 3_600_000;
+
+  private long trueMillis = 1_700_000_000_000L;
+
+  private final class Node implements Marks.Node {
+    final List<Mark> sent = new ArrayList<>();
+    final GroupClock clock = new GroupClock(() -> TimeUnit.MILLISECONDS.toNanos(trueMillis));
+    long skewMillis;
+    long commit = NOT_LEADER;
+    long end;
+    long shown;
+    int discards;
+    String history = "a";
+    boolean hasExpiries = true;
+    final Marks marks = new Marks(this, clock);
+
+    long groupMillis() {
+      return wallMillis() - clock.lagMillis(wallMillis());
+    }
+
+    @Override
+    public long commitOffset() {
+      return commit;
+    }
+
+    @Override
+    public long end() {
+      return end;
+    }
+
+    @Override
+    public long changesEnd() {
+      return end;
+    }
+
+    @Override
+    public String history() {
+      return history;
+    }
+
+    @Override
+    public long wallMillis() {
+      return trueMillis + skewMillis;
+    }
+
+    @Override
+    public boolean hasExpiries() {
+      return hasExpiries;
+    }
+
+    @Override
+    public boolean append(Mark mark) {
+      return sent.add(Objects.requireNonNull(Mark.parse(mark.text())));
+    }
+
+    @Override
+    public void show(long offset) {
+      shown = offset;
+    }
+
+    @Override
+    public void discardHeldMessages() {
+      discards++;
+    }
+  }
+
+  @Test
+  void shouldNeverRunAheadOfThePreviousLeaderWhateverTheWallClocksSay() {
+    SplittableRandom random = new SplittableRandom(7);
+    Node leader = new Node();
+    leader.commit = 0;
+    for (int failover = 0; failover < 200; failover++) {
+      Node follower = new Node();
+      follower.skewMillis = random.nextLong(-HOUR, HOUR);
+      follower.history = leader.history;
+      follower.clock.set(leader.groupMillis() - random.nextInt(1, 20));
+      for (int tick = random.nextInt(100); tick > 0; tick--) {
+        leader.marks.tick();
+        trueMillis += 100;
+        leader.sent.forEach(follower.marks::received);
+        leader.sent.clear();
+        follower.skewMillis += random.nextInt(50) == 0 ? HOUR : 0;
+      }
+      follower.commit = 0;
+      follower.history = "h" + failover;
+      follower.marks.tick();
+      trueMillis += random.nextInt(3000);
+      long expected = Math.min(leader.groupMillis(), follower.wallMillis());
+      assertThat(follower.groupMillis()).isBetween(expected - 200, leader.groupMillis() + 1);
+      leader = follower;
+    }
+  }
+
+  @Test
+  void shouldIgnoreTheClockOfAnEarlierLeaderWhileCatchingUp() {
+    Node follower = new Node();
+    follower.clock.set(trueMillis - HOUR);
+    follower.marks.received(new Mark("earlier", trueMillis, 5));
+    assertThat(follower.groupMillis()).isEqualTo(trueMillis - HOUR);
+    assertThat(follower.shown).isEqualTo(5);
+  }
+
+  @Test
+  void shouldFollowALeaderWhoseClockWasSetBack() {
+    Node follower = new Node();
+    follower.clock.set(trueMillis);
+    trueMillis += 4000;
+    follower.marks.received(new Mark("a", trueMillis - HOUR, 0));
+    assertThat(follower.groupMillis()).isEqualTo(trueMillis - HOUR);
+  }
+
+  @Test
+  void shouldReturnToTheWallClockOnceNothingCanExpire() {
+    Node leader = new Node();
+    leader.clock.set(trueMillis - HOUR);
+    leader.commit = 5;
+    leader.end = 9;
+    leader.hasExpiries = false;
+    leader.marks.tick();
+    assertThat(leader.groupMillis()).as("the last DEL is uncommitted").isEqualTo(trueMillis - HOUR);
+    leader.commit = 9;
+    leader.marks.tick();
+    assertThat(leader.groupMillis()).isEqualTo(trueMillis);
+  }
+
+  @Test
+  void shouldAnnounceACommitAtTheNextTickAndOnlyOnce() {
+    Node leader = new Node();
+    leader.end = 9;
+    leader.commit = 0;
+    leader.marks.tick();
+    leader.commit = 9;
+    leader.marks.tick();
+    leader.marks.tick();
+    assertThat(leader.sent).extracting(Mark::commitOffset).containsExactly(9L);
+  }
+
+  @Test
+  void shouldDiscardHeldMessagesWhenAnotherNodeLeadsButNotWhenElected() {
+    Node node = new Node();
+    node.end = 20;
+    node.marks.received(new Mark("a", trueMillis, 5));
+    node.discards = 0;
+    node.history = "b";
+    node.marks.received(new Mark("b", trueMillis, 20));
+    assertThat(node.discards).isEqualTo(1);
+    node.history = "c";
+    node.commit = 0;
+    node.marks.tick();
+    assertThat(node.discards).isEqualTo(1);
+    assertThat(node.shown).isEqualTo(20);
+  }
+
+  @Test
+  void shouldKeepTheLagAcrossARestart(@TempDir Path directory) throws IOException {
+    assertThat(ClockFile.in(directory).read()).isZero();
+    ClockFile.in(directory).write(HOUR);
+    assertThat(ClockFile.in(directory).read()).isEqualTo(HOUR);
+  }
+}

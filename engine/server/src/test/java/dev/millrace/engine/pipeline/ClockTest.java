@@ -1,0 +1,19 @@
+package dev.millrace.engine.pipeline;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class ClockTest {
+  private long wallMillis = 1000;
+
+  @Test
+  void shouldHoldBackTheKeyspaceButNotTheServer() {
+    Clock clock = new Clock(() -> wallMillis);
+    clock.keyspaceLag(wall -> wall - 400);
+    wallMillis = 5000;
+    assertThat(clock.refresh()).isEqualTo(5000);
+    assertThat(clock.forKeyspace().millis()).isEqualTo(400);
+    assertThat(clock.forKeyspace().lagMillis()).isEqualTo(4600);
+  }
+}
