@@ -268,26 +268,25 @@ final class ReplicaSender implements AutoCloseable {
     var _ =
         connection
             .takeSocket()
-            .whenComplete(
-                (socket, failure) -> {
-                  if (socket == null) {
-                    pin.close();
-                    if (base != null) {
-                      listener.baseEnded(this, false);
-                    }
-                    return;
-                  }
-                  threads.start(
-                      new Transfer(
-                          this,
-                          socket,
-                          new Transfer.Start(base, offset, pin),
-                          backlog,
-                          open,
-                          threads.terms(),
-                          counters,
-                          listener));
-                });
+            .whenComplete((socket, failure) -> {
+              if (socket == null) {
+                pin.close();
+                if (base != null) {
+                  listener.baseEnded(this, false);
+                }
+                return;
+              }
+              threads.start(
+                  new Transfer(
+                      this,
+                      socket,
+                      new Transfer.Start(base, offset, pin),
+                      backlog,
+                      open,
+                      threads.terms(),
+                      counters,
+                      listener));
+            });
   }
 
   /** How far a transfer has come. Transfer thread. */
