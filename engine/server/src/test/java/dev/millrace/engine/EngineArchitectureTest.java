@@ -170,14 +170,13 @@ class EngineArchitectureTest {
             "offline",
                 List.of("KeySelection", "PastStream", "PastKeys", "StreamCheck", "StreamKeys"),
             "server", List.of("Server", "MillraceServer", "OrderlyEnd"));
-    shown.forEach(
-        (name, expected) ->
-            assertThat(
-                    topLevelOf(classes, name)
-                        .filter(one -> one.getModifiers().contains(JavaModifier.PUBLIC))
-                        .map(JavaClass::getSimpleName))
-                .as("the public classes of " + name)
-                .containsExactlyInAnyOrderElementsOf(expected));
+    shown.forEach((name, expected) ->
+        assertThat(
+                topLevelOf(classes, name)
+                    .filter(one -> one.getModifiers().contains(JavaModifier.PUBLIC))
+                    .map(JavaClass::getSimpleName))
+            .as("the public classes of " + name)
+            .containsExactlyInAnyOrderElementsOf(expected));
   }
 
   @ArchTest

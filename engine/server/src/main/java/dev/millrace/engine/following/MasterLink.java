@@ -358,13 +358,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         StreamAhead kept = ahead;
         if (kept != null) {
           kept.beLast();
-          receive(
-              (into, from, length) -> {
-                if (kept.bytesKept() == 0) {
-                  connected(open);
-                }
-                return kept.take(into, from, length);
-              });
+          receive((into, from, length) -> {
+            if (kept.bytesKept() == 0) {
+              connected(open);
+            }
+            return kept.take(into, from, length);
+          });
           forgetStreamAhead();
         }
         connected(open);

@@ -15,6 +15,9 @@ final class Leadership {
   /** So often, at most, the voters record the commit offset. */
   private static final long CHECKPOINT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /** A handover waits for an idle stream for a tenth of the timeout. */
+  private static final int QUIET_DIVISOR = 10;
+
   private static final String NOT_ENOUGH = "NOREPLICAS Not enough good replicas to write.";
   private static final String QUORUM_LOST =
       "NOREPLICAS This node cannot confirm its leadership: it can reach neither its in-sync"
@@ -23,14 +26,14 @@ final class Leadership {
   /** A handover under way: commands are refused until those before it are committed. */
   private static final class Handover {
     final Follower successor;
-    final long deadline;
+    final long since;
 
     /** The end of the stream at the first tick; a request arrives in the middle of a round. */
     long drainTo = Long.MAX_VALUE;
 
-    Handover(Follower successor, long deadline) {
+    Handover(Follower successor, long since) {
       this.successor = successor;
-      this.deadline = deadline;
+      this.since = since;
     }
   }
 
@@ -123,7 +126,7 @@ final class Leadership {
       return;
     }
     under.drainTo = Math.min(under.drainTo, host.end());
-    if (now >= under.deadline) {
+    if (now - under.since >= timeout) {
       host.warn("Handover to " + under.successor.address() + " cancelled: writes do not commit");
       handover = null;
     }
@@ -210,7 +213,7 @@ final class Leadership {
     }
     Follower successor = successor(node);
     if (successor != null) {
-      handover = new Handover(successor, host.nanos() + timeout);
+      handover = new Handover(successor, host.nanos());
     }
     return successor != null;
   }
@@ -218,6 +221,12 @@ final class Leadership {
   /** The successor, once everything before the handover is committed; until then null. */
   @Nullable Follower readySuccessor() {
     Handover under = handover;
-    return under != null && agreed() >= under.drainTo ? under.successor : null;
+    if (under == null) {
+      return null;
+    }
+    // A node that is ahead of the successor, even by a PING, has to roll back. So wait for the
+    // whole stream, unless expiry keeps it growing.
+    boolean isOverdue = host.nanos() - under.since >= timeout / QUIET_DIVISOR;
+    return agreed() >= (isOverdue ? under.drainTo : host.end()) ? under.successor : null;
   }
 }

@@ -30,6 +30,9 @@ final class Simulation {
   /** {@code min-replicas-to-write}. */
   int copiesWanted;
 
+  /** A node at which clients only read, so that no held write delays a stale read; -1 for none. */
+  int onlyReadAt = -1;
+
   private final SplittableRandom random;
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final Map<String, List<Operation>> history = new HashMap<>();
@@ -214,7 +217,7 @@ final class Simulation {
     String key = "k" + random.nextInt(KEYS);
     long invoked = time.nanos();
     written++;
-    String value = random.nextInt(5) < 2 ? "v" + written : null;
+    String value = random.nextInt(5) < 2 && target != onlyReadAt ? "v" + written : null;
     OneAnswer answer = new OneAnswer(key, value, invoked, target);
     time.afterNanos(
         MILLI / 2,
@@ -273,7 +276,7 @@ final class Simulation {
         lastAcknowledged = time.nanos();
       }
       answeredInCalm += known && calm ? 1 : 0;
-      again(known ? target : random.nextInt(NODES), thinkMillis);
+      again(known && onlyReadAt < 0 ? target : random.nextInt(NODES), thinkMillis);
     }
   }
 

@@ -169,7 +169,8 @@ final class Situations {
   /** The leader has a long timeout, and is partitioned from followers that have a short one. */
   Simulation mixTimeouts() {
     SimulatedNode patient = world.nodes().getFirst();
-    patient.timeoutMillis = 8 * Simulation.TIMEOUT_MILLIS;
+    patient.timeoutMillis = 40 * Simulation.TIMEOUT_MILLIS;
+    world.onlyReadAt = 0;
     world.begin();
     world.pass(2_000);
     patient.takeOver();
