@@ -85,7 +85,7 @@ class VotersTest {
   }
 
   @Test
-  void shouldCatchUpFromASnapshotAfterLosingDisksAndNameNoLeaderWithoutAQuorum() throws Exception {
+  void shouldCatchUpFromASnapshotAfterLosingADiskAndNameNoLeaderWithoutAQuorum() throws Exception {
     List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
     try (VoterProcess a = new VoterProcess(ports.get(0), all);
@@ -97,7 +97,7 @@ class VotersTest {
       a.restart();
       awaitReady(List.of(a));
       b.loseDisk();
-      c.loseDisk();
+      c.kill();
       soon(() -> assertThat(named(a)).doesNotContain("10.0.0.1"));
       try (RespClient client = a.connect()) {
         assertThat(client.text("INFO", "voter")).contains("voter_ready:0");
