@@ -39,6 +39,9 @@ final class MasterHandshake {
     if (!settings.nodeName().isEmpty()) {
       tell(open, "REPLCONF", "node-name", settings.nodeName());
     }
+    // Valkey sends hashes with expiring fields only to a replica of version 9 or later. Redis
+    // refuses the option, and the capability tells Millrace to keep its own format.
+    String _ = open.ask("REPLCONF", "version", "9.0.0", "capa", "millrace");
     boolean withoutDataset = settings.syncLess() && askForNoDataset(open);
     if (settings.rdbChannel()) {
       // As Redis 8 calls it and we do, and as Valkey does.

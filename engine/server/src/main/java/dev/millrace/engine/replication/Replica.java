@@ -171,7 +171,7 @@ public final class Replica {
     this.withoutDataset = wanted;
   }
 
-  /** Notes the version that it announced, which only Valkey does. */
+  /** Notes the Valkey version that it announced; empty if it is not a Valkey. */
   void valkeyVersion(String version) {
     valkeyFormat = version.matches("(9|[1-9][0-9]+)\\..*");
   }

@@ -34,6 +34,7 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] NODE_NAME = word("node-name");
   private static final byte[] CONSENSUS = word("consensus");
   private static final byte[] CAPA = word("capa");
+  private static final byte[] MILLRACE = word("millrace");
   private static final byte[] PSYNC2 = word("psync2");
   private static final byte[] FAILOVER = word("failover");
   private static final byte[] ACK = word("ack");
@@ -222,6 +223,8 @@ public final class ReplicationCommands implements CommandGroup {
           replica.understandRdbChannel();
         } else if (call.is(i + 1, DUAL_CHANNEL)) {
           replica.understandDualChannel();
+        } else if (call.is(i + 1, MILLRACE)) {
+          replica.valkeyVersion("");
         }
       } else if (call.is(i, SYNC_LESS)) {
         replica.wantsNoDataset(call.longArgument(i + 1) != 0);
