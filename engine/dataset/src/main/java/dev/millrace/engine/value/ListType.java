@@ -14,7 +14,8 @@ import java.io.IOException;
 
 /**
  * Lists. A small one is a listpack inside its key's entry ({@link #PACKED}); one that has outgrown
- * it is a {@link Quicklist}, whose state is the entry's inline value ({@link #QUICKLIST}). Clients see "listpack" for a list of one node.
+ * it is a {@link Quicklist}, whose state is the entry's inline value ({@link #QUICKLIST}). Clients
+ * see "listpack" for a list of one node.
  *
  * <p>A list that becomes empty is deleted here: methods that remove return 0 then. Methods that
  * change a list return its entry, which may have moved. Strings passed in must not lie inside the

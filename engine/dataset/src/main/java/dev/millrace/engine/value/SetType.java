@@ -18,8 +18,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * Sets. One of numbers only, up to {@code set-max-intset-entries}, is an intset; another small one
- * is a listpack of its members, up to {@code set-max-listpack-entries}; a
- * large one is a dict of {@link MemberItem}s. A set never goes back to a smaller form.
+ * is a listpack of its members, up to {@code set-max-listpack-entries}; a large one is a dict of
+ * {@link MemberItem}s. A set never goes back to a smaller form.
  *
  * <p>A set is never empty: who removes the last member deletes the key. A method that returns an
  * entry may have moved it. Members passed in must not lie inside the set that is changed.
@@ -310,9 +310,7 @@ public final class SetType extends PackedOrTable {
     long grown = packed.reserve(database, entry, hash, bytes, needed);
     set = Packed.address(grown);
     Intset.add(set, place, number);
-    return Intset.count(set) > numbersMax()
-        ? convertIntset(database, grown, hash, 0)
-        : grown;
+    return Intset.count(set) > numbersMax() ? convertIntset(database, grown, hash, 0) : grown;
   }
 
   /** How many members an intset may have. */
@@ -505,9 +503,7 @@ public final class SetType extends PackedOrTable {
             set,
             Intset.bytes(set),
             expireAt);
-    return Intset.count(set) > numbersMax()
-        ? convertIntset(database, entry, hash, 0)
-        : entry;
+    return Intset.count(set) > numbersMax() ? convertIntset(database, entry, hash, 0) : entry;
   }
 
   /** Writes the text of a number to where it may stay until the next call here. */

@@ -32,7 +32,11 @@ public record Core(
     Statistics statistics = new Statistics();
     clients.onError(statistics::errorReplied);
     Dataset dataset = new Dataset(config, clients);
-    CommandTable commands = new CommandTable().of(config.mode()).reporting(config.server.redisVersion.value()).on(dataset.keyspace.hashing());
+    CommandTable commands =
+        new CommandTable()
+            .of(config.mode())
+            .reporting(config.server.redisVersion.value())
+            .on(dataset.keyspace.hashing());
     return new Core(
         config,
         clients,

@@ -1,10 +1,10 @@
 package dev.millrace.engine.protocol;
 
-import java.nio.charset.StandardCharsets;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.RealText;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.ShortRealText;
-import dev.millrace.engine.memory.RealText;
+import java.nio.charset.StandardCharsets;
 
 /** Doubles as text, as C prints them. */
 public final class DoubleText {

@@ -1,11 +1,11 @@
 package dev.millrace.engine.server;
 
-import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.LogDamagedException;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.following.CurrentLink;
@@ -62,7 +62,8 @@ public final class MillraceServer {
     try {
       switch (parsed.action()) {
         case VERSION -> {
-          System.out.println(Release.PRODUCT + " (Redis " + RedisVersion.DEFAULT.text() + " protocol)");
+          System.out.println(
+              Release.PRODUCT + " (Redis " + RedisVersion.DEFAULT.text() + " protocol)");
           return 0;
         }
         case HELP -> {

@@ -1,8 +1,8 @@
 package dev.millrace.engine.server;
 
-import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.ServerStatus;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.part.Membership;
 import dev.millrace.engine.persistence.Snapshots;

@@ -46,7 +46,7 @@ class AdminServerTest {
             "# ours\nport "
                 + ServerProcess.freePort()
                 + "\nbind 127.0.0.1\nappendonly no\nsave \"\"\nio-transport nio\n"
- + "redis-version 7.0\n"
+                + "redis-version 7.0\n"
                 + "enable-debug-command yes\ndir "
                 + directory
                 + "\n");

@@ -133,7 +133,8 @@ class LaterCommandsTest {
         HGETEX h FIELDS 1 f PERSIST | *1 v | HPERSIST h FIELDS 1 f
         HSETEX h NX FIELDS 1 g v | :0 |
         HSETEX h XX FIELDS 1 g v | :1 | HSET h g v
-        HSCAN h 0 NOVALUES | *2 0 *2 f g
+        HSCAN h 0 NOVALUES MATCH g | *2 0 *1 g
+        HGETDEL h FIELDS 4 f f g g | *4 v $-1 v $-1 | HDEL h f g
         """);
   }
 

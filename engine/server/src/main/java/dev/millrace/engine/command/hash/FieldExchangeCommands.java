@@ -111,6 +111,12 @@ final class FieldExchangeCommands implements CommandGroup {
     long entry = HashCommands.findForWrite(call);
     int first = NamedFields.first(call, 2, NamedFields.COUNT_NOT_POSITIVE);
     end = call.argc();
+    if (entry != 0 && !call.repliesAsRedis70()) {
+      // A field that is named twice is gone the second time.
+      call.reply().array(end - first);
+      remove(call, entry, first, 1, true);
+      return;
+    }
     replyValues(call, entry, first);
     if (entry != 0) {
       remove(call, entry, first, 1);
@@ -251,11 +257,15 @@ final class FieldExchangeCommands implements CommandGroup {
   private void replyValues(Call call, long entry, int first) {
     call.reply().array(end - first);
     for (int i = first; i < end; i++) {
-      if (entry != 0 && hashes.get(entry, call.address(i), call.length(i), value)) {
-        Elements.reply(call.reply(), value);
-      } else {
-        call.reply().nullBulk();
-      }
+      replyValue(call, entry, i);
+    }
+  }
+
+  private void replyValue(Call call, long entry, int field) {
+    if (entry != 0 && hashes.get(entry, call.address(field), call.length(field), value)) {
+      Elements.reply(call.reply(), value);
+    } else {
+      call.reply().nullBulk();
     }
   }
 
@@ -273,10 +283,20 @@ final class FieldExchangeCommands implements CommandGroup {
 
   /** Removes every {@code step}th argument from the first field on, and the hash with the last. */
   private void remove(Call call, long entry, int first, int step) {
+    remove(call, entry, first, step, false);
+  }
+
+  private void remove(Call call, long entry, int first, int step, boolean repliesValues) {
     long hash = call.keyHash(1);
     begin(first);
     boolean emptied = false;
-    for (int i = first; i < end && !emptied; i += step) {
+    for (int i = first; i < end; i += step) {
+      if (repliesValues) {
+        replyValue(call, emptied ? 0 : entry, i);
+      }
+      if (emptied) {
+        continue;
+      }
       entry = hashes.remove(call.database(), entry, hash, call.address(i), call.length(i));
       if (hashes.changed()) {
         done[doneCount++] = i;
