@@ -83,12 +83,12 @@ final class IncrementExCommand implements CommandGroup {
 
   private void addInteger(Call call) {
     long increment = integer(call, options.incrementArgument, 1, BAD_INTEGER);
-    long asked = askedExpiry(call);
     long lower = integer(call, options.lowerArgument, Long.MIN_VALUE, BAD_LOWER);
     long upper = integer(call, options.upperArgument, Long.MAX_VALUE, BAD_UPPER);
     if (lower > upper) {
       throw BOUNDS_CROSS;
     }
+    long asked = askedExpiry(call);
     long entry = StringValue.findForWrite(call, 1);
     StringValue.require(entry);
     long before = entry == 0 ? 0 : CounterCommands.number(entry);
@@ -121,12 +121,12 @@ final class IncrementExCommand implements CommandGroup {
     if (increment.isInfinite()) {
       throw INFINITE_INCREMENT;
     }
-    long asked = askedExpiry(call);
     LongDouble lower = real(call, options.lowerArgument, LongDouble.MAX.negate(), BAD_LOWER_FLOAT);
     LongDouble upper = real(call, options.upperArgument, LongDouble.MAX, BAD_UPPER_FLOAT);
     if (lower.isAbove(upper)) {
       throw BOUNDS_CROSS;
     }
+    long asked = askedExpiry(call);
     long entry = StringValue.findForWrite(call, 1);
     StringValue.require(entry);
     LongDouble before = entry == 0 ? LongDouble.of(0) : CounterCommands.real(entry);
