@@ -121,7 +121,7 @@ final class Redirects implements SlotCheck {
     }
     boolean forListeners = command.group().equals("pubsub");
     if (!cluster.isOk()) {
-      String refusal = whileDown(forListeners);
+      String refusal = forListeners ? pubSubOutage() : outage(keys.writes());
       if (refusal != null) {
         return refusal;
       }
@@ -154,14 +154,19 @@ final class Redirects implements SlotCheck {
     return "MOVED " + slot + " " + endpoints.of(owner, client);
   }
 
-  private @Nullable String whileDown(boolean forListeners) {
-    if (forListeners) {
-      return settings.allowPubsubshardWhenDown.value() ? null : DOWN;
+  private @Nullable String pubSubOutage() {
+    return settings.allowPubsubshardWhenDown.value() ? null : DOWN;
+  }
+
+  @Override
+  public @Nullable String outage(boolean isWrite) {
+    if (cluster.isOk()) {
+      return null;
     }
     if (!settings.allowReadsWhenDown.value()) {
       return DOWN;
     }
-    return keys.writes() ? READS_ONLY : null;
+    return isWrite ? READS_ONLY : null;
   }
 
   /** Whether this replica answers for its master. */

@@ -27,6 +27,9 @@ public interface OwnCommands {
    */
   @Nullable String runOfMaster(RequestBuffer commands);
 
+  /** The error that any client would get for the named command now; null if none, or unknown. */
+  @Nullable String refusal(String command);
+
   /** What finds commands by their names. Any thread. */
   CommandLookup lookup();
 }

@@ -407,6 +407,12 @@ public final class Dispatcher {
     return waiters;
   }
 
+  /** The error that any client would get for this command now, whatever its keys; or null. */
+  public @Nullable String refusalForAll(Command command) {
+    String outage = slots != null && command.touchesData() ? slots.outage(command.isWrite()) : null;
+    return outage != null ? outage : refusal(command, Asked.TO_RUN);
+  }
+
   /** Why the server cannot run a command at this moment (memory, disk, replicas), or null. */
   @Nullable String refusal(Command command, Asked asked) {
     for (Gatekeeper gatekeeper : gatekeepers) {

@@ -14,6 +14,9 @@ public interface SlotCheck {
   /** The error that sends the client elsewhere, or null when the command may run here. */
   @Nullable String redirection(Client client, Request request, Command command);
 
+  /** The error that every command on keys gets at present, or null while the cluster serves. */
+  @Nullable String outage(boolean isWrite);
+
   /** The slot of a command's keys; -1 when it has none. */
   int slot(Client client, Request request, Command command);
 

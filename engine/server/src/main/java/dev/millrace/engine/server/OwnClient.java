@@ -3,6 +3,7 @@ package dev.millrace.engine.server;
 import dev.millrace.engine.admin.MigrateCommand;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.ExpiryMode;
@@ -114,6 +115,12 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
       dataset.call.current(caller);
       dataset.call.resume(amidst);
     }
+  }
+
+  @Override
+  public @Nullable String refusal(String name) {
+    Command command = commands.find(name);
+    return command == null ? null : dataset.dispatching.current().refusalForAll(command);
   }
 
   @Override

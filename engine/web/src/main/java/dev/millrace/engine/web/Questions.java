@@ -1,14 +1,16 @@
 package dev.millrace.engine.web;
 
 import dev.millrace.engine.part.OwnCommands;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Asks the server by its own commands. Any thread. */
@@ -17,10 +19,12 @@ final class Questions {
 
   private final ExecutorCalls executor;
   private final OwnCommands commands;
+  private final Readiness readiness;
 
-  Questions(Executor executor, OwnCommands commands) {
-    this.executor = new ExecutorCalls(executor);
-    this.commands = commands;
+  Questions(PartContext server) {
+    executor = new ExecutorCalls(server.executor());
+    commands = server.commands();
+    readiness = new Readiness(server);
   }
 
   /**
@@ -31,8 +35,17 @@ final class Questions {
   byte[] ask(String... words) throws IOException {
     List<byte[]> command =
         Stream.of(words).map(word -> word.getBytes(StandardCharsets.US_ASCII)).toList();
+    return onExecutor(() -> commands.answer(command));
+  }
+
+  /** Why the server is not ready; empty if it is. */
+  Optional<String> obstacle(Readiness.Purpose purpose) throws IOException {
+    return onExecutor(() -> readiness.obstacle(purpose));
+  }
+
+  private <T> T onExecutor(Supplier<T> question) throws IOException {
     try {
-      return executor.ask(() -> commands.answer(command), Duration.ofSeconds(SECONDS_MAX));
+      return executor.ask(question, Duration.ofSeconds(SECONDS_MAX));
     } catch (TimeoutException e) {
       throw new IOException("the server has not responded for " + SECONDS_MAX + " seconds", e);
     } catch (ExecutionException e) {

@@ -35,7 +35,7 @@ public final class WebPart implements ServerPart {
     // Whoever starts a server in a program may have declared no directives of parts.
     int wanted = port == null ? 0 : port.intValue();
     if (wanted != 0) {
-      Questions questions = new Questions(around.executor(), around.commands());
+      Questions questions = new Questions(around);
       server = new WebServer(Objects.requireNonNull(address).value(), wanted, questions);
     }
   }

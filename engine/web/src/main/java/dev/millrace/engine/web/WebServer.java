@@ -5,7 +5,9 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
@@ -23,6 +25,7 @@ final class WebServer implements AutoCloseable {
   private static final int THREADS = 2;
   private static final int WAITING_MAX = 16;
   private static final int OK = 200;
+  private static final int BAD_REQUEST = 400;
   private static final int NOT_FOUND = 404;
   private static final int NOT_ALLOWED = 405;
   private static final int UNAVAILABLE = 503;
@@ -30,7 +33,7 @@ final class WebServer implements AutoCloseable {
 
   /** A path's content. */
   private interface Content {
-    Answer get() throws IOException;
+    Answer get(String query) throws IOException;
   }
 
   private record Answer(int status, String type, byte[] body) {
@@ -53,17 +56,17 @@ final class WebServer implements AutoCloseable {
     contents =
         Map.of(
             "/",
-            () -> new Answer(OK, "text/html; charset=utf-8", page),
+            _ -> new Answer(OK, "text/html; charset=utf-8", page),
             "/state",
-            this::state,
+            _ -> state(),
             "/metrics",
-            () ->
+            _ ->
                 Answer.text(
                     OK,
                     "text/plain; version=0.0.4; charset=utf-8",
                     Metrics.of(questions.info("everything"))),
             "/healthz",
-            () -> Answer.text(OK, TEXT, Json.textOf(questions.ask("PING")) + "\n"),
+            _ -> Answer.text(OK, TEXT, Json.textOf(questions.ask("PING")) + "\n"),
             "/readyz",
             this::ready);
     InetSocketAddress place = new InetSocketAddress(address, port);
@@ -88,7 +91,7 @@ final class WebServer implements AutoCloseable {
 
   private void answer(HttpExchange exchange) throws IOException {
     try (exchange) {
-      Answer answer = answerTo(exchange.getRequestMethod(), exchange.getRequestURI().getPath());
+      Answer answer = answerTo(exchange.getRequestMethod(), exchange.getRequestURI());
       exchange.getResponseHeaders().set("Content-Type", answer.type());
       exchange.getResponseHeaders().set("Cache-Control", "no-store");
       exchange.getResponseHeaders().set("X-Content-Type-Options", "nosniff");
@@ -100,40 +103,31 @@ final class WebServer implements AutoCloseable {
     }
   }
 
-  private Answer answerTo(String method, String path) {
+  private Answer answerTo(String method, URI target) {
     if (!method.equals("GET") && !method.equals("HEAD")) {
       return Answer.text(NOT_ALLOWED, TEXT, "Method not allowed: use GET or HEAD\n");
     }
-    Content content = contents.get(path);
+    Content content = contents.get(target.getPath());
     if (content == null) {
       return Answer.text(NOT_FOUND, TEXT, "/ /metrics /healthz /readyz\n");
     }
     try {
-      return content.get();
+      return content.get(Objects.requireNonNullElse(target.getQuery(), ""));
     } catch (IOException e) {
       return Answer.text(UNAVAILABLE, TEXT, e.getMessage() + "\n");
     }
   }
 
-  /**
-   * Whether clients should be sent here: not while it loads, cannot keep what they write, or is
-   * stuck at a command of its master.
-   */
-  private Answer ready() throws IOException {
-    String info = questions.info("persistence", "replication", "voter");
-    for (String reason :
-        new String[] {
-          "loading:1",
-          "aof_last_write_status:err",
-          "master_sync_in_progress:1",
-          "repl_stuck:1",
-          "voter_ready:0"
-        }) {
-      if (info.contains("\r\n" + reason + "\r\n")) {
-        return Answer.text(UNAVAILABLE, TEXT, reason + "\n");
-      }
+  private Answer ready(String query) throws IOException {
+    List<String> parameters = List.of(query.split("&"));
+    boolean wantsMaster = parameters.contains("role=master");
+    if (!wantsMaster && parameters.stream().anyMatch(each -> each.startsWith("role="))) {
+      return Answer.text(BAD_REQUEST, TEXT, "Unknown role: use /readyz or /readyz?role=master\n");
     }
-    return Answer.text(OK, TEXT, "ready\n");
+    return questions
+        .obstacle(wantsMaster ? Readiness.Purpose.WRITES : Readiness.Purpose.READS)
+        .map(reason -> Answer.text(UNAVAILABLE, TEXT, reason + "\n"))
+        .orElseGet(() -> Answer.text(OK, TEXT, "ready\n"));
   }
 
   private Answer state() throws IOException {

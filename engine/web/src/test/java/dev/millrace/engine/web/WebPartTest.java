@@ -80,6 +80,36 @@ class WebPartTest {
   }
 
   @Test
+  void shouldNotBeReadyForCommandsThatItWouldRefuse() throws Exception {
+    assertThat(get("/readyz?role=master").body()).isEqualTo("ready\n");
+    assertThat(get("/readyz?role=mastre").statusCode()).isEqualTo(400);
+
+    server.client().text("CONFIG", "SET", "min-replicas-to-write", "1");
+    assertThat(get("/readyz").statusCode()).isEqualTo(200);
+    assertThat(get("/readyz?role=master").body()).startsWith("NOREPLICAS");
+
+    server.follow(ServerProcess.freePort());
+    assertThat(get("/readyz").statusCode()).isEqualTo(200);
+    assertThat(get("/readyz?role=master").body()).startsWith("READONLY");
+
+    server.client().text("CONFIG", "SET", "replica-serve-stale-data", "no");
+    assertThat(get("/readyz").statusCode()).isEqualTo(503);
+    assertThat(get("/readyz").body()).startsWith("MASTERDOWN");
+  }
+
+  @Test
+  void shouldNotBeReadyAsAReplicaThatHasNeverSynced() throws Exception {
+    server.close();
+    String nobody = Integer.toString(ServerProcess.freePort());
+    server =
+        LiveServer.startLean(
+            "--http-port", Integer.toString(port), "--replicaof", "127.0.0.1", nobody);
+
+    assertThat(get("/readyz").statusCode()).isEqualTo(503);
+    await().until(() -> get("/readyz").body().contains("has never synced"));
+  }
+
+  @Test
   void shouldHaveEveryMetricThatTheDashboardShows() throws Exception {
     try (ProcessPeer replica = LiveServer.startLean()) {
       replica.client().text("REPLICAOF", "127.0.0.1", server.port());
