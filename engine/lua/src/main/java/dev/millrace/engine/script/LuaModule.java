@@ -61,22 +61,20 @@ public final class LuaModule {
   void push(LuaState state, long lua) {
     LuaApi.createTable(lua, 0, functions.size() + constants.size());
     int table = LuaApi.top(lua);
-    functions.forEach(
-        (field, function) -> {
-          long address = addresses.computeIfAbsent(field, each -> state.address(function));
-          LuaApi.pushClosure(lua, address, 0);
-          LuaValues.setField(lua, table, field);
-        });
-    constants.forEach(
-        (field, value) -> {
-          if (value instanceof Double number) {
-            LuaApi.pushNumber(lua, number);
-          } else if (value instanceof String text) {
-            LuaValues.push(lua, text);
-          } else {
-            LuaApi.pushLightUserData(lua, 0);
-          }
-          LuaValues.setField(lua, table, field);
-        });
+    functions.forEach((field, function) -> {
+      long address = addresses.computeIfAbsent(field, each -> state.address(function));
+      LuaApi.pushClosure(lua, address, 0);
+      LuaValues.setField(lua, table, field);
+    });
+    constants.forEach((field, value) -> {
+      if (value instanceof Double number) {
+        LuaApi.pushNumber(lua, number);
+      } else if (value instanceof String text) {
+        LuaValues.push(lua, text);
+      } else {
+        LuaApi.pushLightUserData(lua, 0);
+      }
+      LuaValues.setField(lua, table, field);
+    });
   }
 }

@@ -65,10 +65,9 @@ public final class Sandbox {
     this.calls = new ProtectedCalls(state);
     this.nextAddress = state.address(this::next);
     this.refuseAddress =
-        state.address(
-            each -> {
-              throw LuaError.positioned(READ_ONLY);
-            });
+        state.address(each -> {
+          throw LuaError.positioned(READ_ONLY);
+        });
     this.missingAddress = state.address(Sandbox::missing);
     long lua = state.main();
     LuaApi.pushValue(lua, LuaApi.GLOBALS);

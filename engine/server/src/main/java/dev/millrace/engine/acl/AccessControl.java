@@ -538,12 +538,11 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
         endClientsOf(known, caller);
       }
     }
-    loaded.forEach(
-        (name, user) -> {
-          if (!users.containsKey(name)) {
-            put(user);
-          }
-        });
+    loaded.forEach((name, user) -> {
+      if (!users.containsKey(name)) {
+        put(user);
+      }
+    });
     sweep();
     onOpenness.run();
   }

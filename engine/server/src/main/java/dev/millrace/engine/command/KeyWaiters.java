@@ -149,12 +149,11 @@ public final class KeyWaiters implements AutoCloseable {
 
   /** A database has been flushed, swapped or loaded; after the change. */
   public void replaced(Database database) {
-    keys.forEach(
-        key -> {
-          if (key.database == database.index()) {
-            examine(key);
-          }
-        });
+    keys.forEach(key -> {
+      if (key.database == database.index()) {
+        examine(key);
+      }
+    });
   }
 
   /** All databases have been flushed; after the change. */

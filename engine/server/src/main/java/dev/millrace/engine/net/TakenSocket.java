@@ -115,16 +115,15 @@ public final class TakenSocket implements AutoCloseable {
     ChannelFuture _ =
         channel
             .writeAndFlush(message)
-            .addListener(
-                sent -> {
-                  if (sent.isSuccess()) {
-                    done.complete(bytes);
-                  } else {
-                    // A part of it may have left, and what follows would be taken for the rest.
-                    connection.close();
-                    done.completeExceptionally(sent.cause());
-                  }
-                });
+            .addListener(sent -> {
+              if (sent.isSuccess()) {
+                done.complete(bytes);
+              } else {
+                // A part of it may have left, and what follows would be taken for the rest.
+                connection.close();
+                done.completeExceptionally(sent.cause());
+              }
+            });
     return done;
   }
 

@@ -225,20 +225,19 @@ final class RdbChannels {
 
     @Override
     public void baseEnded(ReplicaSender sender, boolean sent) {
-      ring.submit(
-          () -> {
-            if (!isSentDatasetAlone(channel)) {
-              return;
-            }
-            ResyncAudit.Entry resync = channel.resync();
-            if (resync != null && sent) {
-              audit.sentDataset(resync);
-            } else if (resync != null) {
-              audit.lost(resync, sender.sentOffset());
-            }
-            // Nothing will ever follow.
-            Replication.close(channel);
-          });
+      ring.submit(() -> {
+        if (!isSentDatasetAlone(channel)) {
+          return;
+        }
+        ResyncAudit.Entry resync = channel.resync();
+        if (resync != null && sent) {
+          audit.sentDataset(resync);
+        } else if (resync != null) {
+          audit.lost(resync, sender.sentOffset());
+        }
+        // Nothing will ever follow.
+        Replication.close(channel);
+      });
     }
 
     @Override
@@ -246,14 +245,13 @@ final class RdbChannels {
 
     @Override
     public void failed(ReplicaSender sender, String reason) {
-      ring.submit(
-          () -> {
-            Replication.close(channel);
-            Replica main = channel.main();
-            if (main != null) {
-              Replication.close(main);
-            }
-          });
+      ring.submit(() -> {
+        Replication.close(channel);
+        Replica main = channel.main();
+        if (main != null) {
+          Replication.close(main);
+        }
+      });
     }
   }
 

@@ -29,24 +29,24 @@ class LiveMigrationTest {
   private static final String[] SMALL_NODES = {"--stream-node-max-entries", "5"};
   private static final List<String> FORMS =
       """
-     =3 HSETEX {hash} [FNX|FXX] [EX {sec}|PXAT {msat}|KEEPTTL] {pairs}
-     =1 HGETEX {hash} (EX {sec}|PERSIST) {fields}
-     =1 HGETDEL {hash} {fields}
-     =1 HEXPIRE {hash} {sec} [NX|XX|GT|LT] {fields}
-     =1 HPERSIST {hash} {fields}
-     =1 HINCRBY {hash} {few} {int}
-     =1 HINCRBYFLOAT {hash} {few} {int}
-     =1 HSET {hash} {few} {int}
-     =2 SET string:a {c} [IFEQ {c}] [EX {sec}]
-     =1 MSETEX 2 string:a {c} string:b {v} EX {sec}
-     =2 (LPUSH|RPUSH) {list} {v}+
-     =1 LPOP {list}
-     =2 SADD {set} {m}+
-     =1 SPOP {set}
-     =2 ZADD {zset} {int} {m}
-     =1 ZPOPMIN {zset}
-     =1 DEL ({hash}|{list}|{set}|{zset})
-     """
+      =3 HSETEX {hash} [FNX|FXX] [EX {sec}|PXAT {msat}|KEEPTTL] {pairs}
+      =1 HGETEX {hash} (EX {sec}|PERSIST) {fields}
+      =1 HGETDEL {hash} {fields}
+      =1 HEXPIRE {hash} {sec} [NX|XX|GT|LT] {fields}
+      =1 HPERSIST {hash} {fields}
+      =1 HINCRBY {hash} {few} {int}
+      =1 HINCRBYFLOAT {hash} {few} {int}
+      =1 HSET {hash} {few} {int}
+      =2 SET string:a {c} [IFEQ {c}] [EX {sec}]
+      =1 MSETEX 2 string:a {c} string:b {v} EX {sec}
+      =2 (LPUSH|RPUSH) {list} {v}+
+      =1 LPOP {list}
+      =2 SADD {set} {m}+
+      =1 SPOP {set}
+      =2 ZADD {zset} {int} {m}
+      =1 ZPOPMIN {zset}
+      =1 DEL ({hash}|{list}|{set}|{zset})
+      """
           .lines()
           .toList();
 
@@ -150,11 +150,10 @@ class LiveMigrationTest {
             case "zset" -> client.text("ZRANGE", key, 0, -1, "WITHSCORES");
             case "hash" ->
                 list(client.call("HKEYS", key)).stream()
-                    .map(
-                        field ->
-                            RespClient.render(field)
-                                + client.text("HGET", key, field)
-                                + client.text("HPEXPIRETIME", key, "FIELDS", 1, field))
+                    .map(field ->
+                        RespClient.render(field)
+                            + client.text("HGET", key, field)
+                            + client.text("HPEXPIRETIME", key, "FIELDS", 1, field))
                     .sorted()
                     .toList()
                     .toString();

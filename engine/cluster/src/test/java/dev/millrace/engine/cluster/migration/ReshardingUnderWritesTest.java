@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
-import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -44,7 +44,7 @@ class ReshardingUnderWritesTest {
 
   private static final int ROUNDS = 2;
 
-  private final Random random = new Random(Long.getLong("cluster.seed", 1));
+  private final SplittableRandom random = new SplittableRandom(Long.getLong("cluster.seed", 1));
   private final List<ProcessPeer> nodes = new ArrayList<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
 

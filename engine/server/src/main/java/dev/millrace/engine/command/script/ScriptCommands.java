@@ -58,11 +58,10 @@ public final class ScriptCommands implements CommandGroup {
             .subcommand(ScriptDeclarations.scriptFlush().handledBy(this::flush))
             .subcommand(
                 ScriptDeclarations.scriptKill()
-                    .handledBy(
-                        call -> {
-                          engine.kill(false);
-                          call.reply().ok();
-                        }))
+                    .handledBy(call -> {
+                      engine.kill(false);
+                      call.reply().ok();
+                    }))
             .subcommand(ScriptDeclarations.scriptDebug().handledBy(ScriptCommands::debug))
             .subcommand(ScriptDeclarations.scriptExists().handledBy(this::exists))
             .subcommand(ScriptDeclarations.help("5.0.0").handledBy(help()))
