@@ -16,8 +16,10 @@
  *   <li>{@code prepared-pages}: maps memory before the allocator needs it (decision 0012).
  *   <li>{@code network-start}: initializes the classes of the event loops until the port is open.
  *   <li>{@code tls-handshake}: signs and verifies, and returns a task to the event loop.
- *   <li>{@code http-*}, {@code to-voters}, {@code changes}: the HTTP port, the connection to a
- *       voter, and the change stream, each in its plugin.
+ *   <li>{@code millrace-times}: records when the stream reached its offsets, for recovery by time.
+ *   <li>{@code migrate-watchdog}: closes a connection of MIGRATE that is idle or stalled.
+ *   <li>{@code http-*}, {@code changes}: the HTTP port and the change stream, each in its plugin.
+ *   <li>{@code to-voters}, {@code to-voter}, {@code to-node}, {@code voter-health-*}: consensus.
  * </ul>
  *
  * <p>At most 16 {@code transfer-*} threads run at once. {@code millrace-ledger} loads Chronicle

@@ -40,14 +40,14 @@ final class Retries {
   /**
    * Returns why the import fails, or null if it continues.
    *
-   * @param copies how many full copies were started
+   * @param copies how many full syncs were started
    */
   @Nullable String failure(String lastError, int copies, long nowMillis) {
     if (PERMANENT.matcher(lastError).find()) {
       return lastError;
     }
     if (copies > COPIES_MAX) {
-      return "giving up after " + COPIES_MAX + " full copies: " + lastError;
+      return "giving up after " + COPIES_MAX + " full syncs: " + lastError;
     }
     if (nowMillis - progressMillis >= STALLED_MILLIS_MAX) {
       return "no progress for " + STALLED_MILLIS_MAX / 1000 + " seconds: " + lastError;

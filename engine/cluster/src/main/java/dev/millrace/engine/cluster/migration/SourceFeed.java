@@ -65,12 +65,12 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
     return delivery.failure();
   }
 
-  /** How many full copies were started. */
+  /** How many full syncs were started. */
   int copies() {
     return copies.get();
   }
 
-  /** Makes the next link start with a full copy. Only while there is no link. */
+  /** Makes the next link start with a full sync. Only while there is no link. */
   void discard() {
     hasBase = false;
   }

@@ -16,7 +16,7 @@ class RetriesTest {
   @Test
   void shouldFailWhenTheCopyRestartsTooOften() {
     assertThat(retries.failure("why", Retries.COPIES_MAX, 0)).isNull();
-    assertThat(retries.failure("why", Retries.COPIES_MAX + 1, 0)).endsWith("full copies: why");
+    assertThat(retries.failure("why", Retries.COPIES_MAX + 1, 0)).endsWith("full syncs: why");
   }
 
   @Test

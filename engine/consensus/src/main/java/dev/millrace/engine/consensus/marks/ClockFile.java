@@ -1,14 +1,11 @@
 package dev.millrace.engine.consensus.marks;
 
+import dev.millrace.aof.WholeFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 
 /**
  * {@code consensus.clock}: by how many milliseconds the group's time is behind this node's wall
@@ -33,21 +30,6 @@ record ClockFile(Path path) {
 
   void write(long lagMillis) throws IOException {
     Path next = path.resolveSibling(path.getFileName() + ".tmp");
-    try (FileChannel out =
-        FileChannel.open(
-            next,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.WRITE,
-            StandardOpenOption.TRUNCATE_EXISTING)) {
-      ByteBuffer text = StandardCharsets.US_ASCII.encode(lagMillis + "\n");
-      while (text.hasRemaining()) {
-        int _ = out.write(text);
-      }
-      out.force(true);
-    }
-    Files.move(next, path, StandardCopyOption.ATOMIC_MOVE);
-    try (FileChannel directory = FileChannel.open(path.toAbsolutePath().getParent())) {
-      directory.force(true);
-    }
+    WholeFile.write(path, next, (lagMillis + "\n").getBytes(StandardCharsets.US_ASCII));
   }
 }
