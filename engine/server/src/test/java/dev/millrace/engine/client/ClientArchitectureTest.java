@@ -9,6 +9,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.millrace.engine.net.SocketLayer;
+import io.netty.util.NetUtil;
 
 /** The benchmarks measure every server through this package, so it must not know Millrace's. */
 @AnalyzeClasses(
@@ -21,5 +22,7 @@ class ClientArchitectureTest {
           .should()
           .onlyDependOnClassesThat(
               resideInAnyPackage("dev.millrace.engine.client", "java..", "org.jspecify.annotations")
-                  .or(equivalentTo(SocketLayer.class)));
+                  .or(equivalentTo(SocketLayer.class))
+                  // The JDK cannot write an IPv6 address in its short form.
+                  .or(equivalentTo(NetUtil.class)));
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class ConfigurationPageTest {
   private static final Path PAGE = Path.of("..", "..", "docs", "configuration.md");
   private static final Pattern ROW =
-      Pattern.compile("(?m)^\\| \\**`([a-z_-]+)`\\**( †)? \\| `([^`]*)` \\| [^|]+ \\|$");
+      Pattern.compile("(?m)^\\| \\**`([a-z0-9_-]+)`\\**( †)? \\| `([^`]*)` \\| [^|]+ \\|$");
 
   /** A row of the page. */
   private record Row(boolean atStartOnly, String defaultText) {}
