@@ -3,8 +3,9 @@
 
     copy-changes.py PORT FILE [KEY]        KEY as in change-stream-key; needs redis-py
 
-Both sides may be killed at any time. The ID of the last change is written in one transaction with
-what came up to it, so this goes on behind what the database really has.
+Both sides may be killed at any time. The last ID is stored in the same transaction as the changes,
+so the copy resumes exactly where it stopped. If the server cannot continue from that ID, the program
+ends with the server's error, which names where to resume.
 """
 
 import json
@@ -34,8 +35,7 @@ while True:
         continue
     for _, entries in answer:
         with database:
-            for entry, change in entries:
+            for _, change in entries:
                 words = [change["command"]] + [v for k, v in change.items() if k.startswith("arg")]
-                offset = int(entry.split("-")[0])
-                database.execute("INSERT INTO change VALUES (?, ?)", (offset, json.dumps(words)))
+                database.execute("INSERT INTO change (command) VALUES (?)", (json.dumps(words),))
             database.execute("UPDATE place SET last = ?", (entries[-1][0],))

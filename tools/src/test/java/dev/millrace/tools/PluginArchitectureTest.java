@@ -32,7 +32,8 @@ class PluginArchitectureTest {
   static final ArchRule CHANGES =
       plugin(
           "changes",
-          "aof backlog admin command config following keyspace memory persistence protocol replication value");
+          "aof backlog admin command config following keyspace memory persistence protocol"
+              + " replication rewrite snapshot value");
 
   @ArchTest
   static final ArchRule CONSENSUS =
@@ -45,7 +46,7 @@ class PluginArchitectureTest {
   static final ArchRule CLUSTER =
       plugin(
           "cluster",
-          "aof backlog admin client command config following keyspace memory net pipeline protocol pubsub replication snapshot statefile struct value");
+          "aof backlog admin client command config following keyspace memory net pipeline protocol pubsub replication rewrite snapshot statefile struct value");
 
   private static ArchRule plugin(String name, String allowed) {
     String[] packages =

@@ -25,7 +25,7 @@ final class ChangeFields implements StreamFields, AutoCloseable {
   /** Room for the name of an argument, whose number has ten digits at most. */
   private static final int NAME_BYTES = 16;
 
-  private static final int FIELDS = 6;
+  private static final int FIELDS = 7;
 
   /** One that is called the same in every change: its name, and room for a value of ours. */
   private record Field(long name, int nameLength, long value) {}
@@ -39,6 +39,7 @@ final class ChangeFields implements StreamFields, AutoCloseable {
   private final Field key = field("key");
   private final Field transaction = field("transaction");
   private final Field omitted = field("omitted");
+  private final Field snapshot = field("snapshot");
 
   /** {@code arg0}, {@code arg1}, … each where its number says. */
   private Region argumentNames = new Region(NAME_BYTES);
@@ -105,6 +106,20 @@ final class ChangeFields implements StreamFields, AutoCloseable {
       parts = before;
       number(omitted, request.wireLength());
     }
+  }
+
+  /** Marks the change that was set last as an entry of a snapshot. */
+  void markAsSnapshot() {
+    add(snapshot, snapshot.value(), put(snapshot.value(), "true"));
+  }
+
+  /** Takes the entry that ends a snapshot: a PING, so that a reader may apply it like any other. */
+  void setSnapshotEnd(long millis) {
+    parts = 0;
+    number(time, millis);
+    number(db, 0);
+    add(command, command.value(), put(command.value(), "PING"));
+    add(snapshot, snapshot.value(), put(snapshot.value(), "last"));
   }
 
   /** A number, or nothing in its place where it is negative. */

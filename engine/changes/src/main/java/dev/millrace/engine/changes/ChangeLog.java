@@ -11,10 +11,13 @@ import dev.millrace.engine.protocol.KnownCommand;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +70,11 @@ final class ChangeLog implements AutoCloseable {
   private final KnownCommand exec;
   private final KnownCommand select;
   private final Set<KnownCommand> unshown = new HashSet<>();
-  private final NavigableMap<Long, Place> places = new TreeMap<>();
+  private final NavigableMap<Long, Place> places;
+
+  /** The keys of {@link #places}, oldest entry first. */
+  private final Queue<Long> placesByAge;
+
   private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
 
   private @Nullable SegmentSource source;
@@ -78,6 +85,21 @@ final class ChangeLog implements AutoCloseable {
 
   /** Reads a log whose commands are among these. */
   ChangeLog(SegmentedLog log, CommandTable commands) {
+    this(log, commands, new TreeMap<>(), new ArrayDeque<>());
+  }
+
+  /** A second cursor over the same AOF; each can begin where the other has been. */
+  ChangeLog(ChangeLog other) {
+    this(other.log, other.commands, other.places, other.placesByAge);
+  }
+
+  private ChangeLog(
+      SegmentedLog log,
+      CommandTable commands,
+      NavigableMap<Long, Place> places,
+      Queue<Long> placesByAge) {
+    this.places = places;
+    this.placesByAge = placesByAge;
     this.log = log;
     this.commands = commands;
     decoder = new StreamDecoder(commands);
@@ -153,11 +175,44 @@ final class ChangeLog implements AutoCloseable {
     open.advance(length);
     fed += length;
     decoder.take(chunk.array(), 0, length, request -> take(request, target));
-    places.put(next, new Place(database, transaction));
+    if (places.put(next, new Place(database, transaction)) == null) {
+      placesByAge.add(next);
+    }
     if (places.size() > PLACES_MAX) {
-      places.pollFirstEntry();
+      places.remove(placesByAge.remove());
     }
     return true;
+  }
+
+  /** The offset of the first change from {@code from} on that ends by {@code end}; -1 if none. */
+  long firstChange(long from, long end) throws IOException {
+    LongSummaryStatistics found = scan(from, end, 1);
+    return found.getCount() == 0 ? -1 : found.getMin();
+  }
+
+  /** The number of changes from {@code from} on that end by {@code end}. */
+  long count(long from, long end) throws IOException {
+    return scan(from, end, Long.MAX_VALUE).getCount();
+  }
+
+  private LongSummaryStatistics scan(long from, long end, long enough) throws IOException {
+    LongSummaryStatistics found = new LongSummaryStatistics();
+    Target collect =
+        (offset, in, within, request) -> {
+          if (offset >= from) {
+            found.accept(offset);
+          }
+        };
+    try {
+      seek(from);
+      boolean more = true;
+      while (more && found.getCount() < enough) {
+        more = read(end, collect);
+      }
+    } finally {
+      pause();
+    }
+    return found;
   }
 
   private void take(Request request, Target target) throws IOException {

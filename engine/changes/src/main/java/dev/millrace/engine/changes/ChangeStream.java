@@ -1,10 +1,13 @@
 package dev.millrace.engine.changes;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.changes.Snapshots.NotReadyException;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.part.OwnDataset;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.value.StreamType;
@@ -12,108 +15,156 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.LongSupplier;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The changes as a stream of ours. It has the groups for good, and of the entries those that the
- * present command is about: {@link Layout} lays them out before the command runs.
- *
- * <p>An entry's ID is where its change begins in the replication stream.
+ * The change stream of one AOF under one replication history. It is a Redis Stream in a private
+ * dataset, which holds the groups permanently and only the entries that the current request needs.
  *
  * <p>Owned by: the thread {@code changes}.
  */
 final class ChangeStream implements AutoCloseable {
-  /** As many pending entries XAUTOCLAIM looks at for one that it claims. */
-  private static final int LOOKS_PER_CLAIM = 10;
+  private static final Logger LOG = LoggerFactory.getLogger(ChangeStream.class);
 
-  private static final int CLAIMED_UNLESS_SAID = 100;
-
-  /** L7: what a group has to acknowledge is in memory. */
-  private static final long PENDING_MAX = 1_000_000;
-
-  private static final int GROUP = 2;
-
-  /** Where XCLAIM's IDs begin, and XAUTOCLAIM's first. */
-  private static final int CLAIMED = 5;
+  /** XINFO GROUPS counts the changes of a backlog up to this size. */
+  private static final long COUNTED_BYTES_MAX = 4 << 20;
 
   private final SegmentedLog log;
+  private final HistoryTags tags;
   private final OwnDataset dataset;
+  private final ArrivalTimes times;
   private final Region key;
   private final byte[] name;
   private final long hash;
   private final Layout layout;
+  private final ChangeLog probe;
   private final Groups groups;
+  private final QuietRanges quiet;
+  private final Snapshots snapshots;
 
-  /** What keeps a command from being run; its message is the reply. */
-  static final class RefusedException extends Exception {
-    private static final long serialVersionUID = 1;
-
-    RefusedException(String reply) {
-      super(reply);
-    }
-  }
-
-  /**
-   * Shows a log under a name.
-   *
-   * @param times by when which part of it was written
-   */
-  ChangeStream(
-      SegmentedLog log,
-      LongSupplier committed,
-      OwnDataset dataset,
-      byte[] name,
-      ArrivalTimes times) {
+  /** Shows an AOF under a name. */
+  ChangeStream(PartContext server, SegmentedLog log, byte[] name) throws IOException {
     this.log = log;
-    this.dataset = dataset;
     this.name = name;
+    tags = new HistoryTags(log.history());
+    times = ArrivalTimes.of(log.notes().times(), log.writtenOffset(), System.currentTimeMillis());
+    dataset = server.datasets().get();
     key = new Region(name.length);
     Memory.put(key.address(), name, 0, name.length);
     hash = dataset.keyspace().hash(key.address(), name.length);
     StreamType type = dataset.types().streams();
     long _ = type.create(database(), key.address(), name.length, hash);
-    layout = new Layout(log, committed, dataset.commands(), times, type, this::stream);
+    ChangeLog changes = new ChangeLog(log, dataset.commands());
+    probe = new ChangeLog(changes);
+    layout =
+        new Layout(log, server.replication()::committedOffset, changes, times, type, this::stream);
     groups = new Groups(type.groups(), this::stream);
+    quiet = new QuietRanges(log, probe);
+    snapshots = new Snapshots(server, log);
   }
 
   private Database database() {
     return dataset.keyspace().database(0);
   }
 
-  /** It is another one after its groups were loaded. */
+  /** The address changes when groups are restored. */
   private long stream() {
     return StreamType.of(database().glance(key.address(), name.length, hash));
   }
 
-  Groups groups() {
-    return groups;
+  SegmentedLog log() {
+    return log;
   }
 
-  /** Up to where changes are shown. */
+  HistoryTags tags() {
+    return tags;
+  }
+
+  boolean hasGroups() {
+    return !groups.isEmpty();
+  }
+
+  /** The offset up to which changes are shown. Any thread. */
   long end() {
     return layout.end();
   }
 
-  /** Up to where the log was read last. */
+  /** The offset up to which the AOF was last read. */
   long readTo() {
     return layout.readTo();
   }
 
-  /** Its groups, as DUMP has them. */
-  byte[] dump() {
+  /** Records the time by which the AOF reached its current end. */
+  void noteTime() {
+    times.note(log.writtenOffset(), System.currentTimeMillis());
+  }
+
+  StreamState state() {
     layout.clear();
     byte[] reply = bytes(dataset.answer(2, List.of(Words.bytes("DUMP"), name)));
     int begin = Words.text(reply).indexOf('\n') + 1;
-    return Arrays.copyOfRange(reply, begin, reply.length - 2);
+    byte[] dump = Arrays.copyOfRange(reply, begin, reply.length - 2);
+    return new StreamState(tags.history().id().toString(), snapshots.origin(), quiet.all(), dump);
   }
 
-  /** Takes up the groups that {@link #dump} gave; returns what is wrong with them, or nothing. */
-  String restore(byte[] dump) {
+  /** Changes whenever the part of the state that does not concern groups changes. */
+  int positionsHash() {
+    return 31 * quiet.all().hashCode() + snapshots.origin().name().hashCode();
+  }
+
+  /** The offset up to which a replication ID names this history; -1 if it is unknown. */
+  long validUpTo(String id) {
+    ReplicationHistory history = tags.history();
+    if (history.id().toString().equals(id)) {
+      return Long.MAX_VALUE;
+    }
+    return history.earlier().stream()
+        .filter(each -> each.id().toString().equals(id))
+        .mapToLong(ReplicationHistory.Earlier::validUpTo)
+        .findAny()
+        .orElse(-1);
+  }
+
+  /** Restores this server's own earlier state. */
+  void restore(StreamState state) throws IOException {
+    long valid = Math.min(validUpTo(state.history()), log.writtenOffset());
+    restore(state, valid);
+    if (valid >= 0) {
+      snapshots.origin(state.origin());
+    }
+  }
+
+  /** Takes over the master's state, which may be ahead of what this AOF has written so far. */
+  void restoreFromMaster(StreamState state) throws IOException {
+    restore(state, validUpTo(state.history()));
+  }
+
+  private void restore(StreamState state, long valid) throws IOException {
     layout.clear();
     List<byte[]> command =
-        List.of(Words.bytes("RESTORE"), name, Words.bytes("0"), dump, Words.bytes("REPLACE"));
+        List.of(
+            Words.bytes("RESTORE"), name, Words.bytes(0), state.groups(), Words.bytes("REPLACE"));
     String reply = Words.text(bytes(dataset.answer(2, command))).strip();
-    return reply.startsWith("-") ? reply.substring(1) : "";
+    if (reply.startsWith("-")) {
+      throw new IOException(reply.substring(1));
+    }
+    quiet.addAll(state.quiet(), valid);
+    if (valid < 0 && groups.setBack(0, ChangeId.BEGINNING)) {
+      LOG.warn(
+          "The replication history has changed: the change stream's consumer groups of"
+              + " history {} restart from the beginning",
+          state.history());
+    } else if (valid >= 0
+        && valid != Long.MAX_VALUE
+        && groups.setBack(Math.max(2, valid), tags.before(valid))) {
+      LOG.warn(
+          "Consumer groups had read changes that the AOF has since lost; they continue from"
+              + " offset {}",
+          valid);
+    }
   }
 
   private static byte[] bytes(ReplyBuffer reply) {
@@ -126,134 +177,114 @@ final class ChangeStream implements AutoCloseable {
    * Runs a command.
    *
    * @param words without a {@code $}, see {@link Words#since}
+   * @param history the history that its IDs must belong to
+   * @param offset the replication offset when the command arrived
    */
-  ReplyBuffer answer(int protocol, List<byte[]> words) throws IOException, RefusedException {
-    Words about = Words.of(words);
+  ReplyBuffer answer(int protocol, List<byte[]> words, HistoryTags history, long offset)
+      throws IOException, RefusedException, NotReadyException {
     boolean done = false;
     try {
-      ReplyBuffer reply = run(protocol, words, about);
+      ReplyBuffer reply;
+      if (Words.at(words, 0).equals("xinfo") && Words.at(words, 1).equals("groups")) {
+        reply = describeGroups(protocol);
+      } else {
+        Preparation.Parts parts = new Preparation.Parts(log, layout, groups, quiet, snapshots);
+        long end = Math.max(offset, log.writtenOffset());
+        reply = dataset.answer(protocol, new Preparation(parts, history, end, words).run());
+      }
       done = true;
       return reply;
     } finally {
       if (!done) {
-        // Nobody knows how far it came.
+        // The layout may be incomplete.
         layout.clear();
       }
       layout.pause();
     }
   }
 
-  private ReplyBuffer run(int protocol, List<byte[]> words, Words about)
-      throws IOException, RefusedException {
-    return switch (about.name()) {
-      case "xinfo" ->
-          Words.at(words, 1).equals("groups")
-              ? dataset.write(protocol, groups::tell)
-              : dataset.answer(protocol, words);
-      default -> dataset.answer(protocol, prepared(words, about));
-    };
-  }
-
-  /** Lays out what a command is about; returns it as it is to run. */
-  private List<byte[]> prepared(List<byte[]> words, Words about)
-      throws IOException, RefusedException {
-    switch (about.name()) {
-      case "xread" -> {
-        layFrom(Words.behind(word(words, about.streams() + 2)), about.count(), "the ID");
-      }
-      case "xreadgroup" -> {
-        return preparedForGroup(words, about);
-      }
-      case "xrange" ->
-          requireAll(
-              about,
-              layout.layFrom(
-                  Words.from(word(words, 2)), Words.upTo(word(words, 3)), about.count()));
-      case "xrevrange" ->
-          requireAll(
-              about,
-              layout.layLast(
-                  Words.from(word(words, 3)), Words.upTo(word(words, 2)), about.count()));
-      case "xclaim" -> layAll(Words.offsets(words, CLAIMED));
-      case "xautoclaim" -> {
-        long count = about.count() == 0 ? CLAIMED_UNLESS_SAID : about.count();
-        long from = Words.from(word(words, CLAIMED));
-        layAll(
-            groups.pending(
-                word(words, GROUP), from, LOOKS_PER_CLAIM * Math.min(count, Layout.ENTRIES_MAX)));
-      }
-      default -> {
-        // It is about groups, and not about entries.
+  private ReplyBuffer describeGroups(int protocol) throws IOException {
+    List<Groups.Progress> all = refresh();
+    List<Long> lags = new ArrayList<>();
+    long end = log.writtenOffset();
+    for (Groups.Progress each : all) {
+      long next = quiet.next(position(each.group()));
+      if (each.behindBytes() == 0) {
+        lags.add(0L);
+      } else if (awaitsSnapshot(each.group())
+          || next < log.held().start()
+          || end - next > COUNTED_BYTES_MAX) {
+        lags.add(Groups.UNKNOWN_LAG);
+      } else {
+        lags.add(probe.count(next, end));
       }
     }
-    return words;
+    return dataset.write(protocol, reply -> Groups.describe(all, lags, reply));
   }
 
-  private static byte[] word(List<byte[]> words, int index) {
-    return index < words.size() ? words.get(index) : new byte[0];
+  private boolean awaitsSnapshot(Groups.Group group) {
+    Snapshot snapshot = snapshots.current();
+    boolean empty =
+        snapshots.origin() == StreamState.Origin.EMPTY
+            || (snapshot != null && snapshot.first() == snapshot.end());
+    return group.last().isInSnapshot() || (group.last().isBeginning() && !empty);
   }
 
-  private void layFrom(long first, long count, String who) throws IOException, RefusedException {
-    long held = log.held().start();
-    if (first > 1 && first < held) {
-      throw new RefusedException(
-          "the AOF starts at offset "
-              + held
-              + ", and "
-              + who
-              + " is before that: the changes in between are lost to this reader. Read from 0 to"
-              + " continue at the oldest retained change");
-    }
-    boolean _ = layout.layFrom(first, Long.MAX_VALUE, count);
+  /** The offset after which a group's next change lies. */
+  private long position(Groups.Group group) {
+    Snapshot snapshot = snapshots.current();
+    boolean fromSnapshot =
+        group.last().offset() == 0 && snapshots.origin() != StreamState.Origin.EMPTY;
+    return fromSnapshot && snapshot != null
+        ? Math.max(0, snapshot.offset() - 1)
+        : group.last().firstAfter() - 1;
   }
 
-  private List<byte[]> preparedForGroup(List<byte[]> words, Words about)
-      throws IOException, RefusedException {
-    byte[] group = word(words, GROUP);
-    byte[] id = word(words, about.streams() + 2);
-    if (Words.text(id).equals(">")) {
-      if (groups.pending(group) >= PENDING_MAX) {
-        throw new RefusedException(
-            "the group has "
-                + PENDING_MAX
-                + " unacknowledged changes: XACK them, or read with NOACK");
-      }
-      layFrom(groups.last(group) + 1, about.count(), "the group's last delivered ID");
-      return words;
+  /** Finds each reader's next change, and returns how far the groups are behind. */
+  List<Groups.Progress> refresh() throws IOException {
+    snapshots.inspectOrigin();
+    List<Groups.Group> all = groups.all();
+    NavigableSet<Long> positions = new TreeSet<>();
+    all.forEach(group -> positions.add(position(group)));
+    quiet.refresh(positions);
+    if (all.stream().noneMatch(group -> group.oldest().isInSnapshot())) {
+      snapshots.expire();
     }
-    long most = about.count() == 0 ? Layout.ENTRIES_MAX : about.count();
-    List<Long> pending = groups.pending(group, word(words, GROUP + 1), Words.behind(id), most);
-    int laid = layout.layOnly(pending);
-    if (laid == pending.size() && laid < Layout.ENTRIES_MAX) {
-      return words;
-    }
-    // What is not laid out would seem to be deleted.
-    List<byte[]> fewer = new ArrayList<>(words);
-    fewer.addAll(
-        about.streams(), List.of(Words.bytes("COUNT"), Words.bytes(Integer.toString(laid))));
-    return fewer;
+    return all.stream().map(group -> new Groups.Progress(group, behindBytes(group))).toList();
   }
 
-  private void layAll(List<Long> offsets) throws IOException, RefusedException {
-    if (layout.layOnly(offsets) < offsets.size()) {
-      throw new RefusedException("too many changes in one request: request fewer");
+  private long behindBytes(Groups.Group group) {
+    long position = position(group);
+    long changes =
+        quiet.isCaughtUp(position) ? 0 : Math.max(0, log.writtenOffset() - quiet.next(position));
+    if (!awaitsSnapshot(group)) {
+      return changes;
     }
+    Snapshot snapshot = snapshots.current();
+    if (snapshot == null) {
+      return changes + log.bases().stream().mapToLong(base -> base.bytes()).findFirst().orElse(0);
+    }
+    return changes
+        + snapshot.end()
+        - Math.clamp(group.last().sequence(), snapshot.first(), snapshot.end());
   }
 
-  private static void requireAll(Words about, boolean all) throws RefusedException {
-    if (!all) {
-      throw new RefusedException(
-          "this range exceeds the limit of "
-              + Layout.ENTRIES_MAX
-              + " changes or 16 MB per reply: "
-              + (about.count() == 0 ? "use COUNT" : "use a lower COUNT"));
+  /** The offset from which readers need the AOF. */
+  long keepsFrom() {
+    long first = Math.min(snapshots.keepsFrom(), quiet.keepsFrom());
+    for (Groups.Group group : groups.all()) {
+      first = Math.min(first, group.oldest().offset());
     }
+    return first;
   }
 
   @Override
   public void close() throws IOException {
+    snapshots.close();
     groups.close();
+    probe.close();
     layout.close();
     key.close();
+    dataset.close();
   }
 }

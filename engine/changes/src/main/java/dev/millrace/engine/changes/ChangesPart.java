@@ -49,7 +49,7 @@ public final class ChangesPart implements ServerPart {
   public void settle(PartContext server) {
     if (interceptor != null && key != null && retention != null) {
       reader = new Reader(server, key.bytes(), retention::value);
-      interceptor.serve(server.clients(), server.replication()::offset, reader);
+      interceptor.serve(server, reader);
       reader.start();
     }
   }

@@ -8,7 +8,10 @@ import dev.millrace.engine.value.StreamGroups;
 import dev.millrace.engine.value.StreamPending;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How far the groups of a stream of changes have read.
@@ -16,13 +19,18 @@ import java.util.function.LongSupplier;
  * <p>Owned by: the thread {@code changes}.
  */
 final class Groups implements AutoCloseable {
+  static final long UNKNOWN_LAG = -1;
+
   /**
-   * One of them.
+   * A consumer group.
    *
-   * @param last the last change it was given; 0 for none
-   * @param keepsFrom the oldest change that it has not acknowledged, or {@code last}
+   * @param last the last delivered ID
+   * @param oldest the oldest ID that it has not acknowledged, or {@code last}
    */
-  record Group(String name, long consumers, long pending, long last, long keepsFrom) {}
+  record Group(String name, long consumers, long pending, ChangeId last, ChangeId oldest) {}
+
+  /** A group, and how many bytes it has yet to read. */
+  record Progress(Group group, long behindBytes) {}
 
   private final StreamGroups groups;
   private final LongSupplier stream;
@@ -38,7 +46,7 @@ final class Groups implements AutoCloseable {
     List<Group> all = new ArrayList<>();
     long of = stream.getAsLong();
     for (long group = groups.first(of); group != 0; group = groups.after(of, group)) {
-      long last = StreamGroup.lastMillis(group);
+      ChangeId last = lastOf(group);
       long pending = groups.pendingFrom(of, group, 0, 0);
       all.add(
           new Group(
@@ -46,9 +54,21 @@ final class Groups implements AutoCloseable {
               StreamGroup.consumers(group),
               StreamGroup.pending(group),
               last,
-              pending == 0 ? last : Math.min(last, StreamPending.millis(pending))));
+              pending == 0 || last.compareTo(idOf(pending)) < 0 ? last : idOf(pending)));
     }
     return all;
+  }
+
+  boolean isEmpty() {
+    return groups.first(stream.getAsLong()) == 0;
+  }
+
+  private static ChangeId lastOf(long group) {
+    return new ChangeId(StreamGroup.lastMillis(group), StreamGroup.lastSequence(group));
+  }
+
+  private static ChangeId idOf(long pending) {
+    return new ChangeId(StreamPending.millis(pending), StreamPending.sequence(pending));
   }
 
   private static String name(long group) {
@@ -70,10 +90,10 @@ final class Groups implements AutoCloseable {
     return text.address();
   }
 
-  /** The last change a group was given; 0 for none, and without such a group. */
-  long last(byte[] name) {
+  /** A group's last delivered ID; null if there is no such group. */
+  @Nullable ChangeId last(byte[] name) {
     long group = find(name);
-    return group == 0 ? 0 : StreamGroup.lastMillis(group);
+    return group == 0 ? null : lastOf(group);
   }
 
   /** How many changes it has to acknowledge. */
@@ -82,51 +102,83 @@ final class Groups implements AutoCloseable {
     return group == 0 ? 0 : StreamGroup.pending(group);
   }
 
-  /** Sets groups that were given more than there is back to where it ends. */
-  boolean setBackTo(long end) {
+  /**
+   * Moves the groups that have read from offset {@code end} on back to an ID, and drops their
+   * pending entries from there on.
+   *
+   * @return whether any group was moved
+   */
+  boolean setBack(long end, ChangeId to) {
     boolean any = false;
     long of = stream.getAsLong();
     for (long group = groups.first(of); group != 0; group = groups.after(of, group)) {
-      if (StreamGroup.lastMillis(group) >= end) {
-        StreamGroup.last(group, Math.max(0, end - 1), 0);
+      if (Long.compareUnsigned(StreamGroup.lastMillis(group), end) >= 0) {
+        StreamGroup.last(group, to.offset(), to.sequence());
         any = true;
       }
+      dropPending(group, end, Long.MAX_VALUE);
     }
     return any;
   }
 
-  /** The changes that are pending with a group, from an offset on, at most so many. */
-  List<Long> pending(byte[] name, long from, long most) {
-    List<Long> found = new ArrayList<>();
-    long of = stream.getAsLong();
-    long group = find(name);
-    long pending = group == 0 ? 0 : groups.pendingFrom(of, group, from, 0);
-    while (pending != 0 && found.size() < most) {
-      found.add(StreamPending.millis(pending));
-      pending = groups.nextPending();
-    }
-    return found;
+  /** Drops the snapshot entries that are pending in an existing group. */
+  void dropPendingSnapshot(byte[] name) {
+    dropPending(find(name), 0, 1);
   }
 
-  /** Those of them that one consumer has. */
-  List<Long> pending(byte[] name, byte[] consumer, long from, long most) {
-    List<Long> found = new ArrayList<>();
+  private void dropPending(long group, long from, long end) {
+    long of = stream.getAsLong();
+    long pending = groups.pendingFrom(of, group, from, 0);
+    while (pending != 0 && StreamPending.millis(pending) < end) {
+      groups.deletePending(of, group, pending);
+      pending = groups.pendingFrom(of, group, from, 0);
+    }
+  }
+
+  boolean isPending(byte[] name, ChangeId id) {
+    long group = find(name);
+    return group != 0
+        && groups.findPending(stream.getAsLong(), group, id.offset(), id.sequence()) != 0;
+  }
+
+  /** The first ID with this offset that is pending in a group; null if there is none. */
+  @Nullable ChangeId pendingAt(byte[] name, long offset) {
+    NavigableSet<ChangeId> found = pending(name, new ChangeId(offset, 0), 1);
+    return found.isEmpty() || found.first().offset() != offset ? null : found.first();
+  }
+
+  /** The IDs that are pending in a group, from one on. */
+  NavigableSet<ChangeId> pending(byte[] name, ChangeId from, long most) {
+    long of = stream.getAsLong();
+    long group = find(name);
+    return collect(
+        group == 0 ? 0 : groups.pendingFrom(of, group, from.offset(), from.sequence()), most);
+  }
+
+  /** The IDs that are pending with one consumer, after one. */
+  NavigableSet<ChangeId> pending(byte[] name, byte[] consumer, ChangeId after, long most) {
     long of = stream.getAsLong();
     long group = find(name);
     long owner = group == 0 ? 0 : groups.findConsumer(of, group, put(consumer), consumer.length);
-    long pending = owner == 0 ? 0 : groups.consumersPendingFrom(of, owner, from, 0);
-    while (pending != 0 && found.size() < most) {
-      found.add(StreamPending.millis(pending));
+    long sequence = after.sequence() + 1;
+    return collect(
+        owner == 0 ? 0 : groups.consumersPendingFrom(of, owner, after.offset(), sequence), most);
+  }
+
+  private NavigableSet<ChangeId> collect(long first, long most) {
+    NavigableSet<ChangeId> found = new TreeSet<>();
+    for (long pending = first; pending != 0 && found.size() < most; ) {
+      found.add(idOf(pending));
       pending = groups.nextPending();
     }
     return found;
   }
 
-  /** Writes what XINFO GROUPS answers: as a stream's, but that nobody has counted the entries. */
-  void tell(ReplyWriter reply) {
-    List<Group> all = all();
+  /** Writes the reply of XINFO GROUPS, with each group's lag or {@link #UNKNOWN_LAG}. */
+  static void describe(List<Progress> all, List<Long> lags, ReplyWriter reply) {
     reply.array(all.size());
-    for (Group group : all) {
+    for (int i = 0; i < all.size(); i++) {
+      Group group = all.get(i).group();
       reply.map(6);
       reply.bulk("name");
       reply.bulk(group.name());
@@ -135,11 +187,15 @@ final class Groups implements AutoCloseable {
       reply.bulk("pending");
       reply.integer(group.pending());
       reply.bulk("last-delivered-id");
-      reply.bulkId(group.last(), 0);
+      reply.bulkId(group.last().offset(), group.last().sequence());
       reply.bulk("entries-read");
       reply.nullBulk();
       reply.bulk("lag");
-      reply.nullBulk();
+      if (lags.get(i) == UNKNOWN_LAG) {
+        reply.nullBulk();
+      } else {
+        reply.integer(lags.get(i));
+      }
     }
   }
 

@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 /** What INFO tells of the groups. Owned by: no thread. */
 final class GroupsShown {
   private final byte[] name;
-  private volatile List<Groups.Group> last = List.of();
+  private volatile List<Groups.Progress> last = List.of();
   private volatile LongSupplier end = () -> 0;
 
   GroupsShown(byte[] name) {
@@ -19,20 +19,20 @@ final class GroupsShown {
    *
    * @param shownEnd up to where changes are shown, when it is asked
    */
-  void set(List<Groups.Group> groups, LongSupplier shownEnd) {
+  void set(List<Groups.Progress> groups, LongSupplier shownEnd) {
     last = groups;
     end = shownEnd;
   }
 
   /** Writes the section. */
   void write(InfoWriter out) {
-    List<Groups.Group> groups = last;
+    List<Groups.Progress> groups = last;
     long now = end.getAsLong();
     out.field("change_stream_key", plain(Words.text(name)));
     out.field("change_stream_offset", now);
     out.field("change_stream_groups", groups.size());
     for (int i = 0; i < groups.size(); i++) {
-      Groups.Group group = groups.get(i);
+      Groups.Group group = groups.get(i).group();
       out.field(
           "change_stream_group" + i,
           "name="
@@ -42,9 +42,9 @@ final class GroupsShown {
               + ",pending="
               + group.pending()
               + ",last="
-              + group.last()
+              + group.last().offset()
               + ",behind_bytes="
-              + Math.max(0, now - group.last()));
+              + groups.get(i).behindBytes());
     }
   }
 

@@ -2,16 +2,20 @@ package dev.millrace.engine.changes;
 
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
-import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
+import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.replication.Replication;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stands before the commands for streams, and keeps those that name the changes: their clients wait
@@ -20,12 +24,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class Interceptor {
-  private static final byte[] STREAMS = "streams".getBytes(StandardCharsets.US_ASCII);
+  private static final Logger LOG = LoggerFactory.getLogger(Interceptor.class);
+  private static final byte[] STREAMS = Words.bytes("streams");
+  private static final byte[] GROUP = Words.bytes("group");
+  private static final byte[] STATE_MARKER = Words.bytes(StreamState.MARKER);
 
   private final byte[] name;
-  private @Nullable Clients clients;
+  private final BitSet warnedDatabases = new BitSet();
+  private @Nullable PartContext server;
   private @Nullable Reader reader;
-  private LongSupplier offset = () -> 0;
 
   /** What is to be done with a command that names the changes. */
   @FunctionalInterface
@@ -38,25 +45,26 @@ final class Interceptor {
   }
 
   /** Says who answers; before that no client is served. */
-  void serve(Clients all, LongSupplier streamOffset, Reader answering) {
-    clients = all;
-    offset = streamOffset;
+  void serve(PartContext context, Reader answering) {
+    server = context;
     reader = answering;
   }
 
-  /** The handler from now on, for commands for streams. */
+  /** Wraps the handler of a command. */
   CommandHandler around(String command, CommandHandler handler) {
     return switch (command) {
       case "xread", "xreadgroup" ->
           call -> {
-            if (!namesAmongStreams(call)) {
+            int key = amongStreams(call);
+            if (key == 0) {
               handler.run(call);
             } else {
-              ask(call);
+              read(call, key);
             }
           };
-      case "xrange", "xrevrange", "xack", "xpending", "xclaim", "xautoclaim" ->
-          where(1, this::ask, handler);
+      case "xrange", "xrevrange", "xclaim", "xautoclaim" ->
+          where(1, call -> read(call, 1), handler);
+      case "xack", "xpending" -> where(1, this::ask, handler);
       case "xgroup|create",
           "xgroup|createconsumer",
           "xgroup|delconsumer",
@@ -67,14 +75,32 @@ final class Interceptor {
           where(2, this::ask, handler);
       case "xlen" -> where(1, this::refuseToCount, handler);
       case "xinfo|stream" -> where(2, this::refuseToCount, handler);
-      case "xadd", "xdel", "xsetid", "xtrim" -> where(1, this::refuseToWrite, handler);
+      case "xadd", "xdel", "xsetid", "xtrim", "xdelex", "xackdel", "xcfgset", "xidmprecord" ->
+          where(1, this::refuseToWrite, handler);
+      case "xnack" -> where(1, this::refuseToRelease, handler);
+      case "ping" ->
+          call -> {
+            if (carriesGroups(call)) {
+              Objects.requireNonNull(reader).receive(call.request().bytes(1));
+            } else {
+              handler.run(call);
+            }
+          };
       default -> handler;
     };
   }
 
+  /** See {@link GroupReplication}. */
+  private static boolean carriesGroups(Call call) {
+    return call.argc() == 2
+        && call.client().master() != null
+        && call.length(1) > STATE_MARKER.length
+        && Memory.equalAscii(call.address(1), STATE_MARKER.length, STATE_MARKER);
+  }
+
   private CommandHandler where(int key, Use use, CommandHandler otherwise) {
     return call -> {
-      if (isName(call, key)) {
+      if (namesChanges(call, key)) {
         use.of(call);
       } else {
         otherwise.run(call);
@@ -82,26 +108,47 @@ final class Interceptor {
     };
   }
 
-  private boolean isName(Call call, int argument) {
-    return Memory.equalAscii(call.address(argument), call.length(argument), name);
+  /** A master's commands, and those of the AOF, are always about real keys. */
+  private boolean namesChanges(Call call, int key) {
+    return Memory.equalAscii(call.address(key), call.length(key), name)
+        && !call.client().isMasterOrInternal()
+        && !isRealStream(call, key);
   }
 
-  private boolean namesAmongStreams(Call call) {
+  private boolean isRealStream(Call call, int key) {
+    long entry = call.database().glance(call.address(key), call.length(key), call.keyHash(key));
+    if (entry == 0 || Entry.type(entry) != Entry.STREAM) {
+      return false;
+    }
+    int database = call.client().database();
+    if (!warnedDatabases.get(database)) {
+      warnedDatabases.set(database);
+      LOG.warn(
+          "Database {} has a real stream named {}: stream commands there act on that key, not on"
+              + " the change stream. Rename the key or set another change-stream-key",
+          database,
+          shown());
+    }
+    return true;
+  }
+
+  /** The argument of XREAD or XREADGROUP that names the change stream; 0 if none does. */
+  private int amongStreams(Call call) {
     int first = 1;
     while (first < call.argc() && !call.is(first, STREAMS)) {
-      first++;
+      first += call.is(first, GROUP) ? 3 : 1;
     }
     first++;
     int streams = (call.argc() - first) / 2;
     for (int i = first; i < first + streams; i++) {
-      if (isName(call, i)) {
+      if (namesChanges(call, i)) {
         if (streams > 1) {
           throw new CommandError("ERR " + shown() + " cannot be read together with other streams");
         }
-        return true;
+        return i;
       }
     }
-    return false;
+    return 0;
   }
 
   private String shown() {
@@ -119,6 +166,21 @@ final class Interceptor {
             + " is generated from the AOF on demand, so its length is unknown; see INFO changes");
   }
 
+  private void refuseToRelease(Call call) {
+    throw new CommandError("ERR " + shown() + " does not support XNACK: use XCLAIM");
+  }
+
+  private void read(Call call, int key) {
+    if (!call.client().user().mayReadView(call.command(), call.request(), key)) {
+      throw new CommandError(
+          "NOPERM "
+              + shown()
+              + " exposes all keys: the user needs read permission on all keys, or a read pattern"
+              + " that is exactly this name");
+    }
+    ask(call);
+  }
+
   private void ask(Call call) {
     Client client = call.client();
     if (client.mayNotBlock()) {
@@ -131,12 +193,13 @@ final class Interceptor {
     for (int i = 1; i < call.argc(); i++) {
       words.add(call.request().bytes(i));
     }
+    PartContext context = Objects.requireNonNull(server);
+    Replication replication = context.replication();
+    List<byte[]> resolved =
+        Words.since(
+            () -> new HistoryTags(replication.history()).before(replication.offset()), words);
     Question question =
-        new Question(
-            Objects.requireNonNull(clients),
-            client,
-            Words.since(offset.getAsLong(), words),
-            call.command().isWrite());
+        new Question(context.clients(), client, resolved, call.command().isWrite(), replication);
     question.begin();
     Objects.requireNonNull(reader).ask(question);
   }

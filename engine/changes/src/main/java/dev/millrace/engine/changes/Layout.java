@@ -2,15 +2,16 @@ package dev.millrace.engine.changes;
 
 import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.engine.command.CommandTable;
+import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.value.StreamHead;
 import dev.millrace.engine.value.StreamType;
 import java.io.IOException;
-import java.util.Collections;
-import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lays changes from the log into a stream, as its entries. They stay until others are wanted, for a
@@ -45,6 +46,8 @@ final class Layout implements AutoCloseable {
   private long from = Long.MAX_VALUE;
 
   private long laidBytes;
+  private long lastLaid;
+  private HistoryTags tags;
 
   /**
    * Lays nothing yet.
@@ -55,14 +58,15 @@ final class Layout implements AutoCloseable {
   Layout(
       SegmentedLog log,
       LongSupplier committed,
-      CommandTable commands,
+      ChangeLog changes,
       ArrivalTimes times,
       StreamType type,
       LongSupplier stream) {
     this.log = log;
     this.committed = committed;
-    this.changes = new ChangeLog(log, commands);
+    this.changes = changes;
     this.times = times;
+    tags = new HistoryTags(log.history());
     this.type = type;
     this.stream = stream;
   }
@@ -79,8 +83,24 @@ final class Layout implements AutoCloseable {
     return changes.next();
   }
 
+  /** The offset of the last change that was laid out; 0 if there is none. */
+  long lastLaid() {
+    return lastLaid;
+  }
+
+  /** The history can change while the AOF is read, and always does so before the AOF grows. */
+  private HistoryTags tags() {
+    ReplicationHistory history = log.history();
+    if (!tags.history().equals(history)) {
+      tags = new HistoryTags(history);
+    }
+    return tags;
+  }
+
   /** Takes all entries away. */
   void clear() {
+    lastLaid = 0;
+    laidBytes = 0;
     long _ = type.trimToLength(stream.getAsLong(), 0, false, 0);
     StreamHead.last(stream.getAsLong(), 0, 0);
     StreamHead.deleted(stream.getAsLong(), 0, 0);
@@ -107,8 +127,16 @@ final class Layout implements AutoCloseable {
       long _ = type.trimToId(stream.getAsLong(), first, 0, false, 0);
       from = first;
     }
-    long enough = count == 0 ? ENTRIES_MAX : Math.min(count, ENTRIES_MAX);
-    long bytesEnd = Math.max(first, changes.next()) + BYTES_MAX;
+    return fill(last, count);
+  }
+
+  private static long enough(long count) {
+    return count == 0 ? ENTRIES_MAX : Math.min(count, ENTRIES_MAX);
+  }
+
+  private boolean fill(long last, long count) throws IOException {
+    long enough = enough(count);
+    long bytesEnd = Math.max(from, changes.next()) + BYTES_MAX;
     long end = end();
     while (length() < enough && changes.next() <= last && changes.next() < bytesEnd) {
       if (!changes.read(end, this::addFollowing)) {
@@ -126,7 +154,50 @@ final class Layout implements AutoCloseable {
 
   private void add(long offset, int database, long transaction, Request request) {
     fields.set(times.timeOf(offset + request.wireLength()), database, transaction, request);
-    type.append(stream.getAsLong(), offset, 0, fields);
+    type.append(stream.getAsLong(), offset, tags().tagAt(offset), fields);
+    lastLaid = offset;
+  }
+
+  /**
+   * Lays out a snapshot from one of its entries on, then its end, then the changes that follow.
+   *
+   * @param count how many entries are wanted; 0 for all
+   */
+  void laySnapshot(Snapshot snapshot, long sequence, long count) throws IOException {
+    clear();
+    long next = sequence;
+    while (next < snapshot.end() && length() < enough(count) && laidBytes < BYTES_MAX) {
+      next = addFromSnapshot(snapshot, next);
+    }
+    // A base may be ahead of what is durable or committed.
+    if (snapshot.offset() > end()) {
+      clear();
+    } else if (next == snapshot.end()) {
+      if (snapshot.first() < snapshot.end()) {
+        addSnapshotEnd(snapshot, tags().before(snapshot.offset()));
+      }
+      changes.seek(snapshot.offset());
+      from = snapshot.offset();
+      boolean _ = fill(Long.MAX_VALUE, count);
+      from = Long.MAX_VALUE;
+    }
+  }
+
+  private long addFromSnapshot(Snapshot snapshot, long sequence) throws IOException {
+    long millis = times.timeOf(snapshot.offset());
+    return snapshot.read(
+        sequence,
+        (at, database, request) -> {
+          fields.set(millis, database, ChangeLog.NO_TRANSACTION, request);
+          fields.markAsSnapshot();
+          type.append(stream.getAsLong(), 0, at, fields);
+          laidBytes += request.wireLength();
+        });
+  }
+
+  private void addSnapshotEnd(Snapshot snapshot, ChangeId id) {
+    fields.setSnapshotEnd(times.timeOf(snapshot.offset()));
+    type.append(stream.getAsLong(), id.offset(), id.sequence(), fields);
   }
 
   /**
@@ -136,7 +207,7 @@ final class Layout implements AutoCloseable {
    * @return false when there are more than can be laid out
    */
   boolean layLast(long first, long last, long count) throws IOException {
-    long enough = count == 0 ? ENTRIES_MAX : Math.min(count, ENTRIES_MAX);
+    long enough = enough(count);
     long end = Math.min(end(), last == Long.MAX_VALUE ? last : last + 1);
     long begin = Math.max(first, log.held().start());
     long back = LOOK_BACK_BYTES;
@@ -168,36 +239,60 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Lays out single changes. One that the log does not hold any more is left out.
+   * Lays out single entries under the given IDs. A change that the AOF no longer holds is left out.
    *
-   * @param offsets where they begin, in order
-   * @return how many of these were looked at; not all when they are too much
+   * @param snapshot contains those of the IDs that are in a snapshot
+   * @return how many of the IDs were handled; not all if that exceeds the limits
    */
-  int layOnly(List<Long> offsets) throws IOException {
+  int layOnly(NavigableSet<ChangeId> ids, @Nullable Snapshot snapshot) throws IOException {
     clear();
-    laidBytes = 0;
-    for (int i = 0; i < offsets.size(); i++) {
-      if (i == ENTRIES_MAX || laidBytes > BYTES_MAX) {
-        return i;
+    int handled = 0;
+    long readTo = 0;
+    for (ChangeId id : ids) {
+      if (handled == ENTRIES_MAX || laidBytes > BYTES_MAX) {
+        break;
       }
-      long offset = offsets.get(i);
-      if (offset >= changes.next() || i == 0) {
-        changes.seek(offset);
-        boolean more = true;
-        while (more && changes.next() <= offset) {
-          more =
-              changes.read(
-                  end(),
-                  (at, database, transaction, request) -> {
-                    if (Collections.binarySearch(offsets, at) >= 0) {
-                      add(at, database, transaction, request);
-                      laidBytes += request.wireLength();
-                    }
-                  });
+      handled++;
+      if (snapshot != null && id.isInSnapshot()) {
+        long _ = addFromSnapshot(snapshot, id.sequence());
+      } else if (id.offset() >= readTo) {
+        if (snapshot != null && id.offset() == tags().before(snapshot.offset()).offset()) {
+          addSnapshotEnd(snapshot, id);
+        } else {
+          readTo = addChanges(ids.tailSet(id, true));
         }
       }
     }
-    return offsets.size();
+    return handled;
+  }
+
+  /** Adds the first of these changes and any that are read with it; returns where reading ended. */
+  private long addChanges(NavigableSet<ChangeId> ids) throws IOException {
+    long offset = ids.first().offset();
+    if (offset < log.held().start()) {
+      return offset + 1;
+    }
+    ChangeLog.Target wanted =
+        (at, database, transaction, request) -> {
+          for (ChangeId id : at < offset ? Set.<ChangeId>of() : idsAt(ids, at)) {
+            fields.set(times.timeOf(at + request.wireLength()), database, transaction, request);
+            type.append(stream.getAsLong(), at, id.sequence(), fields);
+            laidBytes += request.wireLength();
+          }
+        };
+    changes.seek(offset);
+    boolean more = true;
+    while (more && changes.next() <= offset) {
+      // A pending entry may not be fsynced on a new master yet, and must not appear to be deleted.
+      more = changes.read(log.writtenOffset(), wanted);
+    }
+    return changes.next();
+  }
+
+  private static Set<ChangeId> idsAt(NavigableSet<ChangeId> ids, long offset) {
+    ChangeId lowest = new ChangeId(offset, 0);
+    ChangeId from = lowest.compareTo(ids.first()) < 0 ? ids.first() : lowest;
+    return ids.subSet(from, new ChangeId(offset + 1, 0));
   }
 
   /** Lets go of the log until something is laid out again. */

@@ -1,10 +1,12 @@
 package dev.millrace.engine.changes;
 
+import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyWriter;
+import dev.millrace.engine.replication.Replication;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -19,6 +21,8 @@ final class Question implements Client.Blocker {
   private final List<byte[]> words;
   private final boolean changesGroups;
   private final int protocol;
+  private final ReplicationHistory history;
+  private final long offset;
   private volatile boolean over;
 
   /**
@@ -26,8 +30,16 @@ final class Question implements Client.Blocker {
    *
    * @param words the command, its name first
    * @param changesGroups whether groups are not as they were afterwards
+   * @param replication gives the history and the offset, which may be ahead of the AOF's
    */
-  Question(Clients clients, Client client, List<byte[]> words, boolean changesGroups) {
+  Question(
+      Clients clients,
+      Client client,
+      List<byte[]> words,
+      boolean changesGroups,
+      Replication replication) {
+    history = replication.history();
+    offset = replication.offset();
     this.clients = clients;
     this.client = client;
     this.words = words;
@@ -70,6 +82,21 @@ final class Question implements Client.Blocker {
     long mark = client.reply().bytesPending();
     reply.accept(client.reply());
     clients.unblock(client, mark);
+  }
+
+  /** Makes the client's next WAIT cover the replication stream up to an offset. */
+  void wroteUpTo(long end) {
+    if (!over) {
+      client.wroteUpTo(end);
+    }
+  }
+
+  ReplicationHistory history() {
+    return history;
+  }
+
+  long offset() {
+    return offset;
   }
 
   List<byte[]> words() {

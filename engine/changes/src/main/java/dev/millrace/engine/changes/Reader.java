@@ -9,18 +9,17 @@ import dev.millrace.aof.ThreadPriority;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.part.OwnDataset;
 import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
+import java.util.ListIterator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Reader implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reader.class);
-  private static final int NICE = 19;
+  static final int NICE = 19;
 
   /** How often to look for something new while somebody waits for it. */
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -48,10 +47,22 @@ final class Reader implements AutoCloseable {
    */
   private static final long FORCED_BYTES_MAX = 1 << 20;
 
-  /** Saving the groups takes at most this part of the time. */
+  /** Saving the groups, and checking the positions, each take at most this part of the time. */
   private static final int SAVING_PARTS = 10;
 
+  /** How often the readers' positions are checked, at most. */
+  private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** What became of a request. */
+  private enum Outcome {
+    ANSWERED,
+    AWAITS_CHANGES,
+    AWAITS_SNAPSHOT
+  }
+
   private final PartContext server;
+  private final GroupReplication replication;
+  private final AtomicReference<byte @Nullable []> received = new AtomicReference<>();
   private final byte[] name;
   private final LongSupplier retentionBytes;
   private final GroupsFile file;
@@ -61,7 +72,14 @@ final class Reader implements AutoCloseable {
   private final Thread thread = ThreadPriority.threadGivingWay("changes", NICE, this::run);
   private volatile boolean closed;
 
-  private @Nullable Session session;
+  private @Nullable ChangeStream session;
+  private @Nullable ReplicationHistory formerHistory;
+
+  /** The master's state, until the AOF has the history that it belongs to. */
+  private @Nullable StreamState fromMaster;
+
+  private int savedPositions;
+  private long refreshDueNanos = System.nanoTime();
   private long seenEnd;
   private long forcedTo;
   private boolean unsaved;
@@ -75,20 +93,7 @@ final class Reader implements AutoCloseable {
   private long saveDueNanos = System.nanoTime();
 
   /** Somebody who waits for changes to come; until 0 for ever. */
-  private record Waiting(Question question, long untilNanos) {}
-
-  /** One log as long as its history is the same. */
-  private record Session(
-      SegmentedLog log,
-      ReplicationId history,
-      OwnDataset dataset,
-      ArrivalTimes times,
-      ChangeStream stream) {
-    void close() throws IOException {
-      stream.close();
-      dataset.close();
-    }
-  }
+  private record Waiting(Question question, long untilNanos, Outcome awaited) {}
 
   /**
    * Nobody is answered before {@link #start}.
@@ -101,6 +106,7 @@ final class Reader implements AutoCloseable {
     this.name = name;
     this.retentionBytes = retentionBytes;
     file = new GroupsFile(server.config().persistence.directory());
+    replication = new GroupReplication(server);
     shown = new GroupsShown(name);
   }
 
@@ -122,6 +128,12 @@ final class Reader implements AutoCloseable {
   /** Answers when there is an answer. Any thread. */
   void ask(Question question) {
     asked.add(question);
+    LockSupport.unpark(thread);
+  }
+
+  /** Takes the encoded state that the master has replicated. Any thread. */
+  void receive(byte[] state) {
+    received.set(state);
     LockSupport.unpark(thread);
   }
 
@@ -149,147 +161,169 @@ final class Reader implements AutoCloseable {
     long now = System.nanoTime();
     if (readNanos > 0 && session != null) {
       long written = session.log().writtenOffset();
-      long behind = written - session.stream().readTo();
+      long behind = written - session.readTo();
       RateLimit.sleep(
           writersFirst.pauseNanos(readNanos, now, written, behind, keptBytes), () -> closed);
       readNanos = 0;
     }
     // The sleep above may have used up the permit of a question, or of close().
     if (asked.isEmpty() && !closed) {
-      LockSupport.parkNanos(this, waiting.isEmpty() ? IDLE_NANOS : LOOK_NANOS);
+      long idle = session != null && session.hasGroups() ? REFRESH_NANOS : IDLE_NANOS;
+      LockSupport.parkNanos(this, waiting.isEmpty() ? idle : LOOK_NANOS);
     }
   }
 
   private void round() throws IOException {
-    Session now = session();
+    ChangeStream now = session();
     if (now == null) {
       return;
     }
-    now.times().note(now.log().writtenOffset(), System.currentTimeMillis());
-    for (Question next = asked.poll(); next != null; next = asked.poll()) {
+    now.noteTime();
+    followMaster(now);
+    for (Question next = asked.peek(); next != null && isCurrent(now); next = asked.peek()) {
+      followMaster(now);
+      asked.remove();
       long block = Words.of(next.words()).blockMillis();
       long until = block == 0 ? 0 : System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(block);
-      if (!answer(now, next, block >= 0)) {
-        waiting.add(new Waiting(next, until));
+      Outcome outcome = answer(now, next, block >= 0);
+      if (outcome != Outcome.ANSWERED) {
+        waiting.add(new Waiting(next, until, outcome));
       }
     }
+    if (!isCurrent(now)) {
+      LockSupport.unpark(thread);
+      return;
+    }
     serveWaiting(now);
-    keepWhatGroupsNeed(now);
+    keepWhatReadersNeed(now);
+    if (System.nanoTime() - refreshDueNanos >= 0) {
+      refresh(now);
+    }
     if (unsaved && System.nanoTime() - saveDueNanos >= 0) {
       save(now);
     }
   }
 
-  /** The log there is; null while there is none, as at the very start. */
-  private @Nullable Session session() throws IOException {
+  private boolean isCurrent(ChangeStream stream) {
     SegmentedLog log = server.replication().log().log();
-    Session before = session;
-    if (log == null
-        || (before != null && before.log() == log && before.history().equals(log.history().id()))) {
+    return log == null || (stream.log() == log && stream.tags().history().equals(log.history()));
+  }
+
+  /** The change stream of the current AOF and history; null until there is an AOF. */
+  private @Nullable ChangeStream session() throws IOException {
+    SegmentedLog log = server.replication().log().log();
+    ChangeStream before = session;
+    if (log == null || (before != null && isCurrent(before))) {
       return before;
     }
-    byte[] groups = before == null ? null : before.stream().dump();
-    session = null;
-    if (before != null) {
-      before.close();
-    }
-    OwnDataset dataset = server.datasets().get();
-    ArrivalTimes times =
-        ArrivalTimes.of(log.notes().times(), log.writtenOffset(), System.currentTimeMillis());
-    ChangeStream stream =
-        new ChangeStream(log, server.replication()::committedOffset, dataset, name, times);
-    Session opened = new Session(log, log.history().id(), dataset, times, stream);
-    String id;
-    if (before == null || groups == null) {
-      id = loaded(opened);
-    } else {
-      String _ = stream.restore(groups);
-      id = before.history().toString();
-    }
-    if (id != null && !isKnown(log.history(), id)) {
-      // What they have read is no place in this stream: twice is better than not at all.
-      LOG.info(
-          "The replication history has changed: the change stream's consumer groups of"
-              + " history {} restart from the beginning",
-          id);
-      boolean _ = stream.groups().setBackTo(0);
-    } else if (stream.groups().setBackTo(log.writtenOffset())) {
-      LOG.warn(
-          "Consumer groups had read changes that the AOF has since lost; they continue from"
-              + " the end of the AOF");
+    ChangeStream opened = new ChangeStream(server, log, name);
+    try {
+      if (before == null) {
+        file.load(opened);
+      } else {
+        opened.restore(before.state());
+      }
+    } catch (IOException e) {
+      opened.close();
+      throw e;
     }
     session = opened;
-    if (!stream.groups().all().isEmpty()) {
-      save(opened);
+    // Blocked readers may be beyond a divergence point.
+    seenEnd = -1;
+    if (before != null) {
+      formerHistory = before.tags().history();
+      before.close();
     }
+    refresh(opened);
+    save(opened);
     return opened;
   }
 
-  /** Whose offsets the saved groups have; a file that cannot be read is tried again later. */
-  private @Nullable String loaded(Session opened) throws IOException {
-    boolean done = false;
+  private void followMaster(ChangeStream now) {
+    byte[] encoded = received.getAndSet(null);
     try {
-      String id = file.load(opened.stream());
-      done = true;
-      return id;
-    } finally {
-      if (!done) {
-        opened.close();
+      StreamState state = encoded == null ? fromMaster : StreamState.decode(encoded);
+      fromMaster = state;
+      if (state != null && now.validUpTo(state.history()) >= 0) {
+        fromMaster = null;
+        now.restoreFromMaster(state);
+        unsaved = true;
       }
+    } catch (IOException e) {
+      LOG.error("Cannot read the master's consumer groups: {}", e.getMessage());
     }
   }
 
-  private static boolean isKnown(ReplicationHistory history, String id) {
-    return history.id().toString().equals(id)
-        || history.earlier().stream().anyMatch(each -> each.id().toString().equals(id));
+  /** The history that a request's IDs must belong to: the executor's, if the AOF lags behind it. */
+  private HistoryTags historyFor(ChangeStream now, Question question) {
+    ReplicationId id = question.history().id();
+    boolean aofHasSeenIt =
+        now.tags().history().validUpTo(id) >= 0
+            || (formerHistory != null && formerHistory.validUpTo(id) >= 0);
+    return aofHasSeenIt ? now.tags() : new HistoryTags(question.history());
   }
 
   /**
-   * Answers a question.
+   * Answers a request if it can.
    *
-   * @param waits whether it is to wait when there is nothing to read
-   * @return false when it does
+   * @param waits whether the request waits when there is nothing to read
    */
-  private boolean answer(Session now, Question question, boolean waits) throws IOException {
+  private Outcome answer(ChangeStream now, Question question, boolean waits) throws IOException {
     if (question.isOver()) {
-      return true;
+      return Outcome.ANSWERED;
     }
     ReplyBuffer reply;
     long begin = System.nanoTime();
     try {
-      reply = now.stream().answer(question.protocol(), question.words());
-    } catch (ChangeStream.RefusedException e) {
+      reply =
+          now.answer(
+              question.protocol(), question.words(), historyFor(now, question), question.offset());
+    } catch (Snapshots.NotReadyException e) {
+      return Outcome.AWAITS_SNAPSHOT;
+    } catch (RefusedException e) {
       refuse(question, "ERR " + e.getMessage());
-      return true;
+      return Outcome.ANSWERED;
     } catch (IOException e) {
       LOG.error("Cannot read the AOF for the change stream: {}", FileTrouble.of(e));
       refuse(question, "ERR cannot read the AOF: " + FileTrouble.of(e));
-      return true;
+      return Outcome.ANSWERED;
     } catch (RuntimeException e) {
       refuse(question, "ERR cannot serve the change stream: see the server log");
       throw e;
     }
     if (waits && isNothing(reply)) {
       reply.discardChain();
-      return false;
+      return Outcome.AWAITS_CHANGES;
     }
     readNanos += System.nanoTime() - begin;
     keptBytes = question.changesGroups() ? retentionBytes.getAsLong() : now.log().retentionBytes();
     if (question.changesGroups()) {
-      unsaved = true;
-      if (question.isAboutGroupsAlone()) {
-        // Who begins from now on must find that again after any end of this server.
-        try {
-          save(now);
-        } catch (IOException e) {
-          reply.discardChain();
-          refuse(question, "ERR cannot save the consumer groups: " + FileTrouble.of(e));
-          return true;
-        }
+      try {
+        groupsChanged(now, question, reply);
+      } catch (IOException e) {
+        reply.discardChain();
+        refuse(question, "ERR cannot save the consumer groups: " + FileTrouble.of(e));
+        return Outcome.ANSWERED;
       }
     }
     server.executor().execute(() -> question.answer(reply));
-    return true;
+    return Outcome.ANSWERED;
+  }
+
+  private void groupsChanged(ChangeStream now, Question question, ReplyBuffer reply)
+      throws IOException {
+    unsaved = true;
+    if (question.isAboutGroupsAlone()) {
+      // A group that starts now must keep that position through a crash or a failover.
+      keepWhatReadersNeed(now);
+      shown.set(now.refresh(), now::end);
+      save(now);
+      replication.send(now.state());
+    } else if (!isNothing(reply)) {
+      replication.changed();
+      replication.sendIfDue(now::state);
+    }
+    server.executor().execute(() -> question.wroteUpTo(server.replication().offset()));
   }
 
   private void refuse(Question question, String error) {
@@ -302,16 +336,21 @@ final class Reader implements AutoCloseable {
         || (reply.length() == 5 && Memory.getByte(reply.address() + 1) == '-');
   }
 
-  private void serveWaiting(Session now) throws IOException {
-    long end = now.stream().end();
+  private void serveWaiting(ChangeStream now) throws IOException {
+    long end = now.end();
     boolean more = end != seenEnd;
     seenEnd = end;
-    Iterator<Waiting> each = waiting.iterator();
+    ListIterator<Waiting> each = waiting.listIterator();
     while (each.hasNext()) {
       Waiting one = each.next();
       boolean late = one.untilNanos() != 0 && System.nanoTime() - one.untilNanos() >= 0;
-      if (one.question().isOver() || ((more || late) && answer(now, one.question(), !late))) {
-        each.remove();
+      if (more || late || one.awaited() == Outcome.AWAITS_SNAPSHOT || one.question().isOver()) {
+        Outcome outcome = answer(now, one.question(), !late);
+        if (outcome == Outcome.ANSWERED) {
+          each.remove();
+        } else {
+          each.set(new Waiting(one.question(), one.untilNanos(), outcome));
+        }
       }
     }
     if (!waiting.isEmpty()) {
@@ -335,26 +374,39 @@ final class Reader implements AutoCloseable {
     }
   }
 
-  private void keepWhatGroupsNeed(Session now) {
-    List<Groups.Group> groups = now.stream().groups().all();
+  private void keepWhatReadersNeed(ChangeStream now) {
     long written = now.log().writtenOffset();
-    long first = groups.stream().mapToLong(Groups.Group::keepsFrom).min().orElse(Long.MAX_VALUE);
-    now.log().keepFor(Math.max(first, written - Math.min(written, retentionBytes.getAsLong())));
-    shown.set(groups, now.stream()::end);
+    long oldest = written - Math.min(written, retentionBytes.getAsLong());
+    now.log().keepFor(Math.max(now.keepsFrom(), oldest));
   }
 
-  private void save(Session now) throws IOException {
+  private void refresh(ChangeStream now) throws IOException {
     long begin = System.nanoTime();
-    file.save(now.stream(), now.history());
+    shown.set(now.refresh(), now::end);
+    keepWhatReadersNeed(now);
+    unsaved |= now.positionsHash() != savedPositions;
+    if (now.hasGroups()) {
+      replication.checkReplicas();
+    }
+    replication.sendIfDue(now::state);
+    long end = System.nanoTime();
+    refreshDueNanos = end + Math.max(REFRESH_NANOS, SAVING_PARTS * (end - begin));
+  }
+
+  private void save(ChangeStream now) throws IOException {
+    long begin = System.nanoTime();
+    file.save(now.state());
+    savedPositions = now.positionsHash();
     unsaved = false;
     long end = System.nanoTime();
     saveDueNanos = end + Math.max(IDLE_NANOS, SAVING_PARTS * (end - begin));
   }
 
   private void end() throws IOException {
-    Session last = session;
+    ChangeStream last = session;
     if (last != null) {
-      if (unsaved) {
+      followMaster(last);
+      if (unsaved || last.positionsHash() != savedPositions) {
         save(last);
       }
       last.close();

@@ -66,7 +66,7 @@ class ChangeStreamTest {
         .matches(
             "\\[\\[changes, \\[\\["
                 + offset
-                + "-0, \\[time, \\d{13}, db, 0, command, SET, key, greeting,"
+                + "-\\d{13}, \\[time, \\d{13}, db, 0, command, SET, key, greeting,"
                 + " arg1, greeting, arg2, hello]]]]]");
   }
 
@@ -159,7 +159,8 @@ class ChangeStreamTest {
     client.text("CONFIG", "SET", "aof-retention-size", 0);
     client.text("BGREWRITEAOF");
     await()
-        .until(() -> client.wire("XREAD", "STREAMS", KEY, id).startsWith("-ERR the AOF starts at"));
+        .until(() ->
+            client.wire("XREAD", "STREAMS", KEY, id - 1).startsWith("-ERR the AOF starts at"));
     client.text("SET", "a", 3);
     awaitShown();
     assertThat(client.text("XREAD", "STREAMS", KEY, 0)).contains("arg1, a, arg2, 3");

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * A user. Clients hold on to the object, so a change of its rules acts on all of them at once.
@@ -61,6 +62,13 @@ public final class AclUser implements User {
       }
     }
     return false;
+  }
+
+  @Override
+  public boolean mayReadView(Command command, Request request, int view) {
+    return mayReadAllKeys(command, request)
+        || Stream.concat(Stream.of(root), selectors.stream())
+            .anyMatch(selector -> selector.allowsReadingByName(command, request, view));
   }
 
   /** Takes over everything but the name. */

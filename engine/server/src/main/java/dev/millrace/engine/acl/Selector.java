@@ -119,6 +119,14 @@ final class Selector {
         && check(command, request, at) == Denial.NONE;
   }
 
+  /** Whether it allows a call, and has a read pattern that is literally the given argument. */
+  boolean allowsReadingByName(Command command, Request request, int key) {
+    return keys.stream()
+            .filter(each -> (each.permissions() & Pattern.READ) != 0)
+            .anyMatch(each -> each.is(request.address(key), request.length(key)))
+        && check(command, request, 0) == Denial.NONE;
+  }
+
   /** For commands whose keys stand in no fixed place. */
   private boolean allowsFoundKeys(Command command, Request request, int at) {
     List<KeyFinder.Key> found;

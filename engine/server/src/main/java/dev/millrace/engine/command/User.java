@@ -31,4 +31,14 @@ public interface User {
   default boolean mayReadAllKeys(Command command, Request request) {
     return mayDoAll();
   }
+
+  /**
+   * Whether the user may run this call on a view that exposes every key. That needs read permission
+   * on all keys, or a read pattern that is literally the view's name.
+   *
+   * @param view the argument that names the view
+   */
+  default boolean mayReadView(Command command, Request request, int view) {
+    return mayDoAll();
+  }
 }

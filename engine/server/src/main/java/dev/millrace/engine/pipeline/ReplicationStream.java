@@ -193,6 +193,11 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   }
 
   private void appendNeutral(int constant, int bytes) {
+    appendNeutralCommand(constant(constant), bytes);
+  }
+
+  /** Appends a command, in RESP, that changes no dataset. */
+  public void appendNeutralCommand(long address, long bytes) {
     if (following) {
       return;
     }
@@ -200,7 +205,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
       neutralStart = offset();
     }
     // Even these never come first in a segment: SELECT does.
-    append(selected == NO_DATABASE ? 0 : selected, constant(constant), bytes);
+    append(selected == NO_DATABASE ? 0 : selected, address, bytes);
     neutralEnd = offset();
   }
 

@@ -105,6 +105,11 @@ public final class Replication implements Periodic {
     stream.control(StreamEvent.Kind.SYNC_REQUEST, null);
   }
 
+  /** Sends replicas a command, in RESP, that changes no dataset. */
+  public void appendNeutralCommand(long address, long bytes) {
+    stream.appendNeutralCommand(address, bytes);
+  }
+
   /**
    * Asks every replica how far it is.
    *

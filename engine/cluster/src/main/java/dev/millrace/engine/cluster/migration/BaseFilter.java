@@ -1,8 +1,11 @@
 package dev.millrace.engine.cluster.migration;
 
-import static dev.millrace.engine.cluster.migration.CommandWriter.ascii;
+import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
 import dev.millrace.engine.memory.SlotHashing;
+import dev.millrace.engine.rewrite.CommandWriter;
+import dev.millrace.engine.rewrite.Transit;
+import dev.millrace.engine.rewrite.ValueParts;
 import dev.millrace.engine.snapshot.DumpPayload;
 import dev.millrace.engine.snapshot.RdbEntry;
 import dev.millrace.engine.snapshot.RdbVisitor;

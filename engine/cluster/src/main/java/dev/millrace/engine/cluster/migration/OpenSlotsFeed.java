@@ -1,6 +1,6 @@
 package dev.millrace.engine.cluster.migration;
 
-import static dev.millrace.engine.cluster.migration.CommandWriter.ascii;
+import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;

@@ -4,6 +4,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.following.MasterHistory;
 import dev.millrace.engine.following.MasterLink;
 import dev.millrace.engine.following.UnloadableCopyException;
+import dev.millrace.engine.rewrite.CommandWriter;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;

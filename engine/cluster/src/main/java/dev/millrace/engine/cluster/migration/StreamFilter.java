@@ -1,6 +1,6 @@
 package dev.millrace.engine.cluster.migration;
 
-import static dev.millrace.engine.cluster.migration.CommandWriter.ascii;
+import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.following.StreamDecoder;
@@ -8,6 +8,7 @@ import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
+import dev.millrace.engine.rewrite.CommandWriter;
 import java.io.IOException;
 import java.util.BitSet;
 

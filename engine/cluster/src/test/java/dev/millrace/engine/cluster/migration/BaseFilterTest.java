@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.memory.SlotHashing;
+import dev.millrace.engine.rewrite.CommandWriter;
 import dev.millrace.engine.snapshot.RdbReader;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

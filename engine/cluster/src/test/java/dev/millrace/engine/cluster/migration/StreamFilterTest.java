@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.protocol.Request;
+import dev.millrace.engine.rewrite.CommandWriter;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -1,6 +1,6 @@
-package dev.millrace.engine.cluster.migration;
+package dev.millrace.engine.rewrite;
 
-import static dev.millrace.engine.cluster.migration.CommandWriter.ascii;
+import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.struct.Element;
@@ -15,9 +15,9 @@ import dev.millrace.engine.value.ValueTypes;
  * Writes a value as the commands by which a client would make it, a part of it each: a large value
  * by one RESTORE would keep everybody waiting.
  *
- * <p>Owned by: the thread that reads the source.
+ * <p>Owned by: the thread that reads the RDB.
  */
-final class ValueParts {
+public final class ValueParts {
   private static final byte[] SETRANGE = ascii("SETRANGE");
   private static final byte[] RPUSH = ascii("RPUSH");
   private static final byte[] HSET = ascii("HSET");
@@ -33,14 +33,14 @@ final class ValueParts {
   private final Element element = new Element();
 
   /** Writes values of these types. */
-  ValueParts(CommandWriter out, ValueTypes types) {
+  public ValueParts(CommandWriter out, ValueTypes types) {
     this.out = out;
     this.types = types;
     this.streams = new StreamParts(out, types.streams());
   }
 
   /** How many elements a collection has. */
-  long elements(long entry) {
+  public long elements(long entry) {
     return switch (Entry.type(entry)) {
       case Entry.LIST -> types.lists().length(entry);
       case Entry.HASH -> types.hashes().length(entry);
@@ -52,12 +52,12 @@ final class ValueParts {
   }
 
   /** Whether there are commands that make a value of this type part by part. */
-  boolean divides(long entry) {
+  public boolean divides(long entry) {
     return Entry.type(entry) != Entry.BLOOM;
   }
 
   /** Writes a collection. */
-  void write(long entry) {
+  public void write(long entry) {
     switch (Entry.type(entry)) {
       case Entry.LIST -> list(entry);
       case Entry.HASH -> hash(entry);
@@ -112,7 +112,7 @@ final class ValueParts {
   }
 
   /** Writes a string: its last byte first, so that its memory is taken once. */
-  void string(long keyAddress, int keyLength, long address, long bytes) {
+  public void string(long keyAddress, int keyLength, long address, long bytes) {
     long last = bytes - 1;
     out.word(SETRANGE).bytes(keyAddress, keyLength).number(last).bytes(address + last, 1).end();
     for (long at = 0; at < last; at += CommandWriter.BYTES) {

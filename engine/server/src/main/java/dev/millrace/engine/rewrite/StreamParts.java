@@ -1,6 +1,6 @@
-package dev.millrace.engine.cluster.migration;
+package dev.millrace.engine.rewrite;
 
-import static dev.millrace.engine.cluster.migration.CommandWriter.ascii;
+import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.struct.Element;
@@ -18,7 +18,7 @@ import dev.millrace.engine.value.StreamType;
  * only an existing entry pending, so a deleted entry that is still pending is added as a
  * placeholder, claimed, and deleted again.
  *
- * <p>Owned by: the thread that reads the source.
+ * <p>Owned by: the thread that reads the RDB.
  */
 final class StreamParts {
   private static final byte[] XADD = ascii("XADD");

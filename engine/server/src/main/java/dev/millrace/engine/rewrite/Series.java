@@ -1,9 +1,9 @@
-package dev.millrace.engine.cluster.migration;
+package dev.millrace.engine.rewrite;
 
 /**
  * Gives a key many elements, by as many commands of one name as keep each of them short.
  *
- * <p>Owned by: the thread that reads the source.
+ * <p>Owned by: the thread that reads the RDB.
  */
 final class Series {
   private final CommandWriter out;

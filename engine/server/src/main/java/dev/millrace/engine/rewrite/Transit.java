@@ -1,4 +1,4 @@
-package dev.millrace.engine.cluster.migration;
+package dev.millrace.engine.rewrite;
 
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.ExpiryMode;
@@ -19,9 +19,9 @@ import java.util.SplittableRandom;
  * Where a collection is between the source's RDB and the commands that make it here: one at a time,
  * in memory of its own. So whatever form of whatever version it came in, it goes on in ours.
  *
- * <p>Owned by: the thread that reads the source.
+ * <p>Owned by: the thread that reads the RDB.
  */
-final class Transit implements AutoCloseable {
+public final class Transit implements AutoCloseable {
   private final SlabAllocator memory = new SlabAllocator();
   private final Keyspace keyspace =
       new Keyspace(memory, KeyspaceClock.of(System::currentTimeMillis), new SplittableRandom(), 1);
@@ -29,22 +29,22 @@ final class Transit implements AutoCloseable {
   private final StoredTypes stored = new StoredTypes(keyspace);
   private final Database database = keyspace.database(0);
 
-  Transit(EncodingLimits encodings) {
+  public Transit(EncodingLimits encodings) {
     types = new ValueTypes(memory, encodings, keyspace);
     // The source says when a key or a field is gone.
     keyspace.expiryMode(ExpiryMode.IGNORE);
   }
 
-  ValueTypes types() {
+  public ValueTypes types() {
     return types;
   }
 
-  StoredTypes stored() {
+  public StoredTypes stored() {
     return stored;
   }
 
   /** Takes a value in; 0 for a collection without elements, which is none. */
-  long load(RdbEntry key, int rdbType, ValueSource from) throws IOException {
+  public long load(RdbEntry key, int rdbType, ValueSource from) throws IOException {
     StoredType type = stored.reading(rdbType);
     if (type == null) {
       throw new ValueFormatException("unsupported value type");
@@ -56,7 +56,7 @@ final class Transit implements AutoCloseable {
   }
 
   /** Lets it go. */
-  void drop(long entry) {
+  public void drop(long entry) {
     database.delete(entry, keyspace.hashOf(entry));
     while (keyspace.lazyFreeSlice(Long.MAX_VALUE)) {
       // In one go: nobody waits for this thread.

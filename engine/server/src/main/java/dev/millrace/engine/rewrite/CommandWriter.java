@@ -1,4 +1,4 @@
-package dev.millrace.engine.cluster.migration;
+package dev.millrace.engine.rewrite;
 
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
@@ -12,17 +12,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.UnaryOperator;
 
 /**
- * Gathers commands for the dataset that the slots move to, and gives them on in portions that keep
- * its executor for a small part of a millisecond; a transaction is never divided.
+ * Collects commands and passes them on in batches that an executor runs in a fraction of a
+ * millisecond. A transaction is never split.
  *
- * <p>Owned by: the thread that reads the source.
+ * <p>Owned by: the thread that reads the RDB.
  */
-final class CommandWriter implements AutoCloseable {
+public final class CommandWriter implements AutoCloseable {
   /** So many bytes are enough for a portion, and for one command of many elements. */
-  static final int BYTES = 64 << 10;
+  public static final int BYTES = 64 << 10;
 
   /** So many arguments are. */
-  static final int ARGUMENTS = 1024;
+  public static final int ARGUMENTS = 1024;
 
   private static final int NUMBER_BYTES = 64;
 
@@ -41,44 +41,45 @@ final class CommandWriter implements AutoCloseable {
    * @param first where it begins to write
    * @param taker has a portion run, soon, and gives an empty buffer for the next one
    */
-  CommandWriter(CommandLookup lookup, RequestBuffer first, UnaryOperator<RequestBuffer> taker) {
+  public CommandWriter(
+      CommandLookup lookup, RequestBuffer first, UnaryOperator<RequestBuffer> taker) {
     this.lookup = lookup;
     this.portion = first;
     this.taker = taker;
   }
 
   /** The bytes of a word, for {@link #word}. */
-  static byte[] ascii(String word) {
+  public static byte[] ascii(String word) {
     return word.getBytes(StandardCharsets.US_ASCII);
   }
 
-  CommandWriter word(byte[] word) {
+  public CommandWriter word(byte[] word) {
     portion.argument(word);
     return added(word.length);
   }
 
-  CommandWriter bytes(long address, int length) {
+  public CommandWriter bytes(long address, int length) {
     portion.argument(address, length);
     return added(length);
   }
 
-  CommandWriter element(Element element) {
+  public CommandWriter element(Element element) {
     return element.isInteger()
         ? number(element.integer())
         : bytes(element.address(), element.length());
   }
 
-  CommandWriter number(long value) {
+  public CommandWriter number(long value) {
     return bytes(text.address(), Decimal.format(value, text.address()));
   }
 
   /** A double, so that whoever reads it has the same again. */
-  CommandWriter real(double value) {
+  public CommandWriter real(double value) {
     return bytes(text.address(), RealText.write(value, text.address()));
   }
 
   /** The ID of a stream's entry. */
-  CommandWriter id(long millis, long sequence) {
+  public CommandWriter id(long millis, long sequence) {
     long hyphen = Decimal.writeUnsigned(text.address(), millis);
     Memory.putByte(hyphen, (byte) '-');
     long end = Decimal.writeUnsigned(hyphen + 1, sequence);
@@ -92,18 +93,18 @@ final class CommandWriter implements AutoCloseable {
   }
 
   /** Whether the command that is being written has as much as one should have. */
-  boolean isEnough() {
+  public boolean isEnough() {
     return commandBytes >= BYTES || commandArguments >= ARGUMENTS / 2;
   }
 
   /** Ends the command whose arguments came last. */
-  void end() {
+  public void end() {
     portion.endMade(lookup);
     ended();
   }
 
   /** Adds a command as it came. */
-  void copy(Request request) {
+  public void copy(Request request) {
     portion.add(request);
     commandArguments = request.argc();
     ended();
@@ -119,16 +120,16 @@ final class CommandWriter implements AutoCloseable {
   }
 
   /** What follows is one portion until {@link #endTransaction}. */
-  void beginTransaction() {
+  public void beginTransaction() {
     inTransaction = true;
   }
 
-  void endTransaction() {
+  public void endTransaction() {
     inTransaction = false;
   }
 
   /** Gives on what was gathered. */
-  void flush() {
+  public void flush() {
     if (portion.count() > 0) {
       portion = taker.apply(portion);
     }
@@ -136,7 +137,7 @@ final class CommandWriter implements AutoCloseable {
   }
 
   /** Begins anew in an empty buffer, and forgets what was not given on. */
-  void begin(RequestBuffer first) {
+  public void begin(RequestBuffer first) {
     portion = first;
     forget();
   }

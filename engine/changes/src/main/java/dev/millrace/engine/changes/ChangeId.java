@@ -1,0 +1,66 @@
+package dev.millrace.engine.changes;
+
+import java.math.BigInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ID of an entry of the change stream.
+ *
+ * @param offset where the change begins in the replication stream; 0 for a snapshot entry
+ * @param sequence a {@link HistoryTags history tag}, a position in a {@link Snapshot}, or 0 in an
+ *     ID that names only an offset
+ */
+record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
+  /** Before the snapshot and every change. */
+  static final ChangeId BEGINNING = new ChangeId(0, 0);
+
+  private static final Pattern FORM = Pattern.compile("(\\d{1,20})(?:-(\\d{1,20}))?");
+
+  /** Larger numbers are all alike, and adding 1 to this one does not overflow. */
+  private static final BigInteger LARGEST = BigInteger.valueOf(Long.MAX_VALUE - 1);
+
+  /** Parses an argument; null if it is not an ID, which the command itself then reports. */
+  static @Nullable ChangeId parse(String text) {
+    Matcher found = FORM.matcher(text);
+    if (!found.matches()) {
+      return null;
+    }
+    String sequence = found.group(2);
+    return new ChangeId(number(found.group(1)), sequence == null ? 0 : number(sequence));
+  }
+
+  private static long number(String digits) {
+    return new BigInteger(digits).min(LARGEST).longValue();
+  }
+
+  boolean isInSnapshot() {
+    return offset == 0 && Snapshot.isSequence(sequence);
+  }
+
+  boolean isBeginning() {
+    return offset == 0 && !isInSnapshot();
+  }
+
+  /** The offset of the first change whose ID is greater than this one. */
+  long firstAfter() {
+    return HistoryTags.distanceFromTag(sequence) < 0 ? offset : offset + 1;
+  }
+
+  /** The offset of the first change whose ID is not less than this one. */
+  long firstFrom() {
+    return HistoryTags.distanceFromTag(sequence) > 0 ? offset + 1 : offset;
+  }
+
+  @Override
+  public int compareTo(ChangeId other) {
+    int byOffset = Long.compare(offset, other.offset);
+    return byOffset != 0 ? byOffset : Long.compareUnsigned(sequence, other.sequence);
+  }
+
+  @Override
+  public String toString() {
+    return offset + "-" + Long.toUnsignedString(sequence);
+  }
+}

@@ -1,0 +1,111 @@
+package dev.millrace.engine.changes;
+
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.replication.Replica;
+import dev.millrace.engine.replication.Replication;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Replicates the consumer groups. The master appends its {@link StreamState} to the replication
+ * stream as the argument of a PING, which a stock replica ignores.
+ *
+ * <p>While the budget lasts, the state is in the stream before the client gets its reply, as on an
+ * ordinary stream. Beyond {@value #BYTES_PER_SECOND} bytes per second it follows later.
+ *
+ * <p>Owned by: the thread {@code changes}, except where noted.
+ */
+final class GroupReplication {
+  private static final long BYTES_PER_SECOND = 64 << 10;
+  private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(8);
+  private static final long DELAY_MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** A replica of a replica attaches without the master's knowledge. */
+  private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+  private final PartContext server;
+  private volatile boolean due;
+  private volatile boolean hasReplicas = true;
+  private long allowedNanos = System.nanoTime() - BURST_NANOS;
+  private long sentNanos = System.nanoTime();
+
+  /** Changes whenever a replica attaches or comes online. Executor thread. */
+  private long attachments;
+
+  GroupReplication(PartContext server) {
+    this.server = server;
+  }
+
+  /** Notes that the groups have changed. */
+  void changed() {
+    due = true;
+  }
+
+  /** Sends the state now, whatever the budget. */
+  void send(StreamState state) {
+    long now = System.nanoTime();
+    byte[] payload = state.encode();
+    long cost = TimeUnit.SECONDS.toNanos(1) / BYTES_PER_SECOND * payload.length;
+    allowedNanos =
+        now + Math.min(DELAY_MAX_NANOS, Math.max(allowedNanos - now, -BURST_NANOS) + cost);
+    sentNanos = now;
+    due = false;
+    server.executor().execute(() -> append(payload));
+  }
+
+  /** Sends the state if the replicas lack it and the budget allows. */
+  void sendIfDue(Supplier<StreamState> state) {
+    if (due && hasReplicas && System.nanoTime() - allowedNanos >= 0) {
+      send(state.get());
+    }
+  }
+
+  /** Checks for replicas that may lack the groups. Call it periodically while there are groups. */
+  void checkReplicas() {
+    if (System.nanoTime() - sentNanos >= REPEAT_NANOS) {
+      due = true;
+    }
+    server.executor().execute(this::countReplicas);
+  }
+
+  private void countReplicas() {
+    Replication replication = server.replication();
+    long online =
+        replication.replicas().attached().stream()
+            .filter(replica -> replica.state() == Replica.State.ONLINE)
+            .count();
+    long count = (replication.fullSyncCount() + replication.partialOkCount()) << 16 | online;
+    hasReplicas = isReplicating();
+    if (count != attachments) {
+      attachments = count;
+      due = true;
+    }
+  }
+
+  /** A former master that restarts must not diverge from its successor by writing unasked. */
+  private boolean isReplicating() {
+    return server.role().link() == null && server.replication().replicas().haveComeBefore();
+  }
+
+  /** Executor thread. */
+  private void append(byte[] payload) {
+    hasReplicas = isReplicating();
+    // A failover waits for the offset to stand still.
+    if (!hasReplicas
+        || server.clients().isPaused(System.currentTimeMillis())
+        || !server.replication().hasRoom()) {
+      due = true;
+      return;
+    }
+    byte[] head = Words.bytes("*2\r\n$4\r\nPING\r\n$" + payload.length + "\r\n");
+    long bytes = head.length + payload.length + 2L;
+    try (Region command = new Region(bytes)) {
+      Memory.put(command.address(), head, 0, head.length);
+      Memory.put(command.address() + head.length, payload, 0, payload.length);
+      Memory.put(command.address() + bytes - 2, Words.bytes("\r\n"), 0, 2);
+      server.replication().appendNeutralCommand(command.address(), bytes);
+    }
+  }
+}

@@ -1,0 +1,271 @@
+package dev.millrace.engine.changes;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.changes.Snapshots.NotReadyException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+
+/**
+ * Prepares one request: checks its IDs, lays out the entries that it needs, and rewrites its
+ * arguments so that the ordinary stream command gives the right reply.
+ *
+ * <p>Owned by: the thread {@code changes}.
+ */
+final class Preparation {
+  /** XAUTOCLAIM examines this many pending entries for each that it may claim. */
+  private static final int LOOKS_PER_CLAIM = 10;
+
+  private static final int DEFAULT_CLAIMS = 100;
+
+  /** L7: a group's pending entries are in memory. */
+  private static final long PENDING_MAX = 1_000_000;
+
+  /** A reader this close to the end may be about to catch up. */
+  private static final long NEAR_END_BYTES = 1 << 20;
+
+  private static final int GROUP = 2;
+  private static final int FIRST_ACKNOWLEDGED = 3;
+  private static final int FIRST_CLAIMED = 5;
+
+  /** The parts of the change stream that a request uses. */
+  record Parts(
+      SegmentedLog log, Layout layout, Groups groups, QuietRanges quiet, Snapshots snapshots) {}
+
+  private final SegmentedLog log;
+  private final Layout layout;
+  private final Groups groups;
+  private final QuietRanges quiet;
+  private final Snapshots snapshots;
+  private final HistoryTags tags;
+  private final long end;
+  private final List<byte[]> words;
+  private final Words about;
+
+  /**
+   * A request.
+   *
+   * @param tags the history that its IDs must belong to
+   * @param end the replication offset
+   */
+  Preparation(Parts parts, HistoryTags tags, long end, List<byte[]> request) {
+    log = parts.log();
+    layout = parts.layout();
+    groups = parts.groups();
+    quiet = parts.quiet();
+    snapshots = parts.snapshots();
+    this.tags = tags;
+    this.end = end;
+    words = new ArrayList<>(request);
+    about = Words.of(request);
+  }
+
+  /** Returns the command to run. */
+  List<byte[]> run() throws IOException, RefusedException, NotReadyException {
+    switch (about.name()) {
+      case "xread" -> read();
+      case "xreadgroup" -> readGroup();
+      case "xrange" -> requireAll(layout.layFrom(lowerBound(2), upperBound(3), about.count()));
+      case "xrevrange" -> requireAll(layout.layLast(lowerBound(3), upperBound(2), about.count()));
+      case "xack" -> {
+        NavigableSet<ChangeId> _ = resolve(FIRST_ACKNOWLEDGED);
+      }
+      case "xclaim" -> layAll(resolve(FIRST_CLAIMED));
+      case "xautoclaim" -> autoClaim();
+      case "xgroup" -> positionGroup();
+      default -> {
+        // It needs no entries.
+      }
+    }
+    return words;
+  }
+
+  private byte[] word(int index) {
+    return index < words.size() ? words.get(index) : new byte[0];
+  }
+
+  private void read() throws IOException, RefusedException, NotReadyException {
+    int index = about.streams() + 2;
+    ChangeId id = ChangeId.parse(Words.at(words, index));
+    if (id != null) {
+      tags.requireReached(id, end);
+      layAfter(id, "the ID");
+      // Exactly the entries after the ID are laid out, whatever their tags.
+      words.set(index, Words.bytes(ChangeId.BEGINNING));
+    } else if (Words.at(words, index).equals("+")) {
+      boolean _ = layout.layLast(0, Long.MAX_VALUE, 1);
+    }
+  }
+
+  private void layAfter(ChangeId id, String subject)
+      throws IOException, RefusedException, NotReadyException {
+    if (id.isInSnapshot()) {
+      Snapshot snapshot = snapshots.of(id);
+      requireHeld(snapshot.offset(), "the snapshot");
+      layout.laySnapshot(snapshot, snapshot.after(id.sequence()), about.count());
+      return;
+    }
+    Snapshot snapshot = id.isBeginning() ? snapshots.forNewReader() : null;
+    if (snapshot != null) {
+      layout.laySnapshot(snapshot, snapshot.first(), about.count());
+      return;
+    }
+    long first = id.firstAfter();
+    if (first < log.held().start()) {
+      first = quiet.next(first - 1);
+      requireHeld(first, subject);
+    }
+    boolean _ = layout.layFrom(first, Long.MAX_VALUE, about.count());
+    if (layout.end() - layout.readTo() <= NEAR_END_BYTES) {
+      quiet.add(Math.max(first - 1, layout.lastLaid()), layout.readTo());
+    }
+  }
+
+  private void requireHeld(long first, String subject) throws RefusedException {
+    long held = log.held().start();
+    if (first < held) {
+      throw new RefusedException(
+          "the AOF starts at offset "
+              + held
+              + ", and "
+              + subject
+              + " is before that: the changes in between are lost to this reader. Resume from ID 0"
+              + " for a snapshot, or from ID "
+              + tags.before(held)
+              + " for the retained changes only");
+    }
+  }
+
+  private void readGroup() throws IOException, RefusedException, NotReadyException {
+    if (about.claims()) {
+      throw new RefusedException("the change stream does not support CLAIM: use XAUTOCLAIM");
+    }
+    byte[] group = word(about.group());
+    String text = Words.at(words, about.streams() + 2);
+    ChangeId last = groups.last(group);
+    ChangeId id = ChangeId.parse(text);
+    if (last != null && text.equals(">")) {
+      if (groups.pending(group) >= PENDING_MAX) {
+        throw new RefusedException(
+            "the group has "
+                + PENDING_MAX
+                + " unacknowledged changes: XACK them, or read with NOACK");
+      }
+      layAfter(last, "the group's last delivered ID");
+    } else if (last != null && id != null) {
+      long most = about.count() == 0 ? Layout.ENTRIES_MAX : about.count();
+      NavigableSet<ChangeId> pending = groups.pending(group, word(about.group() + 1), id, most);
+      int laid = layOnly(pending);
+      if (laid < pending.size() || laid == Layout.ENTRIES_MAX) {
+        // An entry that is not laid out would appear to be deleted.
+        words.addAll(about.streams(), List.of(Words.bytes("COUNT"), Words.bytes(laid)));
+      }
+    }
+  }
+
+  private void autoClaim() throws IOException, RefusedException {
+    String text = Words.at(words, FIRST_CLAIMED);
+    ChangeId id = ChangeId.parse(text.equals("-") ? "0" : text.replaceFirst("^\\(", ""));
+    if (id != null) {
+      long count = about.count() == 0 ? DEFAULT_CLAIMS : about.count();
+      ChangeId from = text.startsWith("(") ? new ChangeId(id.offset(), id.sequence() + 1) : id;
+      long most = LOOKS_PER_CLAIM * Math.min(count, Layout.ENTRIES_MAX);
+      layAll(groups.pending(word(GROUP), from, most));
+    }
+  }
+
+  private void positionGroup() throws IOException, RefusedException {
+    ChangeId id = ChangeId.parse(Words.at(words, Words.GROUP_POSITION));
+    if (id == null || !Words.positionsGroup(words)) {
+      return;
+    }
+    tags.requireReached(id, end);
+    if (id.isInSnapshot()) {
+      Snapshot _ = snapshots.of(id);
+    }
+    if (Words.at(words, 1).equals("setid")) {
+      byte[] group = word(Words.GROUP_POSITION - 1);
+      ChangeId oldest = groups.pendingAt(group, 0);
+      if (oldest != null && oldest.isInSnapshot() && !snapshots.contains(oldest)) {
+        groups.dropPendingSnapshot(group);
+      }
+    }
+  }
+
+  /** Replaces a run of IDs by those that the entries have, and returns the ones that may exist. */
+  private NavigableSet<ChangeId> resolve(int first) throws IOException {
+    NavigableSet<ChangeId> found = new TreeSet<>();
+    byte[] group = word(GROUP);
+    for (int i = first; i < words.size(); i++) {
+      ChangeId id = ChangeId.parse(Words.at(words, i));
+      if (id == null) {
+        break;
+      }
+      if (groups.isPending(group, id) || (id.isInSnapshot() && snapshots.contains(id))) {
+        found.add(id);
+      } else if (id.offset() > 0 && tags.contains(id) && id.firstFrom() < id.firstAfter()) {
+        ChangeId pending = groups.pendingAt(group, id.offset());
+        ChangeId real =
+            pending == null ? new ChangeId(id.offset(), tags.tagAt(id.offset())) : pending;
+        words.set(i, Words.bytes(real));
+        found.add(real);
+      }
+    }
+    return found;
+  }
+
+  private long lowerBound(int index) throws RefusedException {
+    String text = Words.at(words, index);
+    boolean exclusive = text.startsWith("(");
+    ChangeId id = ChangeId.parse(text.substring(exclusive ? 1 : 0));
+    if (id == null) {
+      return text.equals("-") ? 0 : Long.MAX_VALUE;
+    }
+    tags.require(id);
+    long first = exclusive ? id.firstAfter() : id.firstFrom();
+    words.set(index, Words.bytes(first));
+    return first;
+  }
+
+  private long upperBound(int index) throws RefusedException {
+    String text = Words.at(words, index);
+    boolean exclusive = text.startsWith("(");
+    ChangeId id = ChangeId.parse(text.substring(exclusive ? 1 : 0));
+    if (id == null) {
+      return Long.MAX_VALUE;
+    }
+    tags.require(id);
+    long last = (exclusive ? id.firstFrom() : id.firstAfter()) - 1;
+    if (last >= 0) {
+      words.set(index, Words.bytes(last));
+    }
+    return last;
+  }
+
+  private int layOnly(NavigableSet<ChangeId> ids) throws IOException, RefusedException {
+    for (ChangeId id : ids) {
+      if (id.isInSnapshot()) {
+        Snapshot _ = snapshots.of(id);
+      }
+    }
+    return layout.layOnly(ids, snapshots.current());
+  }
+
+  private void layAll(NavigableSet<ChangeId> ids) throws IOException, RefusedException {
+    if (layOnly(ids) < ids.size()) {
+      throw new RefusedException("too many changes in one request: request fewer");
+    }
+  }
+
+  private void requireAll(boolean all) throws RefusedException {
+    if (!all) {
+      throw new RefusedException(
+          "this range exceeds the limit of "
+              + Layout.ENTRIES_MAX
+              + " changes or 16 MB per reply: "
+              + (about.count() == 0 ? "use COUNT" : "use a lower COUNT"));
+    }
+  }
+}

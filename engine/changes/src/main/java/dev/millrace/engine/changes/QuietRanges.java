@@ -1,0 +1,137 @@
+package dev.millrace.engine.changes;
+
+import dev.millrace.aof.SegmentedLog;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Remembers where the replication stream holds no change after a reader's position. The AOF that
+ * contains a caught-up reader's last change may be deleted, and that is not a gap.
+ *
+ * <p>L7: at most {@value #RANGES_MAX} ranges, and one for each group.
+ *
+ * <p>Owned by: the thread {@code changes}.
+ */
+final class QuietRanges {
+  private static final int RANGES_MAX = 1024;
+
+  private final SegmentedLog log;
+  private final ChangeLog probe;
+
+  /** No change begins after the key and before the value. */
+  private final NavigableMap<Long, Long> ranges = new TreeMap<>();
+
+  /** The keys of the ranges that are known to end at a change. */
+  private final NavigableSet<Long> finished = new TreeSet<>();
+
+  QuietRanges(SegmentedLog log, ChangeLog probe) {
+    this.log = log;
+    this.probe = probe;
+  }
+
+  /** The first offset after a position at which a change may begin, as far as is known. */
+  long next(long position) {
+    Map.Entry<Long, Long> range = ranges.floorEntry(position);
+    return range == null ? position + 1 : Math.max(position + 1, range.getValue());
+  }
+
+  /** Notes that no change begins after {@code position} and before {@code until}. */
+  void add(long position, long until) {
+    if (ranges.size() >= RANGES_MAX && !ranges.containsKey(position)) {
+      remove(ranges.firstKey());
+    }
+    extend(position, until);
+  }
+
+  private void extend(long position, long until) {
+    Map.Entry<Long, Long> range = ranges.floorEntry(position);
+    boolean covered = range != null && range.getValue() > position;
+    ranges.merge(covered ? range.getKey() : position, Math.max(until, position + 1), Math::max);
+  }
+
+  private void remove(long from) {
+    ranges.remove(from);
+    finished.remove(from);
+  }
+
+  /**
+   * Extends each range to the next change or the end of the AOF, and drops those that no reader can
+   * need.
+   *
+   * @param groups the positions of the consumer groups
+   */
+  void refresh(NavigableSet<Long> groups) throws IOException {
+    groups.forEach(position -> extend(position, position + 1));
+    NavigableSet<Long> starts = new TreeSet<>();
+    log.segments().forEach(segment -> starts.add(segment.range().start()));
+    long coveredTo = 0;
+    for (long from : new ArrayList<>(ranges.keySet())) {
+      long until = next(from);
+      if (until < log.held().start() || until <= coveredTo) {
+        remove(from);
+        continue;
+      }
+      until = finished.contains(from) ? until : advance(from, until);
+      // The AOF is deleted in whole segments.
+      boolean needed =
+          !finished.contains(from)
+              || !starts.subSet(from, false, until, true).isEmpty()
+              || !groups.subSet(from, until).isEmpty();
+      if (needed) {
+        coveredTo = until;
+      } else {
+        remove(from);
+      }
+    }
+  }
+
+  private long advance(long from, long known) throws IOException {
+    long end = log.writtenOffset();
+    if (known >= end) {
+      return known;
+    }
+    long change = probe.firstChange(known, end);
+    if (change >= 0) {
+      finished.add(from);
+    }
+    long until = change >= 0 ? change : Math.max(known, probe.next());
+    ranges.put(from, until);
+    return until;
+  }
+
+  /** Whether the last {@link #refresh} found no change after a position. */
+  boolean isCaughtUp(long position) {
+    Map.Entry<Long, Long> range = ranges.floorEntry(position);
+    return range != null && range.getValue() > position && !finished.contains(range.getKey());
+  }
+
+  /** The offset from which the next {@link #refresh} reads the AOF. */
+  long keepsFrom() {
+    return ranges.entrySet().stream()
+        .filter(range -> !finished.contains(range.getKey()))
+        .mapToLong(Map.Entry::getValue)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  List<StreamState.Range> all() {
+    return ranges.entrySet().stream()
+        .map(range -> new StreamState.Range(range.getKey(), range.getValue()))
+        .toList();
+  }
+
+  /** Adds saved ranges, as far as they lie before {@code end}. */
+  void addAll(List<StreamState.Range> saved, long end) {
+    for (StreamState.Range range : saved) {
+      if (range.from() < end) {
+        add(range.from(), Math.min(range.until(), end));
+      }
+    }
+  }
+}

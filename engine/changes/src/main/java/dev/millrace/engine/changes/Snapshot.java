@@ -1,0 +1,110 @@
+package dev.millrace.engine.changes;
+
+import dev.millrace.engine.following.StreamDecoder;
+import dev.millrace.engine.protocol.CommandLookup;
+import dev.millrace.engine.protocol.Request;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * The dataset at one offset, as a temporary file of commands that {@link SnapshotWriter} wrote.
+ *
+ * <p>An entry's sequence number is the snapshot's identity and the entry's position in the file.
+ * The identity is random, because converting the same base again may order elements differently.
+ *
+ * <p>Owned by: the thread {@code changes}.
+ */
+final class Snapshot implements AutoCloseable {
+  /** Before each command: its position, its length and its database. */
+  static final int HEADER_BYTES = 2 * Long.BYTES + Integer.BYTES;
+
+  private static final int POSITION_BITS = 42;
+  private static final long IDENTITIES = 1 << 20;
+  private static final int CHUNK_BYTES = 64 << 10;
+
+  /** Receives an entry. */
+  @FunctionalInterface
+  interface Target {
+    void entry(long sequence, int database, Request request);
+  }
+
+  private final long offset;
+  private final FileChannel file;
+  private final long bytes;
+  private final long first = ThreadLocalRandom.current().nextLong(1, IDENTITIES) << POSITION_BITS;
+  private final StreamDecoder decoder;
+  private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+  private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
+
+  Snapshot(long offset, FileChannel file, CommandLookup commands) throws IOException {
+    this.offset = offset;
+    this.file = file;
+    bytes = file.size();
+    decoder = new StreamDecoder(commands);
+  }
+
+  /** Whether a sequence number has the form of a snapshot entry's. */
+  static boolean isSequence(long sequence) {
+    long identity = sequence >>> POSITION_BITS;
+    return identity >= 1 && identity < IDENTITIES;
+  }
+
+  /** The offset of the first change that the snapshot does not include. */
+  long offset() {
+    return offset;
+  }
+
+  /** The sequence number of the first entry; {@link #end} if the dataset is empty. */
+  long first() {
+    return first;
+  }
+
+  /** The sequence number that follows the last entry. */
+  long end() {
+    return first + bytes;
+  }
+
+  /** Whether an entry has this sequence number. */
+  boolean contains(long sequence) throws IOException {
+    if (sequence < first || sequence > end() - HEADER_BYTES) {
+      return false;
+    }
+    fill(header.clear(), sequence - first);
+    return header.getLong(0) == sequence - first;
+  }
+
+  /** The sequence number of the entry that follows an existing one. */
+  long after(long sequence) throws IOException {
+    fill(header.clear(), sequence - first);
+    return sequence + HEADER_BYTES + header.getLong(Long.BYTES);
+  }
+
+  /** Reads an existing entry, and returns the sequence number of the next. */
+  long read(long sequence, Target target) throws IOException {
+    long next = after(sequence);
+    int database = header.getInt(2 * Long.BYTES);
+    decoder.restart();
+    for (long at = sequence + HEADER_BYTES; at < next; at += chunk.limit()) {
+      fill(chunk.clear().limit((int) Math.min(CHUNK_BYTES, next - at)), at - first);
+      decoder.take(
+          chunk.array(), 0, chunk.limit(), request -> target.entry(sequence, database, request));
+    }
+    return next;
+  }
+
+  private void fill(ByteBuffer buffer, long position) throws IOException {
+    while (buffer.hasRemaining()) {
+      if (file.read(buffer, position + buffer.position()) < 0) {
+        throw new IOException("unexpected end of the snapshot file");
+      }
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    decoder.close();
+    file.close();
+  }
+}

@@ -1,0 +1,226 @@
+package dev.millrace.engine.changes;
+
+import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.ThreadPriority;
+import dev.millrace.engine.changes.StreamState.Origin;
+import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.snapshot.RdbReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether reading from 0 needs a snapshot, and keeps the one that all such readers share.
+ * It is built from the newest base in a thread of its own, and deleted when it is no longer read.
+ *
+ * <p>Owned by: the thread {@code changes}.
+ */
+final class Snapshots implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
+  private static final long UNUSED_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /** A larger base contains keys. */
+  private static final long EMPTY_BASE_BYTES_MAX = 1024;
+
+  /** The snapshot is being built: run the request again later. */
+  static final class NotReadyException extends Exception {
+    private static final long serialVersionUID = 1;
+  }
+
+  private record Build(BaseInfo base, FileChannel file, FutureTask<Void> task, Thread thread) {}
+
+  private final PartContext server;
+  private final SegmentedLog log;
+  private Origin origin = Origin.UNKNOWN;
+  private @Nullable BaseInfo inspected;
+  private @Nullable Build build;
+  private @Nullable Snapshot current;
+  private long usedNanos;
+
+  Snapshots(PartContext server, SegmentedLog log) {
+    this.server = server;
+    this.log = log;
+  }
+
+  Origin origin() {
+    return origin;
+  }
+
+  void origin(Origin saved) {
+    origin = saved;
+    inspected = null;
+  }
+
+  /** Notes whether the AOF began empty, which its files no longer show once bases are replaced. */
+  void inspectOrigin() throws IOException {
+    List<BaseInfo> bases = log.bases();
+    if (log.held().start() > 0) {
+      origin = Origin.UNKNOWN;
+    } else if (bases.isEmpty()) {
+      origin = Origin.EMPTY;
+    } else if (bases.getLast().offset() == 0 && !bases.getLast().equals(inspected)) {
+      origin = isEmpty(bases.getLast()) ? Origin.EMPTY : Origin.UNKNOWN;
+      inspected = bases.getLast();
+    }
+  }
+
+  private boolean isEmpty(BaseInfo base) throws IOException {
+    if (base.bytes() > EMPTY_BASE_BYTES_MAX) {
+      return false;
+    }
+    try (FileChannel file = temporaryFile()) {
+      convert(base, file);
+      return file.size() == 0;
+    }
+  }
+
+  /** The snapshot that a reader from 0 gets; null if the AOF holds every change ever made. */
+  @Nullable Snapshot forNewReader() throws IOException, RefusedException, NotReadyException {
+    inspectOrigin();
+    if (origin == Origin.EMPTY) {
+      return null;
+    }
+    usedNanos = System.nanoTime();
+    if (keepsFrom() < log.held().start()) {
+      close();
+    }
+    if (current != null) {
+      return current;
+    }
+    Build running = build == null ? begin() : build;
+    if (!running.task().isDone()) {
+      throw new NotReadyException();
+    }
+    if (running.task().state() != Future.State.SUCCESS) {
+      Throwable failure = running.task().exceptionNow();
+      String cause =
+          failure instanceof Exception e ? FileTrouble.of(e) : String.valueOf(failure.getMessage());
+      LOG.error("Cannot create the snapshot for the change stream: {}", cause);
+      close();
+      throw new RefusedException("cannot create the snapshot: " + cause);
+    }
+    current = new Snapshot(running.base().offset(), running.file(), server.commands().lookup());
+    build = null;
+    return current;
+  }
+
+  private Build begin() throws IOException, RefusedException {
+    List<BaseInfo> bases = log.bases();
+    if (bases.isEmpty() || bases.getFirst().offset() < log.held().start()) {
+      throw new RefusedException("the AOF has no base for a snapshot yet: run BGREWRITEAOF");
+    }
+    BaseInfo base = bases.getFirst();
+    FileChannel file = temporaryFile();
+    FutureTask<Void> task =
+        new FutureTask<>(() -> {
+          convert(base, file);
+          return null;
+        });
+    Thread thread = ThreadPriority.threadGivingWay("changes-snapshot", Reader.NICE, task);
+    build = new Build(base, file, task, thread);
+    thread.start();
+    return build;
+  }
+
+  private Path directory() {
+    return server.config().persistence.directory();
+  }
+
+  private FileChannel temporaryFile() throws IOException {
+    Path path = Files.createTempFile(directory(), "temp-change-stream-", ".snapshot");
+    return FileChannel.open(path, READ, WRITE, DELETE_ON_CLOSE);
+  }
+
+  /** Any thread. */
+  private void convert(BaseInfo base, FileChannel file) throws IOException {
+    try (FileChannel source = FileChannel.open(base.path());
+        RdbReader reader =
+            new RdbReader(
+                source,
+                server.keyspace().databases(),
+                server.config().persistence.rdbchecksum.value());
+        SnapshotWriter writer =
+            new SnapshotWriter(
+                file,
+                Files.getFileStore(directory()),
+                server.commands().lookup(),
+                server.config().encodings)) {
+      reader.read(writer);
+      writer.finish();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  @Nullable Snapshot current() {
+    return current;
+  }
+
+  /** Whether an ID is that of an entry of the current snapshot. */
+  boolean contains(ChangeId id) throws IOException {
+    return current != null && current.contains(id.sequence());
+  }
+
+  /** The snapshot that an ID belongs to. */
+  Snapshot of(ChangeId id) throws IOException, RefusedException {
+    if (current == null || !contains(id)) {
+      throw new RefusedException(
+          "the ID "
+              + id
+              + " is from a snapshot that no longer exists. Discard your copy and resume from ID 0"
+              + " (for a group, with XGROUP SETID)");
+    }
+    usedNanos = System.nanoTime();
+    return current;
+  }
+
+  /** The offset from which readers of the snapshot need the AOF. */
+  long keepsFrom() {
+    if (current != null) {
+      return current.offset();
+    }
+    return build == null ? Long.MAX_VALUE : build.base().offset();
+  }
+
+  /** Deletes a snapshot that has not been read for a while. */
+  void expire() throws IOException {
+    boolean building = build != null && !build.task().isDone();
+    if (!building && System.nanoTime() - usedNanos >= UNUSED_NANOS) {
+      close();
+    }
+  }
+
+  /** Deletes the snapshot; the next reader from 0 gets a new one. */
+  @Override
+  public void close() throws IOException {
+    if (build != null) {
+      build.file().close();
+      build.thread().interrupt();
+      try {
+        build.thread().join();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      build = null;
+    }
+    if (current != null) {
+      current.close();
+      current = null;
+    }
+  }
+}

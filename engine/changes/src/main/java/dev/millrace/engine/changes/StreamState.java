@@ -1,0 +1,63 @@
+package dev.millrace.engine.changes;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * What the change stream keeps besides the AOF, in its file and for replicas. The encoding is one
+ * line of text followed by the groups. Format 1 has only the replication ID in that line.
+ *
+ * @param history the replication ID that the offsets belong to
+ * @param origin what the dataset held at offset 0
+ * @param quiet see {@link QuietRanges}
+ * @param groups the DUMP payload of a stream that has the groups and no entries
+ */
+@SuppressWarnings("ArrayRecordComponent") // States are never compared.
+record StreamState(String history, Origin origin, List<Range> quiet, byte[] groups) {
+  /** How every encoded state begins. */
+  static final String MARKER = "millrace-change-stream ";
+
+  private static final int FIRST_RANGE = 4;
+
+  /** What the dataset held at offset 0. */
+  enum Origin {
+    EMPTY,
+    UNKNOWN
+  }
+
+  /** No change begins after {@code from} and before {@code until}. */
+  record Range(long from, long until) {}
+
+  byte[] encode() {
+    StringBuilder text = new StringBuilder(MARKER + "2 " + history + " " + origin);
+    quiet.forEach(range -> text.append(' ').append(range.from()).append(' ').append(range.until()));
+    byte[] line = Words.bytes(text.append('\n'));
+    byte[] content = Arrays.copyOf(line, line.length + groups.length);
+    System.arraycopy(groups, 0, content, line.length, groups.length);
+    return content;
+  }
+
+  static StreamState decode(byte[] content) throws IOException {
+    int lineEnd = Words.text(content).indexOf('\n');
+    String line = Words.text(Arrays.copyOf(content, Math.max(0, lineEnd)));
+    List<String> words = List.of(line.split(" "));
+    byte[] groups = Arrays.copyOfRange(content, lineEnd + 1, content.length);
+    if (line.startsWith(MARKER + "1 ") && words.size() == 3) {
+      return new StreamState(words.get(2), Origin.UNKNOWN, List.of(), groups);
+    }
+    if (!line.startsWith(MARKER + "2 ") || words.size() % 2 != 0) {
+      throw new IOException("the format is not one that this version supports");
+    }
+    try {
+      List<Range> quiet = new ArrayList<>();
+      for (int i = FIRST_RANGE; i < words.size(); i += 2) {
+        quiet.add(new Range(Long.parseLong(words.get(i)), Long.parseLong(words.get(i + 1))));
+      }
+      return new StreamState(words.get(2), Origin.valueOf(words.get(3)), quiet, groups);
+    } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+      throw new IOException("the first line is corrupt", e);
+    }
+  }
+}

@@ -1,0 +1,203 @@
+package dev.millrace.engine.changes;
+
+import static dev.millrace.engine.changes.Node.KEY;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.changes.Node.Change;
+import dev.millrace.engine.testing.RespClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Snapshots, positions and permissions on one server. */
+@Timeout(90)
+@Tag("server")
+class ReadersTest {
+  private final Node node = new Node();
+
+  @AfterEach
+  void stop() {
+    node.close();
+  }
+
+  @Test
+  void shouldBuildAnEqualCopyFromTheSnapshotAndTheChangesAfterIt() {
+    node.text("SET", "text", "x".repeat(200_000), "EX", 10_000);
+    node.text("SET", "number", 7);
+    node.text("ZADD", "scores", 0.1, "a");
+    node.text("XADD", "events", "1-1", "a", "b");
+    node.text("XGROUP", "CREATE", "events", "readers", 0);
+    node.text("SELECT", 3);
+    node.text("HSET", "hash", "f", "v");
+    node.text(
+        "EVAL", "for i=1,3000 do redis.call('rpush','l',i) redis.call('sadd','s','m'..i) end", 0);
+    node.prune();
+    node.text("RPUSH", "l", "later");
+
+    try (Node copy = new Node()) {
+      List<String> marks = new ArrayList<>();
+      for (List<Change> read = node.read("0", 3);
+          !read.isEmpty();
+          read = node.read(read.getLast().id(), 3)) {
+        for (Change change : read) {
+          copy.text("SELECT", change.field("db"));
+          assertThat(copy.wire(change.command().toArray())).doesNotStartWith("-");
+          marks.add(change.field("snapshot"));
+        }
+      }
+      assertThat(marks).startsWith("true").endsWith("true", "last", "");
+      assertThat(digest(copy)).isEqualTo(digest(node));
+    }
+  }
+
+  private static String digest(Node of) {
+    return of.text("MILLRACE", "DIGEST").replaceAll("(?s).*?(\\p{XDigit}{32,}).*", "$1");
+  }
+
+  @Test
+  void shouldRefuseAnIdOfALostSnapshotButResumeAfterAFinishedOne() {
+    node.text("MSET", "a", 1, "b", 2);
+    node.prune();
+    List<Change> snapshot = node.read("0", 10);
+    node.text("XGROUP", "CREATE", KEY, "g", 0);
+    assertThat(node.readGroup(">", 1)).isEqualTo(node.readGroup("0", 1)).hasSize(1);
+
+    node.restart();
+    node.text("SET", "c", 3);
+
+    assertThat(node.wire("XREAD", "STREAMS", KEY, snapshot.getFirst().id()))
+        .contains("snapshot that no longer exists");
+    assertThat(node.read(snapshot.getLast().id(), 10))
+        .extracting(Change::command)
+        .containsExactly(List.of("SET", "c", "3"));
+    assertThat(node.wire("XREADGROUP", "GROUP", "g", "c", "STREAMS", KEY, ">"))
+        .contains("snapshot that no longer exists");
+    node.text("XGROUP", "SETID", KEY, "g", 0);
+    assertThat(node.readGroup(">", 10)).isEqualTo(node.readGroup("0", 10)).hasSize(4);
+  }
+
+  @Test
+  void shouldGiveNoSnapshotWhileTheAofHoldsEveryChange() {
+    node.text("XGROUP", "CREATE", KEY, "g", 0);
+    for (int i = 0; i < 3; i++) {
+      node.text("INCR", "n");
+      node.rewrite();
+    }
+    node.restart();
+
+    assertThat(node.readGroup(">", 10))
+        .extracting(change -> change.field("command"))
+        .containsExactly("INCR", "INCR", "INCR");
+  }
+
+  @Test
+  void shouldNotReportAGapToAReaderThatIsCaughtUp() {
+    node.text("SET", "a", 1);
+    node.text("SET", "a", 2);
+    List<Change> read = node.read("0", 10);
+    node.prune();
+    node.restart();
+    node.text("SET", "a", 3);
+
+    assertThat(node.read(read.getLast().id(), 10))
+        .extracting(Change::command)
+        .containsExactly(List.of("SET", "a", "3"));
+    assertThat(node.wire("XREAD", "STREAMS", KEY, read.getFirst().id()))
+        .startsWith("-ERR the AOF starts at");
+  }
+
+  @Test
+  void shouldCountTheLagOfAGroupDownToZero() {
+    node.text("XGROUP", "CREATE", KEY, "g", "$");
+    IntStream.range(0, 3).forEach(i -> node.text("SET", "k", "x".repeat(100_000)));
+    assertThat(node.readGroup(">", 1)).hasSize(1);
+    assertThat(node.text("XINFO", "GROUPS", KEY)).contains("lag, 2]");
+    Node.until(() -> node.info("change_stream_group0").matches(".*behind_bytes=200\\d{3}"));
+
+    assertThat(node.readGroup(">", 2)).hasSize(2);
+
+    assertThat(node.text("XINFO", "GROUPS", KEY)).contains("lag, 0]");
+    Node.until(() -> node.info("change_stream_group0").endsWith("behind_bytes=0"));
+  }
+
+  @Test
+  void shouldAcceptIdsWithoutATagAndIdsThatAClientHasIncremented() {
+    node.text("XGROUP", "CREATE", KEY, "g", "$");
+    node.text("SET", "a", 1);
+    node.text("SET", "b", 1);
+    List<Change> both = node.readGroup(">", 2);
+    long offset = both.getFirst().offset();
+    long tag = Long.parseLong(both.getFirst().id().replaceAll(".*-", ""));
+
+    assertThat(node.read(offset + "-0", 10)).containsExactly(both.getLast());
+    assertThat(node.read(offset + "-" + (tag - 1), 10)).isEqualTo(both);
+    assertThat(node.text("XRANGE", KEY, offset + "-0", offset + "-0")).contains("key, a");
+    assertThat(node.text("XRANGE", KEY, offset + "-" + (tag + 1), "+"))
+        .contains("key, b")
+        .doesNotContain("key, a");
+    assertThat(node.text("XCLAIM", KEY, "g", "d", 0, offset + "-0")).contains("key, a");
+    assertThat(node.text("XACK", KEY, "g", offset + "-" + (tag ^ 4))).isEqualTo("0");
+    assertThat(node.text("XACK", KEY, "g", offset + "-0")).isEqualTo("1");
+  }
+
+  @Test
+  void shouldReturnChangesOnlyToUsersWhoMayReadAllKeys() {
+    node.text("SET", "secret", "hidden");
+    node.text("XGROUP", "CREATE", KEY, "g", 0);
+    String id = node.readGroup(">", 1).getFirst().id();
+    List<String> commands =
+        List.of(
+            "XREAD STREAMS changes 0",
+            "XRANGE changes - +",
+            "XREVRANGE changes + -",
+            "XREADGROUP GROUP g c STREAMS changes 0",
+            "XCLAIM changes g c 0 " + id,
+            "XAUTOCLAIM changes g c 0 0");
+    RespClient user = node.server.connect();
+    for (String keys : List.of("%W~*", "~c*", "%W~changes", "~app:*", "~*", "~changes")) {
+      node.text("ACL", "SETUSER", "u", "reset", "on", ">p", "+@all", keys);
+      user.text("AUTH", "u", "p");
+      for (String command : commands) {
+        assertThat(user.wire((Object[]) command.split(" ")))
+            .as("%s with %s", command, keys)
+            .contains(keys.equals("~*") || keys.equals("~changes") ? "hidden" : "-NOPERM");
+      }
+    }
+  }
+
+  @Test
+  void shouldNotHideARealStreamOfTheSameName() {
+    node.text("SELECT", 4);
+    node.text("XADD", "orders", "1-1", "order", 17);
+    node.text("RENAME", "orders", KEY);
+
+    assertThat(node.text("XADD", KEY, "2-1", "order", 18)).isEqualTo("2-1");
+    node.restart();
+
+    assertThat(node.read("0", 10)).hasSize(3);
+    node.text("SELECT", 4);
+    assertThat(node.read("0", 10)).extracting(Change::id).containsExactly("1-1", "2-1");
+  }
+
+  @Test
+  void shouldRunEveryCommandOfTheManual() throws IOException {
+    List<String> commands =
+        Files.readAllLines(Path.of("../../docs/changes.md")).stream()
+            .filter(line -> line.startsWith("> "))
+            .toList();
+    assertThat(commands).isNotEmpty();
+    String id = "";
+    for (String line : commands) {
+      String command = line.substring(2).replaceAll("\\d+-\\d{13}", id);
+      assertThat(node.wire((Object[]) command.split(" "))).as(command).doesNotStartWith("-");
+      id = node.read("0", 1).getFirst().id();
+    }
+  }
+}
