@@ -104,7 +104,7 @@ class PackagesTest {
   void configurationShouldExplainEveryDirectiveAndBeOne() throws Exception {
     run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
     String text = Files.readString(directory.resolve("conf/millrace.conf"));
-    Pattern directive = Pattern.compile("(?m)^# .+[.]\n#([a-z_-]+) (.+)$");
+    Pattern directive = Pattern.compile("(?m)^# .+[.]\n#([a-z0-9_-]+) (.+)$");
     List<String> named =
         directive.matcher(text).results().map((MatchResult line) -> line.group(1)).toList();
     Path active = directory.resolve("active.conf");

@@ -2,6 +2,7 @@ package dev.millrace.engine.acl;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.pipeline.AbsentFeatures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -259,6 +260,9 @@ final class Rules {
       selector.commands.setCategory(category, allowed, commands.all());
       return;
     }
+    if (isOfAbsentFeature(name)) {
+      return;
+    }
     int bar = name.lastIndexOf('|');
     if (!allowed || bar < 0) {
       selector.commands.set(lookUp(name), allowed);
@@ -278,6 +282,14 @@ final class Rules {
     } else {
       selector.commands.allowFirstArgument(command, word);
     }
+  }
+
+  /** Such rules are in the ACL files of Redis 8 and Valkey 9, and here allow or deny nothing. */
+  private boolean isOfAbsentFeature(String name) {
+    String command = name.replaceFirst("[|].*", "");
+    return !commands.version().isRedis70()
+        && commands.find(command) == null
+        && AbsentFeatures.of(command) != null;
   }
 
   private Command lookUp(String name) throws RuleException {

@@ -6,7 +6,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Names the feature that an unknown command belongs to, if Millrace deliberately lacks it. */
-final class AbsentFeatures {
+public final class AbsentFeatures {
   private static final Map<String, String> BY_PREFIX =
       Map.of(
           "json",
@@ -62,7 +62,7 @@ final class AbsentFeatures {
   private AbsentFeatures() {}
 
   /** The feature of the command with this name, or null. */
-  static @Nullable String of(String command) {
+  public static @Nullable String of(String command) {
     String name = command.toLowerCase(Locale.ROOT);
     int dot = name.indexOf('.');
     if (dot > 0) {

@@ -8,6 +8,7 @@ import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.persistence.LogAtShutdown;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.ReplicasAtEnd;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -19,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The end of the server, by SHUTDOWN or a signal. Writes are held back until every replica has
  * acknowledged everything, for {@code shutdown-timeout} at most; then the RDB file is saved, when
- * there are save points and no log that holds everything.
+ * there are save points and either no AOF or a configuration under which Redis would ignore it.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,6 +37,7 @@ final class ServerLifecycle implements Lifecycle {
   private final Loading loading;
   private final Supervision supervision;
   private final Runnable exit;
+  private final boolean hadRdbFile;
 
   // Who wait for the end, or to hear that there is none.
   private final List<Consumer<String>> waiting = new ArrayList<>();
@@ -71,6 +73,7 @@ final class ServerLifecycle implements Lifecycle {
     this.loading = loading;
     this.supervision = supervision;
     this.exit = exit;
+    hadRdbFile = Files.exists(config.persistence.rdbFile());
   }
 
   @Override
@@ -152,7 +155,8 @@ final class ServerLifecycle implements Lifecycle {
       return;
     }
     boolean hasSavePoints = !config.persistence.save.value().isEmpty();
-    boolean save = how.save() == null ? hasSavePoints && !logged : how.save();
+    boolean save =
+        how.save() == null ? hasSavePoints && (!logged || redisWouldLoadRdb()) : how.save();
     save &= config.mode().keepsData();
     // What is loaded so far must not take the place of the whole.
     if (!save || isLoading) {
@@ -161,6 +165,15 @@ final class ServerLifecycle implements Lifecycle {
     }
     supervision.saving();
     save(how);
+  }
+
+  /**
+   * Whether the configuration is one under which Redis keeps its data in the RDB file. Going back
+   * to Redis would then load that file, however old it is, and ignore the AOF.
+   */
+  private boolean redisWouldLoadRdb() {
+    return !config.persistence.appendonly.isNamed()
+        && (hadRdbFile || config.persistence.save.isNamed());
   }
 
   private void save(Shutdown how) {

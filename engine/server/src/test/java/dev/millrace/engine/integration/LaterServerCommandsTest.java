@@ -60,6 +60,12 @@ class LaterServerCommandsTest {
   }
 
   @Test
+  void aclRulesMayNameAbsentCommandsButNoMistypedOne() {
+    assertThat(run("ACL SETUSER app -hotkeys +hotkeys|get -vadd -json.set")).isEqualTo("OK");
+    assertThat(run("ACL SETUSER app -flushal")).contains("Unknown command");
+  }
+
+  @Test
   void anAclFileErrorShouldNameTheRuleButNoPassword() throws IOException {
     Files.writeString(server.directory().resolve("users.acl"), "user app db=1 nonsense <secret\n");
 
