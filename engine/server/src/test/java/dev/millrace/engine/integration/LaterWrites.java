@@ -127,6 +127,8 @@ public final class LaterWrites {
 
   private void requireAllSent(Set<String> writes) {
     Set<String> later = new TreeSet<>(writes);
+    // Only a master may send it, which SlotDeletionTest covers.
+    later.remove("cluster|flushslot");
     try (RealRedis redis = RealRedis.start()) {
       later.removeAll(writeCommands(redis));
     }

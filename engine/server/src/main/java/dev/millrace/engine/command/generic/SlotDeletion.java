@@ -27,7 +27,7 @@ public final class SlotDeletion implements CommandGroup {
 
   @Override
   public void declare(CommandTable table) {
-    table.add(
+    table.addLater(
         Command.named("trimslots")
             .group("server")
             .since("8.4.0")
