@@ -111,6 +111,12 @@ public final class Branch {
           .ifPresent(segment -> starts.add(segment.startOffset()));
     }
     starts.forEach(this::readIndex);
+    for (LogInspector.Finding finding : inspector.missingFiles()) {
+      // In a copy, the manifest can be older than a pruning, or newer than the files.
+      if (missingEnd.isEmpty() && finding.offset() >= end() && !starts.contains(finding.offset())) {
+        missingEnd = finding.file() + " is missing";
+      }
+    }
     for (BaseInfo base : inspector.bases()) {
       if (segments.stream().anyMatch(segment -> segment.start() == base.offset())) {
         bases.add(base);

@@ -105,6 +105,9 @@ public final class Moment {
    * @throws DateTimeException when it is something else
    */
   public static Duration duration(String typed) {
+    if (typed.matches(".*\\d\\s*M(?![a-zA-Z]).*")) {
+      throw new DateTimeException("M could mean minutes or months; write 10m or 30d");
+    }
     String text = typed.strip().toLowerCase(Locale.ROOT);
     Matcher amount = AMOUNT.matcher(text);
     Duration sum = Duration.ZERO;

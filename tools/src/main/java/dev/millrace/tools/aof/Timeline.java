@@ -37,6 +37,11 @@ public record Timeline(Path path, List<Branch> branches) {
         : found;
   }
 
+  /** Whether a directory holds segments itself, instead of directories that do. */
+  public static boolean isBranch(Path directory) throws IOException {
+    return LogDirectory.holdsLog(directory);
+  }
+
   /** The branches in a directory's subdirectories; none if they hold several unrelated AOFs. */
   public static Timeline below(Path data) throws IOException {
     record Dated(Branch branch, long millis) {}

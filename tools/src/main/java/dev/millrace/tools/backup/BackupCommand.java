@@ -1,6 +1,7 @@
 package dev.millrace.tools.backup;
 
 import dev.millrace.aof.FileTrouble;
+import dev.millrace.tools.aof.Timeline;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
 import java.io.IOException;
@@ -105,6 +106,11 @@ public final class BackupCommand implements Callable<Integer> {
       given.add(Address.parse(server));
     }
     Files.createDirectories(directory);
+    if (Timeline.isBranch(directory)) {
+      throw new IOException(
+          directory
+              + " holds the files of an AOF or a backup. To continue a backup, name the directory above it");
+    }
     Topology topology =
         new Topology(
             sentinelPasswordFile == null ? login : login.withPasswordFile(sentinelPasswordFile),

@@ -108,6 +108,7 @@ final class BranchWriter implements AutoCloseable {
   /** Appends the next bytes of the stream. */
   void append(byte[] bytes, int length) throws IOException {
     int from = 0;
+    long lastEnd = unitEnd;
     for (int end = framer.nextUnitEnd(bytes, 0, length);
         end >= 0;
         end = framer.nextUnitEnd(bytes, end, length)) {
@@ -119,10 +120,12 @@ final class BranchWriter implements AutoCloseable {
         unitEnd = offset;
         roll();
       }
-      unitEnd = offset;
+      lastEnd = offset;
     }
     write(segment, ByteBuffer.wrap(bytes, from, length - from));
     written += length - from;
+    // Only now: after a failed write, what is committed must still be in the file.
+    unitEnd = lastEnd;
   }
 
   /** Appends a verified segment of another branch, as a segment of this one. */

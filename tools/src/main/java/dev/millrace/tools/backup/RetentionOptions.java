@@ -69,12 +69,12 @@ final class RetentionOptions {
     }
   }
 
-  /** Reads a size with the units of redis.conf. */
+  /** Reads a size with the units of redis.conf. A small number without one is a mistake. */
   static final class SizeText implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {
       Matcher size = SIZE.matcher(text.toLowerCase(Locale.ROOT));
-      if (!size.matches()) {
+      if (!size.matches() || (size.group(2) == null && Long.parseLong(size.group(1)) < 1 << 20)) {
         throw new TypeConversionException("expected a size such as 500mb or 50gb");
       }
       double unit =

@@ -110,6 +110,30 @@ class BackupFilesTest {
   }
 
   @Test
+  void shouldNameTheSegmentThatOnlyTheManifestOfACopyKnows() throws IOException {
+    write("SET a 1");
+    Path copy = Files.createDirectories(root.resolve("copy").resolve("appendonlydir"));
+    for (Path file : files(backup)) {
+      Files.copy(file, copy.resolve(file.getFileName()));
+    }
+    writer.cutAt(writer.received());
+    String manifest = "appendonly.aof.manifest";
+    Files.copy(backup.resolve("appendonlydir").resolve(manifest), copy.resolve(manifest));
+    assertThat(CommandLineRun.of("restore", copy, "--dry-run").err())
+        .containsPattern("stream-\\d+.aof is missing");
+  }
+
+  @Test
+  void shouldRefuseArgumentsThatWouldHideOrPruneABackupByMistake() {
+    assertThat(CommandLineRun.of("backup", "127.0.0.1:1", backup.resolve("appendonlydir")).err())
+        .contains("name the directory above it");
+    assertThat(CommandLineRun.of("backup", "127.0.0.1:1", backup, "--keep-for", "1M").err())
+        .contains("minutes or months");
+    assertThat(CommandLineRun.of("backup", "127.0.0.1:1", backup, "--keep-size", "50").err())
+        .contains("a size such as");
+  }
+
+  @Test
   void shouldRestoreOnlyTimesThatAreKnown() throws IOException {
     write("SET a 1");
     mark(900);

@@ -32,7 +32,7 @@ class SentinelServerTest {
 
   @BeforeAll
   static void start() {
-    ours = SentinelProcess.ours(NOBODY);
+    ours = SentinelProcess.ours(NOBODY, "redis-version 7.0\n");
     stock = SentinelProcess.stock(NOBODY);
   }
 
@@ -70,8 +70,11 @@ class SentinelServerTest {
   }
 
   @Test
-  void itShouldHaveTheCommandsOfAStockOne() {
-    assertThat(words(answer(ours, "COMMAND LIST"))).isEqualTo(words(answer(stock, "COMMAND LIST")));
+  void itShouldHaveTheCommandsOfAStockOneAndValkeysNamesForThem() {
+    TreeSet<String> expected = words(answer(stock, "COMMAND LIST"));
+    List.of("get-primary-addr-by-name", "is-primary-down-by-addr", "primaries", "primary")
+        .forEach(name -> expected.add("sentinel|" + name));
+    assertThat(words(answer(ours, "COMMAND LIST"))).isEqualTo(expected);
   }
 
   private static TreeSet<String> words(String list) {
