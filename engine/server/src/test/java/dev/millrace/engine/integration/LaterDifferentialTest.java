@@ -7,77 +7,116 @@ import dev.millrace.engine.testing.LaterPeers;
 import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
+import dev.millrace.engine.testing.StreamLoad;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random commands of later versions give the replies of Redis 8.8, and the same data on every kind
- * of replica and after a restart. Each file under {@code differential/} is one mix of commands.
+ * of replica and after a restart. Each file under {@code differential/} is one mix of commands, and
+ * {@link StreamLoad} is another.
  */
 @Tag("server")
 @Tag("long")
 class LaterDifferentialTest {
   private static final int COMMANDS = Integer.getInteger("millrace.later.commands", 50_000);
-  private static final String[] DEFAULT_VERSION = {"--redis-version", "7.4"};
+  private static final String[] SMALL_NODES = {"--stream-node-max-entries", "5"};
 
   @Test
-  void shouldAgreeWithRedis8AndBeFollowedByRedis7() throws IOException {
-    try (RealRedis oldReplica = RealRedis.start()) {
-      compare("later-commands.txt", oldReplica);
+  void shouldAgreeWithRedis8AndBeFollowedByRedis7() {
+    try (RealRedis oldReplica = RealRedis.start(SMALL_NODES)) {
+      compare((ours, theirs) -> sendToBoth("later-commands.txt", ours, theirs), oldReplica);
     }
   }
 
   @Test
-  void shouldAgreeWithRedis8OnFieldsThatExpire() throws IOException {
-    compare("later-fields.txt");
+  void shouldAgreeWithRedis8OnFieldsThatExpire() {
+    compare((ours, theirs) -> sendToBoth("later-fields.txt", ours, theirs));
   }
 
-  private static void compare(String mix, Peer... moreReplicas) throws IOException {
-    try (InProcessServer ours = InProcessServer.start(DEFAULT_VERSION);
-        RealRedis theirs = LaterPeers.REDIS_8.start();
-        RealRedis laterReplica = LaterPeers.REDIS_8.start();
-        InProcessServer ownReplica = InProcessServer.start(DEFAULT_VERSION);
-        InProcessServer theirReplica = InProcessServer.start(DEFAULT_VERSION)) {
+  @Test
+  void shouldAgreeWithRedis8OnStreamsAndBeFollowedByRedis7() {
+    try (RealRedis oldReplica = RealRedis.start(SMALL_NODES)) {
+      compare(LaterDifferentialTest::sendStreamCommands, oldReplica);
+    }
+  }
+
+  private static void compare(BiConsumer<Peer, Peer> mix, Peer... moreReplicas) {
+    try (InProcessServer ours = millrace();
+        RealRedis theirs = LaterPeers.REDIS_8.start(SMALL_NODES);
+        RealRedis redisOfOurs = LaterPeers.REDIS_8.start(SMALL_NODES);
+        RealRedis redisOfTheirs = LaterPeers.REDIS_8.start(SMALL_NODES);
+        InProcessServer millraceOfOurs = millrace();
+        InProcessServer millraceOfTheirs = millrace()) {
+      List<Peer> ourReplicas = new ArrayList<>(List.of(redisOfOurs, millraceOfOurs));
+      ourReplicas.addAll(List.of(moreReplicas));
       Map<Peer, Peer> masters = new LinkedHashMap<>();
-      masters.put(laterReplica, ours);
-      masters.put(ownReplica, ours);
-      masters.put(theirReplica, theirs);
-      List.of(moreReplicas).forEach(replica -> masters.put(replica, ours));
+      ourReplicas.forEach(replica -> masters.put(replica, ours));
+      masters.put(redisOfTheirs, theirs);
+      masters.put(millraceOfTheirs, theirs);
       masters.forEach((replica, master) -> replica.follow(master.port()));
       masters.keySet().forEach(Followers::awaitLink);
 
-      sendToBoth(mix, ours, theirs);
+      mix.accept(ours, theirs);
 
       Map<String, String> expected = values(theirs);
-      assertThat(expected).isNotEmpty();
+      assertThat(theirs.client().text("DBSIZE")).isNotEqualTo("0");
       assertThat(values(ours)).isEqualTo(expected);
-      masters.forEach((replica, master) -> {
-        Followers.awaitOffset(master, replica);
+      masters.forEach((replica, master) -> Followers.awaitOffset(master, replica));
+      for (Peer replica : ourReplicas) {
         assertThat(values(replica)).as("the replica on %d", replica.port()).isEqualTo(expected);
-      });
+      }
+      // Not with their master: see StreamLoad.isPropagatedExactlyByRedis.
+      assertThat(values(millraceOfTheirs)).as("Redis's replicas").isEqualTo(values(redisOfTheirs));
       ours.stop();
       ours.restart();
       assertThat(values(ours)).as("after a restart").isEqualTo(expected);
     }
   }
 
-  private static void sendToBoth(String mix, Peer ours, Peer theirs) throws IOException {
-    CommandGrammar grammar;
+  private static InProcessServer millrace() {
+    return InProcessServer.start("--redis-version", "7.4", SMALL_NODES[0], SMALL_NODES[1]);
+  }
+
+  private static void sendStreamCommands(Peer ours, Peer theirs) {
+    StreamLoad streams = new StreamLoad(DifferentialTest.SEED);
+    for (int i = 0; i < COMMANDS; i++) {
+      Object[] command = streams.later();
+      String expected = theirs.client().wire(command);
+      String reply = ours.client().wire(command);
+      // The lag can differ after a trim with ACKED: docs/compatibility.md.
+      if (!command[0].equals("XINFO")) {
+        assertThat(reply).as("command %d: %s", i, Arrays.toString(command)).isEqualTo(expected);
+      }
+    }
+  }
+
+  private static CommandGrammar grammar(String file) {
     try (InputStream in =
         Objects.requireNonNull(
-            LaterDifferentialTest.class.getResourceAsStream("/differential/" + mix))) {
+            LaterDifferentialTest.class.getResourceAsStream("/differential/" + file))) {
       List<String> lines = new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
-      grammar = new CommandGrammar(lines, name -> true);
+      return new CommandGrammar(lines, name -> true);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
+  }
+
+  private static void sendToBoth(String file, Peer ours, Peer theirs) {
+    CommandGrammar grammar = grammar(file);
     SplittableRandom random = new SplittableRandom(DifferentialTest.SEED);
     RandomArguments arguments = new RandomArguments(random);
     try (RespClient our = RespClient.connect(ours.port());
@@ -125,6 +164,10 @@ class LaterDifferentialTest {
           };
       boolean expires = !client.text("PTTL", key).equals("-1");
       values.put(RespClient.render(key), value + (expires ? " expires" : ""));
+    }
+    List<String> streams = StreamLoad.contents(client);
+    for (int i = 0; i < streams.size(); i++) {
+      values.put("streams, line " + i, streams.get(i));
     }
     return values;
   }

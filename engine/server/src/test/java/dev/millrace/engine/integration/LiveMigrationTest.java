@@ -8,7 +8,6 @@ import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.StreamLoad;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -69,26 +68,13 @@ class LiveMigrationTest {
     }
   }
 
-  @Test
-  void streamCommandsShouldReplyAsInRedis8() {
-    try (RealRedis redis = LaterPeers.REDIS_8.start(SMALL_NODES);
-        InProcessServer millrace = millrace()) {
-      for (int i = 0; i < 5_000; i++) {
-        Object[] command = streams.later();
-        String expected = redis.client().wire(command);
-        String reply = millrace.client().wire(command);
-        // The lag can differ after a trim with ACKED: docs/compatibility.md.
-        if (!command[0].equals("XINFO")) {
-          assertThat(reply).as("%d: %s", i, Arrays.toString(command)).isEqualTo(expected);
-        }
-      }
-    }
-  }
-
-  /** Redis 8.8.0 does not propagate an XDELEX that only removes references to deleted entries. */
+  /**
+   * Leaves out the commands after which no replica of Redis equals its master. For those, {@link
+   * LaterDifferentialTest} compares a Millrace replica with a Redis replica.
+   */
   private Object[] propagatedByRedis() {
     Object[] command = streams.later();
-    return command[0].equals("XDELEX") && command[2].equals("DELREF") ? streams.common() : command;
+    return StreamLoad.isPropagatedExactlyByRedis(command) ? command : streams.common();
   }
 
   private static InProcessServer millrace() {

@@ -63,6 +63,18 @@ public final class StreamLoad {
     };
   }
 
+  /**
+   * Whether Redis 8.8.0 propagates this command exactly. Its own replicas diverge after an
+   * approximate MINID trim with DELREF or ACKED, and after an XDELEX that only removes references.
+   */
+  public static boolean isPropagatedExactlyByRedis(Object[] command) {
+    List<Object> words = List.of(command);
+    boolean approximateId = words.contains("MINID") && words.contains("~");
+    return words.contains("DELREF")
+        ? !approximateId && !words.contains("XDELEX")
+        : !(approximateId && words.contains("ACKED"));
+  }
+
   /** A command that releases entries, or claims idle ones. */
   public Object[] releasing() {
     String key = any(KEYS);
