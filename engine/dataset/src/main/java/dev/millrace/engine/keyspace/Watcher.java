@@ -10,10 +10,16 @@ public final class Watcher {
   boolean changed;
   Watches.@Nullable Watch first;
   long bytes;
+  int keys;
 
   /** Whether the client watches any key now. */
   public boolean isWatching() {
     return first != null;
+  }
+
+  /** The number of keys that it watches. */
+  public int keys() {
+    return keys;
   }
 
   /** About the memory of what it watches. */

@@ -79,6 +79,7 @@ public final class Watches implements AutoCloseable {
     Watch watch = new Watch(key, watcher, database.isExpired(keyAddress, keyLength, hash));
     watcher.first = watch;
     watcher.bytes += WATCH_BYTES + keyLength;
+    watcher.keys++;
     watch.nextOfKey = key.first;
     if (key.first != null) {
       key.first.previousOfKey = watch;
@@ -169,6 +170,7 @@ public final class Watches implements AutoCloseable {
         watch.watcher.changed = true;
         watch.watcher.first = null;
         watch.watcher.bytes = 0;
+        watch.watcher.keys = 0;
       }
     });
     keys.close();
@@ -225,5 +227,6 @@ public final class Watches implements AutoCloseable {
     }
     watcher.first = null;
     watcher.bytes = 0;
+    watcher.keys = 0;
   }
 }

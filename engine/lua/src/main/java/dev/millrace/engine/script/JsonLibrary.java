@@ -16,6 +16,10 @@ final class JsonLibrary {
   private static final double SHORT_INTEGER = 1e14;
   private static final int DEFAULT_PRECISION = 14;
 
+  /** The field of a metatable that marks its tables as arrays, even if they are empty. */
+  private static final String IS_ARRAY = "__is_cjson_array";
+
+  private final Sandbox.Dialect dialect;
   private final LuaState state;
   private final ByteBuilder out;
   private final LuaModule module;
@@ -29,8 +33,10 @@ final class JsonLibrary {
   private int keepBuffer = 1;
   private int encodeInvalid;
   private int decodeInvalid = 1;
+  private int markArrays;
 
-  JsonLibrary(LuaState state) {
+  JsonLibrary(LuaState state, Sandbox.Dialect dialect) {
+    this.dialect = dialect;
     this.state = state;
     this.out = new ByteBuilder(state);
     this.module =
@@ -48,6 +54,9 @@ final class JsonLibrary {
             .nullPointer("null")
             .text("_NAME", "cjson")
             .text("_VERSION", "2.1.0");
+    if (dialect == Sandbox.Dialect.LATER) {
+      module.function("decode_array_with_array_mt", this::setMarkArrays);
+    }
   }
 
   LuaModule module() {
@@ -99,12 +108,26 @@ final class JsonLibrary {
     if (depth > encodeDepth || !LuaApi.checkStack(lua, 8)) {
       throw LuaError.positioned("Cannot serialise, excessive nesting (" + depth + ")");
     }
+    if (dialect == Sandbox.Dialect.LATER && isMarkedAsArray(lua)) {
+      array(lua, depth, (int) LuaApi.objectLength(lua, -1));
+      return;
+    }
     int length = arrayLength(lua);
     if (length > 0) {
       array(lua, depth, length);
     } else {
       object(lua, depth);
     }
+  }
+
+  private static boolean isMarkedAsArray(long lua) {
+    int top = LuaApi.top(lua);
+    boolean marked =
+        LuaApi.getMetatable(lua, top)
+            && LuaValues.field(lua, top + 1, IS_ARRAY) != LuaApi.TYPE_NIL
+            && LuaApi.toBoolean(lua, -1);
+    LuaApi.setTop(lua, top);
+    return marked;
   }
 
   /** The highest index when all keys are positive integers, else -1. */
@@ -223,7 +246,15 @@ final class JsonLibrary {
     if (text.length >= 2 && (text[0] == 0 || text[1] == 0)) {
       throw LuaError.positioned("JSON parser does not support UTF-16 or UTF-32");
     }
-    new JsonParser(text, decodeDepth, decodeInvalid != 0).parse(lua);
+    int arrayMetatable = 0;
+    if (markArrays != 0) {
+      // One for each call, so that no script can change what another one gets.
+      LuaApi.createTable(lua, 0, 1);
+      arrayMetatable = LuaApi.top(lua);
+      LuaApi.pushBoolean(lua, 1);
+      LuaValues.setField(lua, arrayMetatable, IS_ARRAY);
+    }
+    new JsonParser(text, decodeDepth, decodeInvalid != 0, arrayMetatable).parse(lua);
     return 1;
   }
 
@@ -302,6 +333,12 @@ final class JsonLibrary {
   private int setEncodeInvalid(long lua) {
     fill(lua, 1);
     encodeInvalid = option(lua, 1, encodeInvalid, OFF_ON_NULL);
+    return 1;
+  }
+
+  private int setMarkArrays(long lua) {
+    fill(lua, 1);
+    markArrays = option(lua, 1, markArrays, OFF_ON);
     return 1;
   }
 

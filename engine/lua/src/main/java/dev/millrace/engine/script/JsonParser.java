@@ -34,6 +34,10 @@ final class JsonParser {
   private final byte[] text;
   private final int depthMax;
   private final boolean lenientNumbers;
+
+  /** The stack index of the metatable that arrays get; 0 for none. */
+  private final int arrayMetatable;
+
   private int at;
   private int depth;
   private int tokenAt;
@@ -43,7 +47,8 @@ final class JsonParser {
   private double number;
   private boolean bool;
 
-  JsonParser(byte[] text, int depthMax, boolean lenientNumbers) {
+  JsonParser(byte[] text, int depthMax, boolean lenientNumbers, int arrayMetatable) {
+    this.arrayMetatable = arrayMetatable;
     this.text = text;
     this.depthMax = depthMax;
     this.lenientNumbers = lenientNumbers;
@@ -124,6 +129,10 @@ final class JsonParser {
   private void array(long lua) {
     descend(lua);
     LuaApi.createTable(lua, 0, 0);
+    if (arrayMetatable != 0) {
+      LuaApi.pushValue(lua, arrayMetatable);
+      LuaApi.setMetatable(lua, -2);
+    }
     Token token = next();
     if (token != Token.ARRAY_END) {
       for (int i = 1; ; i++) {

@@ -33,6 +33,12 @@ public final class Sandbox {
           "_VERSION");
   private static final List<String> LIBRARIES = List.of("coroutine", "math", "string", "table");
 
+  /** Which Redis's libraries scripts get. */
+  public enum Dialect {
+    REDIS_7_0,
+    LATER
+  }
+
   private final LuaState state;
   private final ProtectedCalls calls;
   private long[] readOnly = new long[16];
@@ -60,7 +66,7 @@ public final class Sandbox {
    * @param modules what scripts find beside Lua's own and the four libraries
    */
   @SuppressWarnings("this-escape") // the functions run only when Lua code does
-  public Sandbox(LuaState state, RandomNumbers random, List<LuaModule> modules) {
+  public Sandbox(LuaState state, RandomNumbers random, List<LuaModule> modules, Dialect dialect) {
     this.state = state;
     this.calls = new ProtectedCalls(state);
     this.nextAddress = state.address(this::next);
@@ -97,7 +103,7 @@ public final class Sandbox {
     List<LuaModule> own =
         List.of(
             BitLibrary.module(),
-            new JsonLibrary(state).module(),
+            new JsonLibrary(state, dialect).module(),
             new MessagePackLibrary(state).module(),
             StructLibrary.module());
     for (List<LuaModule> group : List.of(own, modules)) {

@@ -180,8 +180,8 @@ public final class ClientCommands implements CommandGroup {
     for (Client client : shown) {
       reply.part(
           master != null && client == master.client()
-              ? ClientDescription.line(master, call.serverMillis())
-              : ClientDescription.line(client, call.serverMillis()));
+              ? ClientDescription.line(master, call.serverMillis(), call.version())
+              : ClientDescription.line(client, call.serverMillis(), call.version()));
       reply.part("\n");
     }
     reply.endVerbatim();
@@ -212,7 +212,7 @@ public final class ClientCommands implements CommandGroup {
   }
 
   private static void info(Call call) {
-    String line = ClientDescription.line(call.client(), call.serverMillis()) + "\n";
+    String line = ClientDescription.line(call.client(), call.serverMillis(), call.version()) + "\n";
     call.reply().verbatim("txt", line.getBytes(StandardCharsets.ISO_8859_1));
   }
 

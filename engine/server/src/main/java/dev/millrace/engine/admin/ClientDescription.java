@@ -4,6 +4,7 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.MasterPeer;
 import dev.millrace.engine.command.Subscriptions;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.tracking.Tracking;
@@ -14,9 +15,10 @@ public final class ClientDescription {
   private ClientDescription() {}
 
   /** The line, without its end. */
-  public static String line(Client client, long nowMillis) {
+  public static String line(Client client, long nowMillis, RedisVersion version) {
     Connection connection = client.connection();
     return line(
+        version,
         client,
         address(client),
         connection == null ? "" : connection.localAddress(),
@@ -25,8 +27,9 @@ public final class ClientDescription {
   }
 
   /** The line of the link to this server's master. */
-  static String line(MasterPeer master, long nowMillis) {
+  static String line(MasterPeer master, long nowMillis, RedisVersion version) {
     return line(
+        version,
         master.client(),
         master.remoteAddress(),
         master.localAddress(),
@@ -35,7 +38,12 @@ public final class ClientDescription {
   }
 
   private static String line(
-      Client client, String address, String localAddress, long ageSeconds, long idleSeconds) {
+      RedisVersion version,
+      Client client,
+      String address,
+      String localAddress,
+      long ageSeconds,
+      long idleSeconds) {
     Connection connection = client.connection();
     long outstanding = connection == null ? 0 : connection.bytesOutstanding();
     long pending = client.reply().bytesPending();
@@ -63,6 +71,7 @@ public final class ClientDescription {
         + subscriptions(client)
         + " multi="
         + (client.transaction().isOpen() ? client.transaction().size() : -1)
+        + (version.isRedis70() ? "" : " watch=" + client.watcher().keys())
         + " qbuf="
         + ClientMemory.queryBytes(client)
         + " qbuf-free="
@@ -94,7 +103,18 @@ public final class ClientDescription {
         + " lib-name="
         + client.libraryName()
         + " lib-ver="
-        + client.libraryVersion();
+        + client.libraryVersion()
+        + (version.isRedis70() ? "" : totals(client));
+  }
+
+  /** The link to the master has no connection here that counts its bytes. */
+  private static String totals(Client client) {
+    Connection connection = client.connection();
+    String traffic =
+        connection == null
+            ? ""
+            : " tot-net-in=" + connection.bytesRead() + " tot-net-out=" + connection.replyBytes();
+    return traffic + " tot-cmds=" + client.commands();
   }
 
   /** The client's address as CLIENT LIST tells it. */

@@ -52,14 +52,18 @@ final class MonitorDeclarations {
   }
 
   static Command.Builder slowlogGet() {
+    return slowlogEntries().arguments(Argument.of("count", "integer").optional());
+  }
+
+  /** GET without its arguments, which differ between SLOWLOG and COMMANDLOG. */
+  static Command.Builder slowlogEntries() {
     return Command.named("get")
         .since("2.2.12")
         .arity(-2)
         .flags(ADMIN, LOADING, STALE)
         .tips("request_policy:all_nodes", "nondeterministic_output")
         .summary("Returns the newest entries of the slow log.")
-        .complexity("O(N) in the number of entries returned.")
-        .arguments(Argument.of("count", "integer").optional());
+        .complexity("O(N) in the number of entries returned.");
   }
 
   static Command.Builder latency() {

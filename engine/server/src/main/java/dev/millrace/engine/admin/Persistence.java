@@ -34,6 +34,16 @@ public interface Persistence {
    */
   Answer takeBase();
 
+  /** What BGSAVE CANCEL found. */
+  enum Cancelled {
+    RUNNING,
+    SCHEDULED,
+    NOTHING
+  }
+
+  /** Cancels the save that was requested; its requester is told that the file was not written. */
+  Cancelled cancelSave();
+
   /** When the dataset was last saved whole, in milliseconds since the epoch. */
   long lastSaveMillis();
 }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.admin;
 
+import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
@@ -34,14 +35,29 @@ public final class PersistenceCommands implements CommandGroup {
   private static final CommandError NOT_HERE =
       new CommandError("ERR Command not allowed inside a transaction");
 
+  private static final CommandError NOTHING_TO_CANCEL =
+      new CommandError("ERR Background saving is currently not in progress or scheduled");
+  private static final String UNSAFE =
+      "ERR SHUTDOWN SAFE refused: this node is a cluster master. Fail over to a replica first, or add FORCE.";
+  private static final byte[] FAILOVER = "failover".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] NOSAVE = "nosave".getBytes(StandardCharsets.US_ASCII);
 
   private final Persistence persistence;
   private final Lifecycle lifecycle;
   private final Clients clients;
+  private final @Nullable ClusterShutdown cluster;
 
-  /** The commands. What they work on is there by the first of them. */
-  public PersistenceCommands(Persistence persistence, Lifecycle lifecycle, Clients clients) {
+  /**
+   * Creates the commands.
+   *
+   * @param cluster null unless this server is a cluster node
+   */
+  public PersistenceCommands(
+      Persistence persistence,
+      Lifecycle lifecycle,
+      Clients clients,
+      @Nullable ClusterShutdown cluster) {
+    this.cluster = cluster;
     this.persistence = persistence;
     this.lifecycle = lifecycle;
     this.clients = clients;
@@ -53,11 +69,15 @@ public final class PersistenceCommands implements CommandGroup {
         ServerDeclarations.lastsave()
             .handledBy(call -> call.reply().integer(persistence.lastSaveMillis() / 1000)));
     table.add(ServerDeclarations.save().handledBy(this::save));
-    table.add(ServerDeclarations.bgsave().handledBy(this::backgroundSave));
+    table.add(ServerDeclarations.bgsave(table.version()).handledBy(this::backgroundSave));
     table.add(ServerDeclarations.bgrewriteaof().handledBy(this::rewriteLog));
     table.add(
         ServerDeclarations.shutdown()
-            .amidstScript(PersistenceCommands::savesNothing)
+            .arguments(
+                table.laterArguments(
+                    Argument.token("safe", "SAFE").since("9.0.0").optional(),
+                    Argument.token("failover", "FAILOVER").since("9.0.0").optional()))
+            .amidstScript(PersistenceCommands::mayInterruptScript)
             .handledBy(this::shutdown));
   }
 
@@ -106,6 +126,10 @@ public final class PersistenceCommands implements CommandGroup {
   }
 
   private void backgroundSave(Call call) {
+    if (call.argc() == 2 && call.text(1).equalsIgnoreCase("cancel") && !call.repliesAsRedis70()) {
+      cancelSave(call);
+      return;
+    }
     boolean schedule = false;
     if (call.argc() > 1) {
       schedule = call.argc() == 2 && call.text(1).equalsIgnoreCase("schedule");
@@ -121,6 +145,14 @@ public final class PersistenceCommands implements CommandGroup {
     }
   }
 
+  private void cancelSave(Call call) {
+    switch (persistence.cancelSave()) {
+      case RUNNING -> call.reply().simple("Background saving cancelled");
+      case SCHEDULED -> call.reply().simple("Scheduled background saving cancelled");
+      case NOTHING -> throw NOTHING_TO_CANCEL;
+    }
+  }
+
   private void rewriteLog(Call call) {
     switch (persistence.takeBase()) {
       case STARTED -> call.reply().simple("Background append only file rewriting started");
@@ -130,10 +162,14 @@ public final class PersistenceCommands implements CommandGroup {
     }
   }
 
-  /** In the midst of a script there is nothing to save: half of what it does would be. */
-  private static boolean savesNothing(Request shutdown) {
+  /** During a script, a save would hold half of its writes and a failover would wait for it. */
+  private static boolean mayInterruptScript(Request shutdown) {
+    return has(shutdown, NOSAVE) && !has(shutdown, FAILOVER);
+  }
+
+  private static boolean has(Request shutdown, byte[] option) {
     for (int i = 1; i < shutdown.argc(); i++) {
-      if (shutdown.is(i, NOSAVE)) {
+      if (shutdown.is(i, option)) {
         return true;
       }
     }
@@ -145,6 +181,8 @@ public final class PersistenceCommands implements CommandGroup {
     boolean now = false;
     boolean force = false;
     boolean abort = false;
+    boolean safe = false;
+    boolean failover = false;
     for (int i = 1; i < call.argc(); i++) {
       switch (call.text(i).toLowerCase(Locale.ROOT)) {
         case "nosave" -> save = onlyOnce(save, false);
@@ -152,8 +190,13 @@ public final class PersistenceCommands implements CommandGroup {
         case "now" -> now = true;
         case "force" -> force = true;
         case "abort" -> abort = true;
+        case "safe" -> safe = true;
+        case "failover" -> failover = true;
         default -> throw CommandError.SYNTAX;
       }
+    }
+    if ((safe || failover) && call.repliesAsRedis70()) {
+      throw CommandError.SYNTAX;
     }
     if (abort) {
       if (call.argc() > 2) {
@@ -169,9 +212,22 @@ public final class PersistenceCommands implements CommandGroup {
       throw SHUTDOWN_FAILED;
     }
     Waiting waiting = Waiting.begin(clients, call);
+    Lifecycle.Shutdown how = new Lifecycle.Shutdown(save, now, force);
+    boolean unlessMaster = safe && !force;
+    if (failover && cluster != null) {
+      cluster.failOver(() -> beginShutdown(how, unlessMaster, waiting));
+    } else {
+      beginShutdown(how, unlessMaster, waiting);
+    }
+  }
+
+  private void beginShutdown(Lifecycle.Shutdown how, boolean unlessMaster, Waiting waiting) {
+    if (unlessMaster && cluster != null && cluster.isMaster()) {
+      waiting.end(client -> client.reply().error(UNSAFE));
+      return;
+    }
     lifecycle.shutdown(
-        new Lifecycle.Shutdown(save, now, force),
-        why -> waiting.end(client -> client.reply().error(SHUTDOWN_FAILED.reply())));
+        how, why -> waiting.end(client -> client.reply().error(SHUTDOWN_FAILED.reply())));
   }
 
   private static Boolean onlyOnce(@Nullable Boolean before, boolean save) {

@@ -14,6 +14,7 @@ import static dev.millrace.engine.command.CommandFlag.WRITE;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
+import dev.millrace.engine.config.RedisVersion;
 
 /** What COMMAND says of the commands about the server as a whole. */
 final class ServerDeclarations {
@@ -52,7 +53,9 @@ final class ServerDeclarations {
         .complexity("O(N) in the number of keys.");
   }
 
-  static Command.Builder bgsave() {
+  static Command.Builder bgsave(RedisVersion version) {
+    Argument schedule = Argument.token("schedule", "SCHEDULE").since("3.2.2");
+    Argument cancel = Argument.token("cancel", "CANCEL").since("8.1.0");
     return Command.named("bgsave")
         .group("server")
         .since("1.0.0")
@@ -60,7 +63,9 @@ final class ServerDeclarations {
         .flags(ADMIN, NOSCRIPT, NO_ASYNC_LOADING)
         .summary("Saves the dataset in the background.")
         .complexity("O(1)")
-        .arguments(Argument.token("schedule", "SCHEDULE").since("3.2.2").optional());
+        .arguments(
+            (version.isRedis70() ? schedule : Argument.oneOf("operation", schedule, cancel))
+                .optional());
   }
 
   static Command.Builder bgrewriteaof() {

@@ -1,15 +1,19 @@
 package dev.millrace.engine.admin;
 
+import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
+import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.HelpText;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.Iterator;
+import java.util.Locale;
 
 /**
- * SLOWLOG.
+ * SLOWLOG, and Valkey's COMMANDLOG for the same log.
  *
  * <p>Owned by: executor thread.
  */
@@ -29,15 +33,8 @@ public final class SlowlogCommands implements CommandGroup {
   public void declare(CommandTable table) {
     table.add(
         MonitorDeclarations.slowlog()
-            .subcommand(
-                MonitorDeclarations.slowlogReset()
-                    .handledBy(call -> {
-                      log.clear();
-                      call.reply().ok();
-                    }))
-            .subcommand(
-                MonitorDeclarations.slowlogLen()
-                    .handledBy(call -> call.reply().integer(log.size())))
+            .subcommand(MonitorDeclarations.slowlogReset().handledBy(this::reset))
+            .subcommand(MonitorDeclarations.slowlogLen().handledBy(this::length))
             .subcommand(
                 MonitorDeclarations.slowlogHelp()
                     .handledBy(
@@ -53,6 +50,72 @@ public final class SlowlogCommands implements CommandGroup {
                             "RESET",
                             "    Deletes all entries.")))
             .subcommand(MonitorDeclarations.slowlogGet().handledBy(this::get)));
+    table.addLater(commandLog());
+  }
+
+  private Command.Builder commandLog() {
+    Argument type = Argument.token("slow", "SLOW");
+    return Command.named("commandlog")
+        .group("server")
+        .since("8.1.0")
+        .arity(-2)
+        .summary("Groups the command log subcommands.")
+        .complexity("Depends on the subcommand.")
+        .subcommand(
+            MonitorDeclarations.slowlogEntries()
+                .since("8.1.0")
+                .arity(4)
+                .arguments(Argument.of("count", "integer"), type)
+                .handledBy(ofSlowLog(this::entries)))
+        .subcommand(
+            MonitorDeclarations.slowlogLen()
+                .since("8.1.0")
+                .arity(3)
+                .arguments(type)
+                .handledBy(ofSlowLog(this::length)))
+        .subcommand(
+            MonitorDeclarations.slowlogReset()
+                .since("8.1.0")
+                .arity(3)
+                .arguments(type)
+                .handledBy(ofSlowLog(this::reset)))
+        .subcommand(
+            MonitorDeclarations.slowlogHelp()
+                .since("8.1.0")
+                .handledBy(
+                    HelpText.of(
+                        "COMMANDLOG",
+                        "GET <count> SLOW",
+                        "    The same as SLOWLOG GET.",
+                        "LEN SLOW",
+                        "    The same as SLOWLOG LEN.",
+                        "RESET SLOW",
+                        "    The same as SLOWLOG RESET.")));
+  }
+
+  /** The other two logs would need every request and reply measured. */
+  private static CommandHandler ofSlowLog(CommandHandler handler) {
+    return call -> {
+      String type = call.text(call.argc() - 1).toLowerCase(Locale.ROOT);
+      switch (type) {
+        case "slow" -> handler.run(call);
+        case "large-request", "large-reply" ->
+            throw new CommandError(
+                "ERR Millrace does not support the command log '" + type + "', only 'slow'");
+        default ->
+            throw new CommandError(
+                "ERR type should be one of the following: slow, large-request, large-reply");
+      }
+    };
+  }
+
+  private void reset(Call call) {
+    log.clear();
+    call.reply().ok();
+  }
+
+  private void length(Call call) {
+    call.reply().integer(log.size());
   }
 
   private void get(Call call) {
@@ -62,6 +125,10 @@ public final class SlowlogCommands implements CommandGroup {
               + call.text(1)
               + "'. Try SLOWLOG HELP.");
     }
+    entries(call);
+  }
+
+  private void entries(Call call) {
     long wanted = call.argc() == 2 ? ENTRIES_UNLESS_SAID : call.longArgument(2, BAD_COUNT);
     if (wanted < -1) {
       throw BAD_COUNT;

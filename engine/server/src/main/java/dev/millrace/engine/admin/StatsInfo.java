@@ -29,6 +29,7 @@ public final class StatsInfo {
   private final Rates rates;
   private final AccessControl access;
   private final Config config;
+  private long closedBeforeReset;
 
   /** The section over these counters. */
   public StatsInfo(
@@ -68,6 +69,7 @@ public final class StatsInfo {
   public void reset() {
     statistics.reset();
     access.resetStatistics();
+    closedBeforeReset = messaging.outbox().closedCount();
     keyspace.statistics().reset();
   }
 
@@ -129,6 +131,11 @@ public final class StatsInfo {
     out.field("reply_buffer_shrinks", 0);
     out.field("reply_buffer_expands", 0);
     if (!config.server.redisVersion.value().isRedis70()) {
+      // Only SCRIPT FLUSH removes a script.
+      out.field("evicted_scripts", 0);
+      out.field(
+          "client_output_buffer_limit_disconnections",
+          messaging.outbox().closedCount() - closedBeforeReset);
       access.denials().forEach(out::field);
     }
   }

@@ -101,6 +101,11 @@ public final class Call {
     }
   }
 
+  /** The version that the server reports. */
+  public RedisVersion version() {
+    return version;
+  }
+
   /** Whether replies are those of Redis 7.0, byte for byte ({@code redis-version 7.0}). */
   public boolean repliesAsRedis70() {
     return version.isRedis70();

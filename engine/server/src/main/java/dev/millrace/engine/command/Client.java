@@ -68,6 +68,7 @@ public final class Client {
   private String name = "";
   private boolean authenticated;
   private long lastInteractionMillis;
+  private long commands;
   private @Nullable Command lastCommand;
   private ReplyMode replyMode = ReplyMode.ON;
   private boolean closing;
@@ -184,6 +185,14 @@ public final class Client {
     if (command != null) {
       this.lastCommand = command;
     }
+  }
+
+  public void countCommand() {
+    commands++;
+  }
+
+  public long commands() {
+    return commands;
   }
 
   public @Nullable Command lastCommand() {

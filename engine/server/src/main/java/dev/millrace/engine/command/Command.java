@@ -401,6 +401,19 @@ public final class Command implements KnownCommand {
       return name;
     }
 
+    List<Builder> subcommands() {
+      return subcommands;
+    }
+
+    void without(CommandFlag flag) {
+      flags.remove(flag);
+    }
+
+    void onlyTips(String... all) {
+      tips.clear();
+      tips(all);
+    }
+
     public Builder arity(int count) {
       this.arity = count;
       return this;

@@ -74,6 +74,9 @@ public final class CommandTable implements CommandLookup {
 
   /** Declares a command, unless a server of this mode has none like it. Only at the start. */
   public void add(Command.Builder declaration) {
+    if (!version.isRedis70()) {
+      LaterDeclarations.update(declaration);
+    }
     Command command = declaration.build(interception);
     if (!mode.keepsData() && !command.has(Trait.FOR_SENTINEL)) {
       return;

@@ -53,6 +53,7 @@ record DatasetPoint(ReplicationId id, long offset) {
 
   private static DatasetPoint askedForAsByValkey(
       MasterConnection first, MasterConnection second, int listeningPort) throws IOException {
+    MasterHandshake.announceVersion(second);
     String port = Integer.toString(listeningPort);
     require(
         second,

@@ -39,9 +39,7 @@ final class MasterHandshake {
     if (!settings.nodeName().isEmpty()) {
       tell(open, "REPLCONF", "node-name", settings.nodeName());
     }
-    // Valkey sends hashes with expiring fields only to a replica of version 9 or later. Redis
-    // refuses the option, and the capability tells Millrace to keep its own format.
-    String _ = open.ask("REPLCONF", "version", "9.0.0", "capa", "millrace");
+    announceVersion(open);
     boolean withoutDataset = settings.syncLess() && askForNoDataset(open);
     if (settings.rdbChannel()) {
       // As Redis 8 calls it and we do, and as Valkey does.
@@ -60,6 +58,14 @@ final class MasterHandshake {
       tell(open, "REPLCONF", "capa", "eof", "capa", "psync2");
     }
     return withoutDataset;
+  }
+
+  /**
+   * Valkey sends hashes with expiring fields only on a connection that announces version 9 or
+   * later. Redis refuses the option, and the capability tells Millrace to keep its own format.
+   */
+  static void announceVersion(MasterConnection open) throws IOException {
+    String _ = open.ask("REPLCONF", "version", "9.0.0", "capa", "millrace");
   }
 
   private static boolean askForNoDataset(MasterConnection open) throws IOException {

@@ -163,7 +163,10 @@ final class ClientEviction implements Periodic {
   }
 
   private void close(Client client) {
-    LOG.info("Evicting client: {}", ClientDescription.line(client, client.lastInteractionMillis()));
+    LOG.info(
+        "Evicting client: {}",
+        ClientDescription.line(
+            client, client.lastInteractionMillis(), config.server.redisVersion.value()));
     statistics.clientEvicted();
     Connection connection = Objects.requireNonNull(client.connection());
     forget(client);

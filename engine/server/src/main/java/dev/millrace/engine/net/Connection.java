@@ -40,6 +40,7 @@ public final class Connection implements ReplySink {
   private volatile boolean closing;
   private final AtomicLong bytesRead = new AtomicLong();
   private @Nullable Object attachment;
+  private long replyBytes;
 
   private record Waiter(long bytes, Runnable action) {}
 
@@ -117,6 +118,11 @@ public final class Connection implements ReplySink {
   /** Bytes received so far; that it grows shows that the peer lives. */
   public long bytesRead() {
     return bytesRead.getOpaque();
+  }
+
+  /** Bytes of the replies passed to {@link #send} so far. Executor thread. */
+  public long replyBytes() {
+    return replyBytes;
   }
 
   /**
@@ -198,6 +204,7 @@ public final class Connection implements ReplySink {
     }
     if (first != null) {
       outstanding.addAndGet(first.chainMemoryBytes());
+      replyBytes += first.chainBytes();
       first.addressTo(this, completes, closeAfter);
       mailbox.offer(first);
       return;

@@ -1,10 +1,11 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.engine.admin.Persistence.Answer;
+import dev.millrace.engine.admin.Persistence.Cancelled;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.config.PersistenceSettings;
 import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.Deque;
 import java.util.function.Consumer;
 
 /**
@@ -18,12 +19,17 @@ final class SaveRequests {
   private final Call call;
   private final Snapshots snapshots;
   private final RdbSaves saves;
-  private final Queue<Consumer<Boolean>> toCome = new ArrayDeque<>();
+  private final Deque<Consumer<Boolean>> toCome = new ArrayDeque<>();
   private boolean flushed;
   private long changesFlushed;
   // From a FLUSHALL until that is saved, which nobody has asked for and nobody is told of.
   private boolean savesFlush;
   private long count;
+  private final Consumer<Boolean> flushSaved =
+      saved -> {
+        changesFlushed = 0;
+        savesFlush = false;
+      };
 
   SaveRequests(PersistenceSettings settings, Call call, Snapshots snapshots, RdbSaves saves) {
     this.settings = settings;
@@ -48,6 +54,19 @@ final class SaveRequests {
       startNext(nowMillis);
     }
     return atOnce || (savesFlush && !inTransaction) ? Answer.STARTED : Answer.SCHEDULED;
+  }
+
+  /** Cancels a requested save, but never the one that follows a FLUSHALL. */
+  Cancelled cancel() {
+    if (!toCome.isEmpty() && !toCome.getLast().equals(flushSaved)) {
+      toCome.removeLast().accept(false);
+      return Cancelled.SCHEDULED;
+    }
+    if (savesFlush || !saves.isSaving()) {
+      return Cancelled.NOTHING;
+    }
+    snapshots.cancel();
+    return Cancelled.RUNNING;
   }
 
   /** Whether somebody's save is under way, or to come. */
@@ -91,10 +110,7 @@ final class SaveRequests {
     if (!settings.appendonly.value() && !settings.save.value().isEmpty() && toCome.isEmpty()) {
       changesFlushed = call.changesTotal();
       savesFlush = true;
-      toCome.add(saved -> {
-        changesFlushed = 0;
-        savesFlush = false;
-      });
+      toCome.add(flushSaved);
     }
   }
 

@@ -58,6 +58,11 @@ final class ServerPersistence implements Persistence, Slice {
     return atOnce ? Answer.STARTED : Answer.SCHEDULED;
   }
 
+  @Override
+  public Cancelled cancelSave() {
+    return saveRequests.cancel();
+  }
+
   /** FLUSHALL is about to delete everything. */
   void flushingAll() {
     saveRequests.flushingAll();

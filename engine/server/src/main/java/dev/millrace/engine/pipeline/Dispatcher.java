@@ -328,6 +328,7 @@ public final class Dispatcher {
       }
     }
     boolean failed = work(client, request, command, handler, nowMillis);
+    client.countCommand();
     long endNanos = System.nanoTime();
     if (client.blocker() instanceof KeyWait wait) {
       command.statistics().ran(endNanos - startNanos, false);

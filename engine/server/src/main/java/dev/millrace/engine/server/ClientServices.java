@@ -45,7 +45,9 @@ final class ClientServices implements AutoCloseable {
             clients,
             messaging.pubSub(),
             dataset.clock,
-            client -> ClientDescription.line(client, dataset.clock.getAsLong()));
+            client ->
+                ClientDescription.line(
+                    client, dataset.clock.getAsLong(), core.commands().version()));
     config.server.requirepass.onChange(
         () -> access.defaultPassword(config.server.requirepass.bytes()));
   }

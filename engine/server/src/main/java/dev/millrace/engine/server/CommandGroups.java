@@ -122,7 +122,13 @@ final class CommandGroups {
                 ClientServices::microsNow, config.server.redisVersion.value().text()),
             membership == null ? new ClusterCommands() : new ClusterCommands(membership::handler),
             new ModuleCommands(config),
-            new PersistenceCommands(server.storage().persistence(), lifecycle, core.clients()),
+            new PersistenceCommands(
+                server.storage().persistence(),
+                lifecycle,
+                core.clients(),
+                membership == null
+                    ? null
+                    : new NodeShutdown(membership, server.following().role(), files)),
             new DebugCommands(
                 config,
                 core.clients(),

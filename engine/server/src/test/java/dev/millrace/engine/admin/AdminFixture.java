@@ -124,7 +124,7 @@ final class AdminFixture implements AutoCloseable {
                 () -> false),
             new CommandCommands(runner.table()),
             new ServerCommands(() -> runner.nowMillis() * 1000, "Millrace"),
-            new PersistenceCommands(new FakePersistence(), new FakeLifecycle(), clients),
+            new PersistenceCommands(new FakePersistence(), new FakeLifecycle(), clients, null),
             new DebugCommands(
                 config, clients, new FakeActions(), payload, call -> call.reply().ok(), null),
             new SlowlogCommands(slowlog),
@@ -165,6 +165,12 @@ final class AdminFixture implements AutoCloseable {
   }
 
   private final class FakePersistence implements Persistence {
+
+    @Override
+    public Cancelled cancelSave() {
+      return Cancelled.NOTHING;
+    }
+
     @Override
     public Answer save(boolean mayWait, Consumer<Boolean> ended) {
       asked.add("save " + mayWait);

@@ -1,6 +1,7 @@
 package dev.millrace.engine.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
@@ -44,6 +45,90 @@ class LaterServerCommandsTest {
 
   private String run(String line) {
     return RespClient.render(client.call((Object[]) line.split(" ", -1)));
+  }
+
+  @Test
+  void clientInfoShouldCountWatchedKeysBytesAndCommands() {
+    try (RespClient fresh = RespClient.connect(server.port())) {
+      fresh.call("WATCH", "a", "b", "a");
+      assertThat(fresh.text("CLIENT", "INFO"))
+          .contains(" multi=-1 watch=2 qbuf=", " tot-net-in=62 tot-net-out=5 tot-cmds=1");
+      fresh.call("UNWATCH");
+      assertThat(fresh.text("CLIENT", "INFO")).contains(" watch=0 ");
+    }
+  }
+
+  @Test
+  void oldCommandsShouldHaveTheirLaterDeclarations() {
+    assertThat(run("COMMAND INFO blpop wait")).doesNotContain("noscript");
+    assertThat(run("COMMAND INFO cluster|slots")).contains("loading");
+    assertThat(run("COMMAND INFO scan")).contains("response_policy:special");
+    assertThat(run("COMMAND GETKEYS get")).contains("Invalid number of arguments");
+    assertThat(run("COMMAND DOCS geosearch")).contains("BYPOLYGON");
+    assertThat(run("COMMAND DOCS hsetex")).contains("key-condition");
+  }
+
+  @Test
+  void aScriptThatWaitsForTheTimeToChangeShouldEnd() {
+    assertThat(
+            client.text(
+                "EVAL",
+                "local t = redis.call('time')[2] while redis.call('time')[2] == t do end return 1",
+                0))
+        .isEqualTo("1");
+  }
+
+  @Test
+  void cjsonShouldKeepEmptyArraysOnRequest() {
+    String roundTrip = "return cjson.encode(cjson.decode('[[],{},[1]]'))";
+    assertThat(client.text("EVAL", roundTrip, 0)).isEqualTo("[{},{},[1]]");
+    assertThat(client.text("EVAL", "cjson.decode_array_with_array_mt(true) " + roundTrip, 0))
+        .isEqualTo("[[],{},[1]]");
+  }
+
+  @Test
+  void commandLogShouldShowTheSlowLogAndNameTheOthers() {
+    run("CONFIG SET slowlog-log-slower-than 0");
+    run("ECHO marker");
+    run("CONFIG SET slowlog-log-slower-than -1");
+
+    assertThat(run("COMMANDLOG GET -1 slow")).contains("marker").isEqualTo(run("SLOWLOG GET -1"));
+    assertThat(run("COMMANDLOG RESET slow")).isEqualTo("OK");
+    assertThat(run("COMMANDLOG LEN SLOW")).isEqualTo("0");
+    assertThat(run("COMMANDLOG LEN large-reply")).contains("does not support", "large-reply");
+  }
+
+  @Test
+  void aCancelledSaveShouldWriteNoFile() {
+    assertThat(run("BGSAVE CANCEL")).contains("not in progress or scheduled");
+    run("MULTI");
+    run("BGSAVE");
+    run("BGSAVE CANCEL");
+    assertThat(run("EXEC")).contains("Scheduled background saving cancelled");
+
+    run("DEBUG POPULATE 100");
+    run("CONFIG SET rdb-key-save-delay 100000");
+    run("BGSAVE SCHEDULE");
+    await().until(() -> server.infoNumber("persistence", "rdb_bgsave_in_progress") == 1);
+    assertThat(run("BGSAVE CANCEL")).isEqualTo("Background saving cancelled");
+    await().until(() -> server.infoNumber("persistence", "rdb_bgsave_in_progress") == 0);
+
+    assertThat(server.directory().resolve("dump.rdb")).doesNotExist();
+    assertThat(server.info("persistence")).containsEntry("rdb_last_bgsave_status", "ok");
+    run("CONFIG SET rdb-key-save-delay 0");
+  }
+
+  @Test
+  void redis70ShouldLackAllOfThis() {
+    try (InProcessServer old = InProcessServer.start()) {
+      RespClient asking = old.client();
+      assertThat(asking.text("CLIENT", "INFO")).doesNotContain("watch=", "tot-cmds=");
+      assertThat(asking.wire("BGSAVE", "CANCEL")).contains("syntax error");
+      assertThat(asking.wire("SHUTDOWN", "SAFE")).contains("syntax error");
+      assertThat(asking.wire("COMMANDLOG", "LEN", "slow")).contains("unknown command");
+      assertThat(asking.text("EVAL", "return type(cjson.decode_array_with_array_mt)", 0))
+          .isEqualTo("nil");
+    }
   }
 
   @Test

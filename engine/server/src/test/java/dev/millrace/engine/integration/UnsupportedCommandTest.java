@@ -10,9 +10,11 @@ import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.ScriptedMaster;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -85,6 +87,28 @@ class UnsupportedCommandTest {
       assertThat(replica.client().text("GET", "k")).isEqualTo("old");
       assertThat(replica.client().text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
       assertThat(replica.client().text("SET", "k", "ours")).isEqualTo("OK");
+    }
+  }
+
+  @Test
+  void aFullSyncWithAnUnsupportedTypeShouldNameItAndKeepTheDataset() {
+    ByteArrayOutputStream rdb = new ByteArrayOutputStream();
+    rdb.writeBytes("REDIS0014".getBytes(StandardCharsets.US_ASCII));
+    // An array of Redis 8.8 under the key "k", the end mark, and no checksum.
+    rdb.writeBytes(new byte[] {28, 1, 'k', 0, 0, (byte) 0xff, 0, 0, 0, 0, 0, 0, 0, 0});
+    ScriptedMaster.Script[] attempts = new ScriptedMaster.Script[100];
+    Arrays.fill(attempts, ScriptedMaster.fullSync(ID, START, rdb.toByteArray()));
+    try (ScriptedMaster master = ScriptedMaster.start(attempts);
+        InProcessServer replica = InProcessServer.start()) {
+      replica.client().call("SET", "ours", "kept");
+      replica.follow(master.port());
+
+      await()
+          .untilAsserted(() ->
+              assertThat(replica.info("replication").get("master_link_down_reason"))
+                  .contains("sparse array", "in key \"k\"", "Delete or convert the keys"));
+
+      assertThat(replica.client().text("GET", "ours")).isEqualTo("kept");
     }
   }
 

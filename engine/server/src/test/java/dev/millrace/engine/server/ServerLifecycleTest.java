@@ -76,6 +76,11 @@ class ServerLifecycleTest {
     final List<Consumer<Boolean>> underWay = new ArrayList<>();
 
     @Override
+    public Cancelled cancelSave() {
+      return Cancelled.NOTHING;
+    }
+
+    @Override
     public Answer save(boolean mayWait, Consumer<Boolean> ended) {
       assertThat(mayWait).isTrue();
       asked++;

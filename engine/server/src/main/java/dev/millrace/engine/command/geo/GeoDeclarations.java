@@ -8,6 +8,7 @@ import static dev.millrace.engine.command.CommandFlag.WRITE;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.KeySpec;
+import dev.millrace.engine.config.RedisVersion;
 import java.util.List;
 
 /** What COMMAND tells of the commands on geo indexes. */
@@ -187,7 +188,7 @@ final class GeoDeclarations {
             order());
   }
 
-  static Command.Builder geosearch() {
+  static Command.Builder geosearch(RedisVersion version) {
     return Command.named("geosearch")
         .group("geo")
         .since("6.2.0")
@@ -199,8 +200,8 @@ final class GeoDeclarations {
         .complexity("O(N+log(M)) for N members in the square around the shape, of M in the index.")
         .arguments(
             Argument.key("key"),
-            origin(),
-            shape(),
+            version.isRedis70() ? origin() : origin().optional(),
+            shape(version),
             order(),
             count(),
             Argument.token("withcoord", "WITHCOORD").optional(),
@@ -208,7 +209,7 @@ final class GeoDeclarations {
             Argument.token("withhash", "WITHHASH").optional());
   }
 
-  static Command.Builder geosearchstore() {
+  static Command.Builder geosearchstore(RedisVersion version) {
     return Command.named("geosearchstore")
         .group("geo")
         .since("6.2.0")
@@ -222,8 +223,8 @@ final class GeoDeclarations {
         .arguments(
             Argument.key("destination"),
             key("source", 1),
-            origin(),
-            shape(),
+            version.isRedis70() ? origin() : origin().optional(),
+            shape(version),
             order(),
             count(),
             Argument.token("storedist", "STOREDIST").optional());
@@ -260,16 +261,28 @@ final class GeoDeclarations {
             .after("FROMLONLAT"));
   }
 
-  /** What a search looks in: a circle or a box. */
-  private static Argument shape() {
-    return Argument.oneOf(
-        "by",
-        Argument.block("circle", Argument.of("radius", "double").after("BYRADIUS"), unit()),
+  /** The area to search. A polygon, as in Valkey 9, takes no origin. */
+  private static Argument shape(RedisVersion version) {
+    Argument circle =
+        Argument.block("circle", Argument.of("radius", "double").after("BYRADIUS"), unit());
+    Argument box =
         Argument.block(
             "box",
             Argument.of("width", "double").after("BYBOX"),
             Argument.of("height", "double"),
-            unit()));
+            unit());
+    if (version.isRedis70()) {
+      return Argument.oneOf("by", circle, box);
+    }
+    Argument vertices =
+        Argument.block(
+                "vertices", Argument.of("longitude", "double"), Argument.of("latitude", "double"))
+            .multiple();
+    Argument polygon =
+        Argument.block("polygon", Argument.of("num-vertices", "integer"), vertices)
+            .after("BYPOLYGON")
+            .since("9.0.0");
+    return Argument.oneOf("by", circle, box, polygon);
   }
 
   /** Nearest or farthest first. */

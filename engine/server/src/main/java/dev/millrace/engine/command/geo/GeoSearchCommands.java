@@ -89,8 +89,9 @@ final class GeoSearchCommands implements CommandGroup {
     table.add(GeoDeclarations.georadiusRo().handledBy(call -> radius(call, false)));
     table.add(GeoDeclarations.georadiusbymember().handledBy(c -> radiusByMember(c, true)));
     table.add(GeoDeclarations.georadiusbymemberRo().handledBy(c -> radiusByMember(c, false)));
-    table.add(GeoDeclarations.geosearch().handledBy(call -> search(call, false)));
-    table.add(GeoDeclarations.geosearchstore().handledBy(call -> search(call, true)));
+    table.add(GeoDeclarations.geosearch(table.version()).handledBy(call -> search(call, false)));
+    table.add(
+        GeoDeclarations.geosearchstore(table.version()).handledBy(call -> search(call, true)));
   }
 
   private void radius(Call call, boolean mayStore) {

@@ -68,8 +68,14 @@ final class FieldExchangeCommands implements CommandGroup {
             .handledBy(this::getAndExpire));
     table.add(
         writing("hsetex", "Sets fields with their expiry.", -6, WRITE, DENYOOM, FAST)
+            .arguments(Argument.key("key"))
             .arguments(
-                Argument.key("key"),
+                table.laterArguments(
+                    Argument.oneOf(
+                            "key-condition", Argument.token("nx", "NX"), Argument.token("xx", "XX"))
+                        .since("9.1.0")
+                        .optional()))
+            .arguments(
                 Argument.oneOf(
                         "condition", Argument.token("fnx", "FNX"), Argument.token("fxx", "FXX"))
                     .optional(),

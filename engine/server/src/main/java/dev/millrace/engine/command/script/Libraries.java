@@ -65,7 +65,7 @@ public final class Libraries implements AutoCloseable {
     RedisModule redis = new RedisModule(fresh, engine.calls());
     // A Valkey master's libraries must load whatever version is reported.
     LuaModule running = redis.forFunctions().alsoNamed(RedisModule.VALKEY_NAME);
-    Sandbox box = new Sandbox(fresh, engine.random(), redis.globals(running));
+    Sandbox box = redis.sandbox(engine.random(), running);
     box.prepareNarrow(redis.forLoading(this::register).alsoNamed(RedisModule.VALKEY_NAME));
     return new ScriptState.Made(fresh, box);
   }

@@ -6,6 +6,8 @@ import dev.millrace.engine.script.LuaFunction;
 import dev.millrace.engine.script.LuaModule;
 import dev.millrace.engine.script.LuaState;
 import dev.millrace.engine.script.LuaValues;
+import dev.millrace.engine.script.RandomNumbers;
+import dev.millrace.engine.script.Sandbox;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -37,8 +39,17 @@ final class RedisModule {
     this.calls = calls;
   }
 
+  /** A sandbox in which scripts see {@code redis}. */
+  Sandbox sandbox(RandomNumbers random, LuaModule redis) {
+    return new Sandbox(
+        state,
+        random,
+        globals(redis),
+        calls.version().isRedis70() ? Sandbox.Dialect.REDIS_7_0 : Sandbox.Dialect.LATER);
+  }
+
   /** The global tables for a sandbox: {@code redis}, and {@code os} unless 7.0 is reported. */
-  List<LuaModule> globals(LuaModule redis) {
+  private List<LuaModule> globals(LuaModule redis) {
     if (calls.version().isRedis70()) {
       return List.of(redis);
     }

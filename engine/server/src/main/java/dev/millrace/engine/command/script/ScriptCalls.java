@@ -223,10 +223,8 @@ final class ScriptCalls implements AutoCloseable {
     if (!command.accepts(request.argc()) || command.handler() == null) {
       throw refused(command, WRONG_COUNT);
     }
-    boolean runsWithoutBlocking = !version.isRedis70() && blocks(command);
-    if (command.has(CommandFlag.NOSCRIPT)
-        && !runsWithoutBlocking
-        && !(unrestricted && answersAtOnce(command))) {
+
+    if (command.has(CommandFlag.NOSCRIPT) && !(unrestricted && answersAtOnce(command))) {
       throw refused(command, NOT_ALLOWED);
     }
     String denial = Objects.requireNonNull(runner).denial(script.caller, request, command);
@@ -234,7 +232,8 @@ final class ScriptCalls implements AutoCloseable {
       throw refused(command, denial);
     }
     requireSlot(command, script);
-    if (!runsWithoutBlocking && mayWait(command)) {
+    // Since Redis 7.2 a blocking command replies at once in a script, as in a transaction.
+    if (version.isRedis70() && mayWait(command)) {
       throw refused(
           "ERR " + request.text(0) + " command is not allowed with BLOCK option from scripts");
     }
@@ -270,11 +269,6 @@ final class ScriptCalls implements AutoCloseable {
       case "connection", "server" -> !command.has(CommandFlag.BLOCKING);
       default -> false;
     };
-  }
-
-  /** Since Redis 7.2 scripts may call these; they reply at once, as in a transaction. */
-  private static boolean blocks(Command command) {
-    return command.has(CommandFlag.BLOCKING) || command.name().startsWith("wait");
   }
 
   /** Whether a command that reads streams asks to wait for them. */

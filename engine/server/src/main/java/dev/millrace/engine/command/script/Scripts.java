@@ -75,7 +75,7 @@ public final class Scripts implements AutoCloseable {
   private ScriptState.Made newState() throws IOException {
     LuaState fresh = engine.newState(engine, () -> KILLED);
     RedisModule redis = new RedisModule(fresh, engine.calls());
-    Sandbox box = new Sandbox(fresh, engine.random(), redis.globals(redis.forScripts()));
+    Sandbox box = redis.sandbox(engine.random(), redis.forScripts());
     box.setGlobal("__redis__err__handler", fresh::describeError);
     return new ScriptState.Made(fresh, box);
   }

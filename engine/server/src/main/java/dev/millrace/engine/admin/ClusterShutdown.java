@@ -1,0 +1,16 @@
+package dev.millrace.engine.admin;
+
+/**
+ * What SHUTDOWN SAFE and SHUTDOWN FAILOVER need of a cluster node. Called on the executor thread.
+ */
+public interface ClusterShutdown {
+  /** Whether this node is a master. */
+  boolean isMaster();
+
+  /**
+   * Tries to hand this node's slots to a replica. Returns at once.
+   *
+   * @param ended runs on the executor thread, whether or not a replica took over
+   */
+  void failOver(Runnable ended);
+}

@@ -1,0 +1,59 @@
+package dev.millrace.engine.command;
+
+/**
+ * What Redis changed after 7.0 in the declarations of its old commands. Cluster clients route by
+ * the tips.
+ *
+ * <p>Two changes are left out, because they would refuse calls that 7.0 accepts: WAIT in the ACL
+ * category {@code blocking}, and {@code denyoom} on SUBSCRIBE.
+ *
+ * <p>Stateless.
+ */
+final class LaterDeclarations {
+  private static final String ALL_NODES = "request_policy:all_nodes";
+  private static final String SPECIAL_RESPONSE = "response_policy:special";
+  private static final String NONDETERMINISTIC = "nondeterministic_output";
+
+  private LaterDeclarations() {}
+
+  /** Updates a command's declaration and those of its subcommands. */
+  static void update(Command.Builder command) {
+    update(command.name(), command);
+    for (Command.Builder child : command.subcommands()) {
+      update(command.name() + "|" + child.name(), child);
+    }
+  }
+
+  private static void update(String fullName, Command.Builder command) {
+    switch (fullName) {
+      case "blmove", "blpop", "brpop", "brpoplpush", "bzpopmax", "bzpopmin", "wait", "waitaof" ->
+          command.without(CommandFlag.NOSCRIPT);
+      case "cluster|count-failure-reports",
+          "cluster|info",
+          "cluster|keyslot",
+          "cluster|links",
+          "cluster|myid",
+          "cluster|myshardid",
+          "cluster|nodes",
+          "cluster|replicas",
+          "cluster|shards",
+          "cluster|slaves",
+          "cluster|slots" ->
+          command.flags(CommandFlag.LOADING);
+      case "command|getkeys", "command|getkeysandflags" -> command.arity(-3);
+      case "acl|deluser",
+          "acl|save",
+          "acl|setuser",
+          "client|setname",
+          "config|resetstat",
+          "config|rewrite" ->
+          command.onlyTips(ALL_NODES, "response_policy:all_succeeded");
+      case "latency|reset" -> command.onlyTips(ALL_NODES, "response_policy:agg_sum");
+      case "msetnx" -> command.onlyTips();
+      case "randomkey" ->
+          command.onlyTips("request_policy:all_shards", SPECIAL_RESPONSE, NONDETERMINISTIC);
+      case "scan" -> command.onlyTips(NONDETERMINISTIC, "request_policy:special", SPECIAL_RESPONSE);
+      default -> {}
+    }
+  }
+}

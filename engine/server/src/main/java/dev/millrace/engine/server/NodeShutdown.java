@@ -1,0 +1,29 @@
+package dev.millrace.engine.server;
+
+import dev.millrace.engine.admin.ClusterShutdown;
+import dev.millrace.engine.admin.OffExecutor;
+import dev.millrace.engine.part.Membership;
+import dev.millrace.engine.replication.Role;
+
+/**
+ * Connects SHUTDOWN to the cluster plugin, whose failover waits and so needs another thread.
+ *
+ * <p>Owned by: executor thread.
+ */
+record NodeShutdown(Membership membership, Role role, OffExecutor background)
+    implements ClusterShutdown {
+  @Override
+  public boolean isMaster() {
+    return role.link() == null;
+  }
+
+  @Override
+  public void failOver(Runnable ended) {
+    background.run(
+        () -> {
+          membership.failOverBeforeShutdown();
+          return true;
+        },
+        (_, _) -> ended.run());
+  }
+}
