@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.IntConsumer;
 
 /**
  * Slots whose keys here are copies of another master's: they are on their way here and not all
@@ -38,6 +39,7 @@ public final class Copies implements AutoCloseable {
   private final OwnCommands commands;
   private final Region name = new Region(NAME.length);
   private final BitSet slots = new BitSet();
+  private IntConsumer beforeForget = _ -> {};
 
   /** None are known yet. */
   public Copies(Keyspace keyspace, OwnCommands commands) {
@@ -130,8 +132,14 @@ public final class Copies implements AutoCloseable {
     return keyspace.database(0).present(name.address(), mark.length, hash);
   }
 
+  /** Sets the callback that stops the copying of a slot before {@link #forget} empties it. */
+  void onForget(IntConsumer listener) {
+    beforeForget = listener;
+  }
+
   /** Deletes all keys of a slot at once, if they are copies. */
   public void forget(int slot) {
+    beforeForget.accept(slot);
     while (slots.get(slot)) {
       deleteSome(slot);
     }

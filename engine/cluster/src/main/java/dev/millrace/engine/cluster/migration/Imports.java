@@ -14,6 +14,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The moves of slots to this node, and what CLUSTER MIGRATION does with them. One goes on at a
@@ -22,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Imports {
+  private static final Logger LOG = LoggerFactory.getLogger(Imports.class);
+
   /** So many that are over are told of. */
   private static final int KEPT = 32;
 
@@ -49,6 +53,20 @@ public final class Imports {
     settings = new SourceSettings(server.config(), server.toServers());
     this.copies = copies;
     leftovers = new Leftovers(cluster, copies, server.executor());
+    copies.onForget(this::failImportOf);
+  }
+
+  /** A slot is now IMPORTING: one more copied write would be mixed with the keys of MIGRATE. */
+  private void failImportOf(int slot) {
+    if (current != null
+        && isBusy()
+        && !current.hasClaimed()
+        && tasks.getFirst().slots().get(slot)) {
+      String why = "slot " + slot + " is being migrated with MIGRATE";
+      LOG.warn("Migration of slots {} to this node failed: {}", tasks.getFirst().ranges(), why);
+      tasks.getFirst().end(Stage.FAILED, why, System.currentTimeMillis());
+      end();
+    }
   }
 
   /** Where this node's own stream stands. */

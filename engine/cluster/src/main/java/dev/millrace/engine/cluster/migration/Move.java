@@ -180,6 +180,9 @@ final class Move implements Runnable {
       Thread.sleep(POLL_MILLIS);
       return;
     }
+    if (target.wasFlushed(task.slots())) {
+      throw copyAgain("this node was flushed during the import");
+    }
     task.stage(Stage.FOLLOWING);
     SourceQuestions asked = ask(owner);
     if (isCaughtUp(asked)) {
@@ -188,6 +191,13 @@ final class Move implements Runnable {
     } else {
       Thread.sleep(POLL_MILLIS);
     }
+  }
+
+  /** Makes the next attempt start with a full sync. */
+  private IOException copyAgain(String why) {
+    unlink();
+    feed.discard();
+    return new IOException(why);
   }
 
   private SourceQuestions ask(Source owner) throws IOException {
@@ -272,9 +282,7 @@ final class Move implements Runnable {
     long decidedMillis = nowMillis();
     if (decided.join() == Outcome.LOST) {
       // Writes that the source made after the claim were not applied here.
-      unlink();
-      feed.discard();
-      throw new IOException("the source kept the slots under a greater epoch");
+      throw copyAgain("the source kept the slots under a greater epoch");
     }
     task.writesHeld(decidedMillis - startMillis);
     if (!asked.isFenced() && decidedMillis > pausedUntil) {

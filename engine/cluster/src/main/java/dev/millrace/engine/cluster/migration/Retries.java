@@ -14,7 +14,8 @@ final class Retries {
 
   /** Errors that only an operator can repair. */
   private static final Pattern PERMANENT =
-      Pattern.compile("NOPERM|NOAUTH|WRONGPASS|Unable to AUTH|does not support");
+      Pattern.compile(
+          "NOPERM|NOAUTH|WRONGPASS|Unable to AUTH|does not support|\\d is being migrated");
 
   private long progressMillis;
   private long smallestLag = Long.MAX_VALUE;

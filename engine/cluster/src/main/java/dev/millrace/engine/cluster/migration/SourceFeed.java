@@ -53,6 +53,8 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
                   "The migration source was flushed, so the slots imported from it are emptied too");
               delivery.finish();
               target.begin(slots);
+              // Empty slots are a complete copy of an empty source.
+              target.hasBase();
             });
   }
 

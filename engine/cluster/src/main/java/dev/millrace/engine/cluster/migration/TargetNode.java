@@ -208,6 +208,11 @@ final class TargetNode {
     boolean _ = ask(() -> whole = true);
   }
 
+  /** Whether a client has flushed this node, and with it the copy. */
+  boolean wasFlushed(BitSet slots) {
+    return ask(() -> whole && !copies.areMarked(slots));
+  }
+
   /**
    * Has a short piece of work done as soon as there is room for it, then lets clients have a turn.
    */
@@ -247,12 +252,18 @@ final class TargetNode {
     return ask(cluster::currentEpoch);
   }
 
-  /** Asks the replicas to acknowledge, and returns the offset to wait for. */
+  /**
+   * Asks the replicas to acknowledge, and returns the offset to wait for: the one before the
+   * request, because a stock replica's answer does not count the request itself.
+   */
   long askReplicas() {
-    return ask(() ->
-        cluster.nodes().self().replicas().isEmpty() || server.clients().holdsWrites()
-            ? server.replication().offset()
-            : server.replication().askForAcknowledgements());
+    return ask(() -> {
+      long written = server.replication().offset();
+      if (!cluster.nodes().self().replicas().isEmpty() && !server.clients().holdsWrites()) {
+        long _ = server.replication().askForAcknowledgements();
+      }
+      return written;
+    });
   }
 
   /**

@@ -96,9 +96,11 @@ public final class Handoffs {
   }
 
   private void requireStable(int slot) {
-    if (known.slots.owner(slot) != known.self() || known.slots.movingTo(slot) != null) {
-      throw new CommandError(
-          "ERR slot " + slot + " is not owned by this node, or is being migrated with MIGRATE");
+    if (known.slots.owner(slot) != known.self()) {
+      throw new CommandError("ERR slot " + slot + " is not owned by this node");
+    }
+    if (known.slots.movingTo(slot) != null) {
+      throw new CommandError("ERR slot " + slot + " is being migrated with MIGRATE");
     }
   }
 

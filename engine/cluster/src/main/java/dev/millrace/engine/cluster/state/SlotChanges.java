@@ -103,8 +103,9 @@ public final class SlotChanges {
     if (known.slots.owner(slot) == known.self()) {
       throw refused("I'm already the owner of hash slot " + slot);
     }
+    Node source = master(id, "I don't know about node ");
     host.forgetCopies(slot);
-    known.slots.take(slot, master(id, "I don't know about node "));
+    known.slots.take(slot, source);
     durable.changed();
   }
 

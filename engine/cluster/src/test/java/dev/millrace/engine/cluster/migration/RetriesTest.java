@@ -14,6 +14,12 @@ class RetriesTest {
   }
 
   @Test
+  void shouldFailAtOnceOnAMigratingSlotButWaitForANewOwner() {
+    assertThat(retries.failure("-ERR slot 7 is being migrated with MIGRATE", 1, 0)).isNotNull();
+    assertThat(retries.failure("-ERR slot 7 is not owned by this node", 1, 0)).isNull();
+  }
+
+  @Test
   void shouldFailWhenTheCopyRestartsTooOften() {
     assertThat(retries.failure("why", Retries.COPIES_MAX, 0)).isNull();
     assertThat(retries.failure("why", Retries.COPIES_MAX + 1, 0)).endsWith("full syncs: why");
