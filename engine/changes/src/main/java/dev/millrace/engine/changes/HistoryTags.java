@@ -100,7 +100,8 @@ final class HistoryTags {
             + id
             + " is from a replication history that diverged at offset "
             + divergence
-            + ": the changes from that offset on were discarded. Undo them and resume from ID "
+            + ": the changes from that offset on were discarded. Discard your copy and read from 0,"
+            + " or undo them and resume from ID "
             + before(divergence));
   }
 

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -145,6 +146,30 @@ class ReadersTest {
     assertThat(node.text("XCLAIM", KEY, "g", "d", 0, offset + "-0")).contains("key, a");
     assertThat(node.text("XACK", KEY, "g", offset + "-" + (tag ^ 4))).isEqualTo("0");
     assertThat(node.text("XACK", KEY, "g", offset + "-0")).isEqualTo("1");
+  }
+
+  @Test
+  void shouldContinueAGroupFromAFileOfFormat1() throws IOException {
+    node.text("SET", "pending", 1);
+    node.text("SET", "unread", 1);
+    String untagged = node.read("0", 1).getFirst().offset() + "-0";
+    String line = "millrace-change-stream 1 " + node.info("master_replid") + "\n";
+    node.text("XADD", "model", untagged, "a", "b");
+    node.text("XGROUP", "CREATE", "model", "g", 0);
+    node.text("XREADGROUP", "GROUP", "g", "c", "STREAMS", "model", ">");
+    node.text("XTRIM", "model", "MAXLEN", 0);
+    byte[] dump = (byte[]) Objects.requireNonNull(node.server.client().call("DUMP", "model"));
+    node.server.stop();
+    Path file = node.server.directory().resolve("change-stream.groups");
+    Files.write(file, Words.bytes(line + Words.text(dump)));
+
+    node.server.restart();
+
+    Change pending = node.readGroup("0", 10).getFirst();
+    assertThat(pending.id()).isEqualTo(untagged);
+    assertThat(pending.field("key")).isEqualTo("pending");
+    assertThat(node.readGroup(">", 1).getFirst().field("key")).isEqualTo("unread");
+    assertThat(node.text("XACK", KEY, "g", untagged)).isEqualTo("1");
   }
 
   @Test
