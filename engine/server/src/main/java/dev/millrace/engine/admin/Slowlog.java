@@ -42,6 +42,9 @@ public final class Slowlog implements CallObserver {
   private final LongSupplier clockMillis;
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
   private long nextId;
+  private long logged;
+  private long longestNanos;
+  private long totalNanos;
 
   /** An empty log. */
   public Slowlog(Config config, LongSupplier clockMillis) {
@@ -55,6 +58,9 @@ public final class Slowlog implements CallObserver {
     if (threshold < 0 || nanos / 1000 < threshold || command.has(CommandFlag.SKIP_SLOWLOG)) {
       return;
     }
+    logged++;
+    longestNanos = Math.max(longestNanos, nanos);
+    totalNanos += nanos;
     entries.addFirst(
         new Entry(
             nextId++,
@@ -116,6 +122,19 @@ public final class Slowlog implements CallObserver {
 
   private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** Writes the INFO fields about slow commands, including those whose entries are gone. */
+  void writeStatistics(InfoWriter out) {
+    out.field("slowlog_commands_count", logged);
+    out.decimal("slowlog_commands_time_ms_max", longestNanos / 1e6);
+    out.decimal("slowlog_commands_time_ms_sum", totalNanos / 1e6);
+  }
+
+  void resetStatistics() {
+    logged = 0;
+    longestNanos = 0;
+    totalNanos = 0;
   }
 
   int size() {

@@ -28,6 +28,7 @@ public final class StatsInfo {
   private final Tracking tracking;
   private final Rates rates;
   private final AccessControl access;
+  private final Slowlog slowlog;
   private final Config config;
   private long closedBeforeReset;
 
@@ -39,7 +40,9 @@ public final class StatsInfo {
       Messaging messaging,
       Tracking tracking,
       AccessControl access,
+      Slowlog slowlog,
       Config config) {
+    this.slowlog = slowlog;
     this.access = access;
     this.config = config;
     this.server = server;
@@ -69,6 +72,7 @@ public final class StatsInfo {
   public void reset() {
     statistics.reset();
     access.resetStatistics();
+    slowlog.resetStatistics();
     closedBeforeReset = messaging.outbox().closedCount();
     keyspace.statistics().reset();
   }
@@ -137,6 +141,7 @@ public final class StatsInfo {
           "client_output_buffer_limit_disconnections",
           messaging.outbox().closedCount() - closedBeforeReset);
       access.denials().forEach(out::field);
+      slowlog.writeStatistics(out);
     }
   }
 }

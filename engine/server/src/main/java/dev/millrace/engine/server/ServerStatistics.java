@@ -49,6 +49,7 @@ final class ServerStatistics {
             clients.messaging(),
             clients.tracking(),
             clients.access(),
+            server.observers().slowlog(),
             config);
     List<InfoSection> sections = new ArrayList<>();
     sections.add(new ServerInfo(config, facts, core.clock()).section());

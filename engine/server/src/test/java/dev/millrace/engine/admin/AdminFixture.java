@@ -94,7 +94,7 @@ final class AdminFixture implements AutoCloseable {
     Statistics statistics = new Statistics();
     Keyspace keyspace = runner.keyspace();
     StatsInfo stats =
-        new StatsInfo(status, statistics, keyspace, messaging, tracking, access, config);
+        new StatsInfo(status, statistics, keyspace, messaging, tracking, access, slowlog, config);
     List<InfoSection> sections =
         new ArrayList<>(new CommandsInfo(config, runner.table(), statistics, latency).sections());
     sections.addAll(

@@ -88,6 +88,8 @@ class LaterServerCommandsTest {
 
   @Test
   void commandLogShouldShowTheSlowLogAndNameTheOthers() {
+    run("CONFIG SET slowlog-log-slower-than -1");
+    run("CONFIG RESETSTAT");
     run("CONFIG SET slowlog-log-slower-than 0");
     run("ECHO marker");
     run("CONFIG SET slowlog-log-slower-than -1");
@@ -96,6 +98,11 @@ class LaterServerCommandsTest {
     assertThat(run("COMMANDLOG RESET slow")).isEqualTo("OK");
     assertThat(run("COMMANDLOG LEN SLOW")).isEqualTo("0");
     assertThat(run("COMMANDLOG LEN large-reply")).contains("does not support", "large-reply");
+    assertThat(server.infoNumber("stats", "slowlog_commands_count")).isEqualTo(2);
+    run("CONFIG RESETSTAT");
+    assertThat(server.info("stats"))
+        .containsEntry("slowlog_commands_count", "0")
+        .containsEntry("client_output_buffer_limit_disconnections", "0");
   }
 
   @Test
