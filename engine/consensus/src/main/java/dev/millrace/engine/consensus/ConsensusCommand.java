@@ -95,6 +95,8 @@ final class ConsensusCommand implements CommandHandler {
                     client
                         .reply()
                         .error("TRYAGAIN " + (failure == null ? "" : failure.getMessage()));
+                  } else if (isChange && words.getFirst().startsWith("-")) {
+                    client.reply().error(words.getFirst().substring(1));
                   } else if (isChange) {
                     client.reply().ok();
                   } else {

@@ -52,12 +52,21 @@ public final class VoterConnection implements AutoCloseable {
   }
 
   /**
-   * Asks something that is answered by words.
+   * Sends a request whose reply is an array. For a change of the voters, returns the one line of
+   * its final outcome: {@code +OK} or {@code -ERR …}.
    *
    * @throws IOException also when it is refused: why
    */
   public List<String> ask(List<String> words) throws IOException {
-    return connection.askForWords(words.toArray(String[]::new));
+    String[] command = words.toArray(String[]::new);
+    if (!List.of("ADD", "REMOVE").contains(words.get(1))) {
+      return connection.askForWords(command);
+    }
+    String reply = connection.ask(command);
+    if (!reply.startsWith("+") && !reply.startsWith("-ERR ")) {
+      throw new IOException(reply.substring(1));
+    }
+    return List.of(reply);
   }
 
   /** Sends a command whose reply is one line. */

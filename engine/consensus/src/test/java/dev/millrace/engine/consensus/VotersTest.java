@@ -180,7 +180,9 @@ class VotersTest {
       soon(() -> assertThat(change(voters.get(0), "ADD", fourth)).isEqualTo("OK"));
       soon(() -> assertThat(known(fourth)).startsWith("[granted, id, 3"));
       VoterProcess first = voters.get(0);
-      soon(() -> assertThat(change(voters.get(1), "REMOVE", first)).isEqualTo("OK"));
+      soon(() ->
+          assertThat(change(voters.get(1), "REMOVE", first)).matches("OK|.*is not a voter.*"));
+      soon(() -> assertThat(change(voters.get(1), "REMOVE", first)).contains("is not a voter"));
       soon(() ->
           assertThat(list(fourth))
               .contains(VoterProcess.address(fourth.port()))

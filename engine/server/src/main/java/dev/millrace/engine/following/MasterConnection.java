@@ -170,15 +170,13 @@ public final class MasterConnection implements AutoCloseable {
   }
 
   /**
-   * Sends one command whose reply is an array of short words, or OK for none.
+   * Sends one command whose reply is an array of short words.
    *
    * @throws IOException also when it answers something else: what
    */
   public List<String> askForWords(String... words) throws IOException {
     String head = ask(words);
-    if (head.equals("+OK")) {
-      return List.of();
-    }
+
     if (!startsShortArray(head)) {
       throw new IOException("the master replied to " + words[0] + " with " + head);
     }

@@ -20,7 +20,7 @@ final class RaftPeers {
           UUID.nameUUIDFromBytes("millrace voters".getBytes(StandardCharsets.US_ASCII)));
 
   private static final int PORT_DISTANCE = 10_000;
-  private static final int PORT_MAX = 65535;
+  static final int PORT_MAX = 65535;
 
   private RaftPeers() {}
 

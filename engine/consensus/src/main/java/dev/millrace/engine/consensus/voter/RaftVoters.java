@@ -9,6 +9,7 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Proposal;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -184,6 +185,7 @@ final class RaftVoters implements AutoCloseable {
   /** Adds a voter that was started and is none yet. After a failure it may be asked for again. */
   void add(ReplicaOf voter) throws IOException {
     List<ReplicaOf> present = present();
+    MembershipRules.requireNoAlias(voter, present, InetAddress::getByName);
     List<ReplicaOf> more = Stream.concat(present.stream(), Stream.of(voter)).distinct().toList();
     try (RaftClient by = newClient(more, CHANGE_MILLIS, report().leader())) {
       if (!present.contains(voter)) {
@@ -216,11 +218,18 @@ final class RaftVoters implements AutoCloseable {
     return isAlone || !peersOf(us).containsAll(others);
   }
 
-  /** Removes one. */
-  void remove(ReplicaOf voter) throws IOException {
+  /** Removes one, given the current reports of all. */
+  void remove(ReplicaOf voter, List<VoterReport> all) throws IOException {
+    MembershipRules.requireQuorumWithout(voter, all);
     List<ReplicaOf> present = present();
     try (RaftClient by = newClient(present, CHANGE_MILLIS, report().leader())) {
       change(by, present, present.stream().filter(each -> !each.equals(voter)).toList());
+    }
+    if (!present.contains(voter)) {
+      throw new MembershipRules.RefusedException(
+          voter.text()
+              + " is not a voter; the voters are "
+              + present.stream().map(ReplicaOf::text).toList());
     }
   }
 

@@ -105,7 +105,12 @@ final class VoterCommands implements CommandGroup {
             .subcommand(
                 one("add", 3, "Adds a running voter.", call -> change(call, RaftVoters::add)))
             .subcommand(
-                one("remove", 3, "Removes a voter.", call -> change(call, RaftVoters::remove)))
+                one(
+                    "remove",
+                    3,
+                    "Removes a voter.",
+                    call ->
+                        change(call, (raft, voter) -> raft.remove(voter, health.get().reports()))))
             .subcommand(one("help", 2, "Lists the subcommands.", help())));
     table.add(
         Command.named("sentinel")
@@ -228,7 +233,7 @@ final class VoterCommands implements CommandGroup {
 
   private void change(Call call, Change change) {
     ReplicaOf voter = ReplicaOf.parse(call.text(2));
-    if (voter == null) {
+    if (voter == null || voter.port() < 1 || voter.port() > RaftPeers.PORT_MAX) {
       throw NO_ADDRESS;
     }
     later(
@@ -251,8 +256,10 @@ final class VoterCommands implements CommandGroup {
           String failure = "";
           try {
             result = work.call();
+          } catch (MembershipRules.RefusedException e) {
+            failure = "ERR " + e.getMessage();
           } catch (Exception e) {
-            failure = FileTrouble.of(e);
+            failure = "TRYAGAIN the voters could not reach a decision: " + FileTrouble.of(e);
           }
           end(waiting, result, failure, answer);
         });
@@ -266,7 +273,7 @@ final class VoterCommands implements CommandGroup {
         .execute(() ->
             waiting.end(client -> {
               if (result == null) {
-                client.reply().error("TRYAGAIN the voters could not reach a decision: " + failure);
+                client.reply().error(failure);
               } else {
                 answer.accept(client.reply(), result);
               }

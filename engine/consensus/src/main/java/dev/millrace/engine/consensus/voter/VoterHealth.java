@@ -211,11 +211,18 @@ final class VoterHealth implements AutoCloseable {
     }
   }
 
-  /** One line per voter, with its state and lag in Raft entries. Waits: not for the executor. */
-  List<String> status() {
+  /** Asks all voters for their state. Waits: not for the executor. */
+  List<VoterReport> reports() {
     VoterReport self = raft.report();
     List<VoterReport> all = new ArrayList<>(probe.ask(othersThan(self)));
     all.add(self);
+    return all;
+  }
+
+  /** One line per voter, with its state and lag in Raft entries. Waits: not for the executor. */
+  List<String> status() {
+    VoterReport self = own;
+    List<VoterReport> all = reports();
     all.sort(Comparator.comparing(each -> each.voter().text()));
     long newest = all.stream().mapToLong(VoterReport::appliedIndex).max().orElse(-1);
     return all.stream()
