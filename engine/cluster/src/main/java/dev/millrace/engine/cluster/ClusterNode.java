@@ -237,6 +237,7 @@ final class ClusterNode implements Membership, AutoCloseable {
           };
       case "cluster|setslot" ->
           new SetSlotCommand(cluster.changes().slots(), orders::does, () -> joined().openSlots);
+      case "cluster|syncslots" -> call -> joined().openSlots.syncSlots(call);
       case "cluster|migration" -> call -> joined().migration.run(call);
       default -> subcommand(command.substring(command.indexOf('|') + 1));
     };

@@ -35,7 +35,11 @@ public final class ClusterCommands implements CommandGroup {
   /** Those of a server that is no part of a cluster. */
   public ClusterCommands() {
     this(name ->
-        name.equals("cluster|setslot") ? ClusterCommands::setSlot : ClusterCommands::refuse);
+        switch (name) {
+          case "cluster|setslot" -> ClusterCommands::setSlot;
+          case "cluster|syncslots" -> SlotDeletion::syncSlots;
+          default -> ClusterCommands::refuse;
+        });
   }
 
   /** Those of a node, whose work is found by their full names. */
@@ -191,7 +195,7 @@ public final class ClusterCommands implements CommandGroup {
   }
 
   /** What a Redis 8 or Valkey 9 master sends to its replicas while it migrates slots. */
-  private static void declareReplicated(Command.Builder to) {
+  private void declareReplicated(Command.Builder to) {
     to.subcommand(
         Command.named("syncslots")
             .since("8.4.0")
@@ -199,7 +203,7 @@ public final class ClusterCommands implements CommandGroup {
             .flags(ADMIN, STALE, NO_ASYNC_LOADING)
             .summary("Reports the progress of a master's slot migration to its replicas.")
             .complexity("O(1)")
-            .handledBy(SlotDeletion::syncSlots));
+            .handledBy(handlers.apply(CLUSTER + "|syncslots")));
     to.subcommand(
         Command.named("flushslot")
             .since("9.0.0")

@@ -8,13 +8,17 @@ import dev.millrace.engine.cluster.state.OpenSlots;
 import dev.millrace.engine.cluster.state.SlotTable;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandHandler;
+import dev.millrace.engine.command.generic.SlotDeletion;
 import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.Replica;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Replicates the MIGRATING and IMPORTING states ({@link OpenSlots}). They travel in the replication
@@ -56,7 +60,11 @@ public final class OpenSlotsFeed {
 
   /** Repeats all states for a replica that has connected, because an RDB does not hold them. */
   public void tick() {
-    if (server.role().link() != null || server.clients().holdsWrites()) {
+    LinkStatus link = server.role().link();
+    if (link != null && link.stateWord().equals("sync")) {
+      cluster.masterImports().clear();
+    }
+    if (link != null || server.clients().holdsWrites()) {
       return;
     }
     List<Replica> online =
@@ -114,6 +122,23 @@ public final class OpenSlotsFeed {
       cluster.openSlots().masterClosedAll();
     } else if (one.matches() && Integer.parseInt(one.group(1)) < SlotTable.SLOTS) {
       masterSet(Integer.parseInt(one.group(1)), one.group(2), one.group(3));
+    }
+  }
+
+  /** Runs CLUSTER SYNCSLOTS, by which a stock master reports its atomic migrations. */
+  public void syncSlots(Call call) {
+    SlotDeletion.syncSlots(call);
+    LinkStatus link = server.role().link();
+    if (link != null && link.isConnected()) {
+      cluster
+          .masterImports()
+          .heard(
+              IntStream.range(2, call.argc())
+                  .mapToObj(call::text)
+                  .collect(Collectors.joining(" ")));
+    } else {
+      // A replayed AOF may hold the imports of an earlier master.
+      cluster.masterImports().clear();
     }
   }
 

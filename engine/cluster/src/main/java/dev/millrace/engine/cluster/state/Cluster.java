@@ -225,6 +225,11 @@ public final class Cluster {
     return known.openSlots;
   }
 
+  /** The atomic imports of this replica's stock master. */
+  public MasterImports masterImports() {
+    return known.masterImports;
+  }
+
   public NodesText text() {
     return text;
   }

@@ -11,6 +11,7 @@ final class Knowledge {
   final SlotTable slots;
   final MasterData masterData;
   final OpenSlots openSlots;
+  final MasterImports masterImports = new MasterImports();
 
   /** An import is unconfirmed: a greater epoch would defeat its fencing ({@link Handoffs}). */
   boolean hasReservedEpoch;

@@ -75,6 +75,7 @@ final class Roles {
       self.shard().slots.stream().forEach(host::leftShard);
     }
     known.masterData.reset();
+    known.masterImports.clear();
     self.follows(master);
     host.follow(master.address());
     handover.end();
@@ -128,6 +129,16 @@ final class Roles {
   private void takeWrites() {
     if (known.self().isMaster()) {
       host.promote();
+      dropPartialCopies();
     }
+  }
+
+  /** No source continues an atomic import with this node, so what it has of one goes stale. */
+  private void dropPartialCopies() {
+    known.masterImports.slots().stream()
+        .filter(slot -> known.slots.owner(slot) != known.self())
+        .filter(slot -> known.slots.comingFrom(slot) == null)
+        .forEach(host::drop);
+    known.masterImports.clear();
   }
 }

@@ -36,6 +36,28 @@ class SlotMoveFailuresTest {
   }
 
   @Test
+  void shouldCopyAgainWhenTheTargetIsFlushed() {
+    try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
+      // A dead replica keeps the import from taking over until it is forgotten.
+      ProcessPeer replica = cluster.replica(cluster.second, LiveServer::startLean);
+      String replicaId = replica.client().text("CLUSTER", "MYID");
+      await()
+          .atMost(TwoMasters.PATIENCE)
+          .until(() -> cluster.second.client().text("CLUSTER", "NODES").contains("slave"));
+      replica.kill();
+      String id = TwoMasters.move(cluster.second, 0, LAST);
+      TwoMasters.awaitState(cluster.second, id, "following");
+
+      cluster.first.client().text("SET", "b", "kept");
+      cluster.second.client().text("FLUSHALL");
+      cluster.second.client().text("CLUSTER", "FORGET", replicaId);
+      TwoMasters.awaitState(cluster.second, id, "completed");
+
+      assertThat(cluster.second.client().text("GET", "b")).isEqualTo("kept");
+    }
+  }
+
+  @Test
   void shouldLeaveNothingOfAHalfCopyWhenTheTargetEnds() {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
       Values.fill(cluster);

@@ -1,0 +1,60 @@
+package dev.millrace.engine.cluster.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.BitSet;
+import org.junit.jupiter.api.Test;
+
+/** A replica that is promoted while its stock master imports slots atomically. */
+class MasterImportsTest {
+  private final Member member = new Member("a");
+  private final MasterImports imports = member.known.masterImports;
+  private final Node master = member.master("b", 5, 1);
+  private final Node source = member.master("c", 6, 2, 3, 4, 5, 6);
+
+  MasterImportsTest() {
+    member.roles.follow(master);
+    member.host.slotsWithKeys.set(1, 7);
+  }
+
+  private BitSet droppedByPromotion() {
+    member.roles.replaceMaster();
+    member.durable.run();
+    return member.host.dropped;
+  }
+
+  @Test
+  void shouldDropOnlyTheSlotsOfUnfinishedValkeyImports() {
+    imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 3 5 5");
+    imports.heard("ESTABLISH SOURCE c NAME two SLOTSRANGE 4 4");
+    imports.heard("FINISH STATE SUCCESS NAME two");
+
+    assertThat(droppedByPromotion()).isEqualTo(Member.slots(2, 3, 5));
+  }
+
+  @Test
+  void shouldDropOnlyTheSlotsOfUnfinishedRedisImports() {
+    imports.heard("CONF ASM-TASK one:c:b:import:none:4-4");
+    imports.heard("CONF ASM-TASK one:c:b:import:completed:4-4");
+    imports.heard("CONF ASM-TASK two:c:b:import:accumulate-buffer:2-3 5-5");
+    imports.heard("CONF ASM-TASK three:b:c:migrate:none:6-6");
+
+    assertThat(droppedByPromotion()).isEqualTo(Member.slots(2, 3, 5));
+  }
+
+  @Test
+  void shouldKeepSlotsThatItOwnsOrImportsKeyByKey() {
+    imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 1 3");
+    member.known.openSlots.masterImports(2, source.id());
+
+    assertThat(droppedByPromotion()).isEqualTo(Member.slots(3));
+  }
+
+  @Test
+  void shouldForgetTheImportsOfAnEarlierMaster() {
+    imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 3");
+    member.roles.follow(member.master("d", 7, 9));
+
+    assertThat(droppedByPromotion()).isEqualTo(Member.slots());
+  }
+}
