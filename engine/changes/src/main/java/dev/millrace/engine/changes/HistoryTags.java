@@ -16,6 +16,9 @@ final class HistoryTags {
   private static final long FIRST = 1L << 41;
   private static final int DIGITS = 10;
 
+  /** A sequence number from here on that is not a tag is a mistyped one. */
+  private static final long UNTAGGED_MAX = 1000;
+
   private final ReplicationHistory history;
 
   /** The current replication ID first, then the earlier ones in the history's order. */
@@ -68,9 +71,16 @@ final class HistoryTags {
     return offset <= 2 ? new ChangeId(1, 0) : new ChangeId(offset - 1, tagAt(offset - 1));
   }
 
+  /** The ID of the entry that ends a snapshot. It is always tagged, since datasets differ at 0. */
+  ChangeId endOfSnapshot(long offset) {
+    long last = before(offset).offset();
+    return new ChangeId(last, tagAt(last));
+  }
+
   /** Whether an ID may be of this history. One without a tag cannot be told from ours. */
   boolean contains(ChangeId id) {
-    return !isTagged(id.sequence()) || id.offset() < validUpTo(id);
+    boolean namesOffsetOnly = id.sequence() < UNTAGGED_MAX || id.sequence() >= Long.MAX_VALUE - 1;
+    return namesOffsetOnly || id.isInSnapshot() || id.offset() < validUpTo(id);
   }
 
   private long validUpTo(ChangeId id) {

@@ -174,7 +174,7 @@ final class Layout implements AutoCloseable {
       clear();
     } else if (next == snapshot.end()) {
       if (snapshot.first() < snapshot.end()) {
-        addSnapshotEnd(snapshot, tags().before(snapshot.offset()));
+        addSnapshotEnd(snapshot, tags().endOfSnapshot(snapshot.offset()));
       }
       changes.seek(snapshot.offset());
       from = snapshot.offset();

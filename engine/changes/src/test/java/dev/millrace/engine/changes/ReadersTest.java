@@ -4,7 +4,9 @@ import static dev.millrace.engine.changes.Node.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.changes.Node.Change;
+import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
+import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,6 +84,31 @@ class ReadersTest {
         .contains("snapshot that no longer exists");
     node.text("XGROUP", "SETID", KEY, "g", 0);
     assertThat(node.readGroup(">", 10)).isEqualTo(node.readGroup("0", 10)).hasSize(4);
+  }
+
+  @Test
+  void shouldRefuseTheEndOfAnotherRdbFilesSnapshotAndAMistypedTag() {
+    node.text("SET", "a", 1);
+    node.text("SAVE");
+    String end = restartFromRdbFile().getLast().id();
+    assertThat(node.wire("XREAD", "STREAMS", KEY, end)).doesNotStartWith("-");
+    assertThat(node.wire("XREAD", "STREAMS", KEY, end + "0")).contains("does not know");
+
+    node.text("SET", "b", 1);
+    node.text("SAVE");
+    assertThat(restartFromRdbFile()).hasSize(3);
+    assertThat(node.wire("XREAD", "STREAMS", KEY, end)).startsWith("-ERR");
+  }
+
+  /** Returns the snapshot of a dataset that a stock server has saved, without a replication ID. */
+  private List<Change> restartFromRdbFile() {
+    node.server.stop();
+    ServerProcess.delete(node.server.logDirectory());
+    try (RealRedis redis = RealRedis.startIn(node.server.directory())) {
+      redis.client().text("SAVE");
+    }
+    node.server.restart();
+    return node.read("0", 10);
   }
 
   @Test
