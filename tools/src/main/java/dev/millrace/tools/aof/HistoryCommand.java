@@ -151,17 +151,11 @@ public final class HistoryCommand implements Callable<Integer> {
                   start + command.start(),
                   writtenAt(times, start + command.end()),
                   database,
-                  withNameInCapitals(text.of(command)));
+                  text.of(command));
               commands++;
             }
           }
         });
-  }
-
-  /** The stream has a name as its client typed it, but one search should find every DEL. */
-  private static String withNameInCapitals(String command) {
-    int end = (command + " ").indexOf(' ');
-    return command.substring(0, end).toUpperCase(Locale.ROOT) + command.substring(end);
   }
 
   /** Commands come in order, and so do times. Where only an upper bound is known, it says so. */
