@@ -55,6 +55,7 @@
     <jctools.version>4.0.7</jctools.version>
     <chronicle-queue.version>2026.4</chronicle-queue.version>
     <netty.version>4.2.18.Final</netty.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <compress-lzf.version>1.2.1</compress-lzf.version>
     <luajava.version>4.0.2</luajava.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -208,6 +209,11 @@
         <version>${netty.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.prometheus</groupId>
+        <artifactId>prometheus-metrics-exposition-textformats</artifactId>
+        <version>${prometheus.version}</version>
       </dependency>
       <dependency>
         <groupId>com.ning</groupId>
