@@ -212,18 +212,19 @@ public class ServerProcess implements AutoCloseable {
 
   /** Stands still, its sockets open: to everyone else a machine that went away. */
   public final void pause() throws IOException, InterruptedException {
-    signal("-STOP");
+    signal("STOP");
   }
 
   /** Goes on from where it stood; without effect when it did not stand. */
   public final void resume() throws IOException, InterruptedException {
-    signal("-CONT");
+    signal("CONT");
   }
 
   private void signal(String signal) throws IOException, InterruptedException {
-    Process kill = new ProcessBuilder("kill", signal, Long.toString(process.pid())).start();
-    if (kill.waitFor() != 0) {
-      throw new IOException("kill " + signal + " of " + name + " failed");
+    // Every shell has kill built in; the program of that name is missing on minimal systems.
+    String command = "kill -s " + signal + " " + process.pid();
+    if (new ProcessBuilder("/bin/sh", "-c", command).start().waitFor() != 0) {
+      throw new IOException("cannot send SIG" + signal + " to " + name);
     }
   }
 
