@@ -65,7 +65,8 @@ public final class NetworkSettings {
     bind = declare.value("bind", new ListFormats.Bind(), List.of("*", "-::*"), MANY_ARGUMENTS);
     bindSourceAddr = declare.text("bind-source-addr", "");
     port = declare.integer("port", 6379, 0, 65535);
-    protectedMode = declare.bool("protected-mode", true);
+    // The container image changes the default, so that every configuration file can override it.
+    protectedMode = declare.bool("protected-mode", !Boolean.getBoolean("millrace.container"));
     tcpBacklog = declare.integer("tcp-backlog", 511, 0, INT_MAX, IMMUTABLE);
     tcpKeepalive = declare.integer("tcp-keepalive", 300, 0, INT_MAX);
     timeout = declare.integer("timeout", 0, 0, INT_MAX);
