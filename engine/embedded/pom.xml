@@ -17,27 +17,71 @@
     <millrace.previous.module>millrace-consensus</millrace.previous.module>
   </properties>
 
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>org.junit</groupId>
+        <artifactId>junit-bom</artifactId>
+        <version>${junit.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
+    <!-- Optional keeps these from the application's class path: they are bundled instead. -->
     <dependency>
       <groupId>dev.millrace</groupId>
       <artifactId>millrace-engine</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>dev.millrace</groupId>
       <artifactId>millrace-process</artifactId>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>dev.millrace</groupId>
       <artifactId>millrace-bloom</artifactId>
       <scope>runtime</scope>
+      <optional>true</optional>
     </dependency>
     <dependency>
-      <!-- For MillraceExtension only: whoever uses it has it. -->
+      <groupId>dev.millrace</groupId>
+      <artifactId>millrace-changes</artifactId>
+      <scope>runtime</scope>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>dev.millrace</groupId>
+      <artifactId>millrace-cluster</artifactId>
+      <scope>runtime</scope>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>dev.millrace</groupId>
+      <artifactId>millrace-web</artifactId>
+      <scope>runtime</scope>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <version>${jspecify.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <!-- For MillraceExtension only: a project that uses it has JUnit. -->
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
-      <version>${junit.version}</version>
       <scope>provided</scope>
       <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>redis.clients</groupId>
@@ -59,7 +103,30 @@
   <build>
     <plugins>
       <plugin>
-        <!-- For those who use the promised classes. -->
+        <!-- Stores the server and its libraries in this jar, with the index that BundledJars reads. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>bundle</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputDirectory>${project.build.outputDirectory}/META-INF/millrace/lib</outputDirectory>
+              <outputFile>${project.build.outputDirectory}/META-INF/millrace/classpath</outputFile>
+              <prefix>META-INF/millrace/lib</prefix>
+              <fileSeparator>/</fileSeparator>
+              <pathSeparator>:</pathSeparator>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- This is the only module with a public API. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
       </plugin>

@@ -1,30 +1,20 @@
 package dev.millrace.embedded;
 
-import dev.millrace.engine.config.Config;
-import dev.millrace.engine.config.ConfigFileException;
-import dev.millrace.engine.config.ConfigLoader;
-import dev.millrace.engine.config.Mode;
-import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.part.ServerParts;
-import dev.millrace.engine.server.OrderlyEnd;
-import dev.millrace.engine.server.Server;
-import dev.millrace.process.ServerProcess;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * A Millrace server in this process, on a free port of this machine. Any Redis client speaks with
- * it.
+ * A Millrace server in this process, on a free port of the loopback interface. Any Redis client can
+ * connect to it.
  *
  * <pre>{@code
  * try (Millrace server = Millrace.start()) {
@@ -32,58 +22,51 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Any thread may use it.
+ * <p>It is thread-safe.
  */
 public final class Millrace implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Millrace.class);
   private static final String HOST = "127.0.0.1";
 
-  private final Server server;
+  private final ServerClassLoader loader;
   private final Path directory;
-  private final boolean isTemporary;
-  private final AtomicBoolean closed = new AtomicBoolean();
-  private final OrderlyEnd end = new OrderlyEnd();
+  private final IntSupplier port;
+  private final Runnable stop;
 
   private Millrace(Setup setup) throws IOException {
-    isTemporary = setup.directory == null;
+    loader = ServerClassLoader.shared();
     directory = setup.directory == null ? Files.createTempDirectory("millrace-") : setup.directory;
-    List<String> arguments =
-        new ArrayList<>(
-            List.of("--bind", HOST, "--port", Integer.toString(ServerProcess.freePort()), "--dir"));
-    arguments.add(directory.toString());
-    if (isTemporary) {
-      // Nobody starts from it again.
-      arguments.addAll(List.of("--appendonly", "no", "--save", ""));
-    }
-    arguments.addAll(setup.directives);
-    ServerParts parts = ServerParts.found();
-    Config config = new Config(Mode.STANDALONE, parts::declare);
-    try {
-      new ConfigLoader(config, "Millrace")
-          .load(ServerArguments.parse(arguments), InputStream.nullInputStream());
-    } catch (ConfigFileException e) {
-      throw new IllegalArgumentException(e.text(), e);
-    }
-    server =
-        new Server(
-            config,
-            parts,
-            () -> {
-              LOG.error("A server thread has terminated: close this server and start a new one");
-              end.reached();
-            },
-            () -> {
-              end.reached();
-              Thread.ofPlatform().name("millrace-end").start(this::close);
-            });
+    Files.createDirectories(directory);
+    Object server = loader.asContext(() -> startServer(setup));
+    port = (IntSupplier) server;
+    stop = (Runnable) server;
   }
 
-  /** Starts a server that keeps nothing: its files are temporary, and go with it. */
+  private Object startServer(Setup setup) {
+    try {
+      Method start =
+          loader
+              .loadClass(ServerClassLoader.ISOLATED + "RunningServer")
+              .getDeclaredMethod("start", Path.class, boolean.class, List.class);
+      start.setAccessible(true);
+      return start.invoke(null, directory, setup.directory == null, setup.options());
+    } catch (InvocationTargetException e) {
+      switch (e.getCause()) {
+        case IOException cause -> throw new UncheckedIOException(cause);
+        case RuntimeException cause -> throw cause;
+        case Error cause -> throw cause;
+        case null, default -> throw new IllegalStateException(e);
+      }
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("the millrace-embedded artifact is incomplete", e);
+    }
+  }
+
+  /** Starts a server in a temporary directory, which is deleted when the server is closed. */
   public static Millrace start() {
     return new Setup(null, List.of()).start();
   }
 
-  /** A server whose data stay in this directory, and are there when one is started in it again. */
+  /** A server that persists its data in this directory, which is created if it is missing. */
   public static Setup in(Path directory) {
     return new Setup(directory, List.of());
   }
@@ -93,7 +76,7 @@ public final class Millrace implements AutoCloseable {
     return new Setup(null, List.of()).with(directive, values);
   }
 
-  /** A server that is not started yet. Immutable. */
+  /** The configuration of a server that is not started yet. Immutable. */
   public static final class Setup {
     private final @Nullable Path directory;
     private final List<String> directives;
@@ -103,7 +86,7 @@ public final class Millrace implements AutoCloseable {
       this.directives = directives;
     }
 
-    /** The same with one directive more. */
+    /** A copy with one more directive. */
     public Setup with(String directive, String... values) {
       List<String> more = new ArrayList<>(directives);
       more.add("--" + directive);
@@ -112,30 +95,30 @@ public final class Millrace implements AutoCloseable {
     }
 
     /**
-     * Starts it, and returns when it has loaded its data.
+     * Starts the server, and returns when it has loaded its data.
      *
-     * @throws IllegalStateException when this JVM lacks flags, which the message has
-     * @throws IllegalArgumentException when a directive is not understood
-     * @throws UncheckedIOException when the server cannot listen, or use its files
+     * @throws IllegalStateException when this JVM lacks flags; the message lists them
+     * @throws IllegalArgumentException when a directive or its value is invalid
+     * @throws UncheckedIOException when the server cannot listen or cannot use its files
      */
     public Millrace start() {
       RequiredFlags.check();
       try {
-        Millrace started = new Millrace(this);
-        boolean runs = false;
-        try {
-          started.server.start();
-          runs = true;
-          return started;
-        } finally {
-          if (!runs) {
-            started.end.reached();
-            started.close();
-          }
-        }
+        return new Millrace(this);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
+    }
+
+    private List<String> options() {
+      List<String> options = new ArrayList<>(List.of("--bind", HOST));
+      if (directory == null) {
+        // No server will load these files, but the change stream is read from the AOF.
+        boolean needsAof = directives.stream().anyMatch("--change-stream-key"::equalsIgnoreCase);
+        options.addAll(List.of("--appendonly", needsAof ? "yes" : "no", "--save", ""));
+      }
+      options.addAll(directives);
+      return options;
     }
   }
 
@@ -146,42 +129,29 @@ public final class Millrace implements AutoCloseable {
 
   /** The port that clients connect to. */
   public int port() {
-    return server.port();
+    return port.getAsInt();
   }
 
-  /** Both, as clients like to have them: {@code redis://127.0.0.1:6379}. */
+  /** Host and port as a URI: {@code redis://127.0.0.1:6379}. */
   public URI uri() {
     return URI.create("redis://" + HOST + ":" + port());
   }
 
-  /** Where its files are. */
+  /** The server's working directory. */
   public Path directory() {
     return directory;
   }
 
   /**
-   * Ends it in order. What it was told to keep is on the disk then.
+   * Shuts the server down as SIGTERM would, and returns when its data is on disk.
    *
-   * @throws IllegalStateException when it could not be saved; the server has ended nevertheless
+   * @throws IllegalStateException when the data could not be saved; the server is stopped anyway
    */
   @Override
   public void close() {
-    if (closed.getAndSet(true)) {
-      return;
-    }
-    try {
-      boolean isSaved = isTemporary || end.prepare(server);
-      boolean isKept = server.stop() || isTemporary;
-      if (isTemporary) {
-        ServerProcess.delete(directory);
-      }
-      if (!isSaved || !isKept) {
-        throw new IllegalStateException("the dataset could not be saved: see the server log");
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    loader.asContext(() -> {
+      stop.run();
+      return this;
+    });
   }
 }

@@ -1,5 +1,8 @@
 package dev.millrace.embedded;
 
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -8,7 +11,8 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
 /**
- * A server for all tests of a class, which get it as a parameter.
+ * One server for all tests of a class and of its {@code @Nested} classes. Tests, constructors and
+ * lifecycle methods get it as a parameter. It is closed after the class's {@code @AfterAll}.
  *
  * <pre>{@code
  * @ExtendWith(MillraceExtension.class)
@@ -23,28 +27,49 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  */
 public final class MillraceExtension
     implements BeforeAllCallback, AfterAllCallback, ParameterResolver {
-  private final Millrace.@Nullable Setup setup;
+  private enum Lifetime {
+    TEST_CLASS,
+    TEST_RUN
+  }
+
+  private final Supplier<Millrace> start;
+  private final Set<String> runningClasses = new HashSet<>();
+  private Lifetime lifetime = Lifetime.TEST_CLASS;
   private @Nullable Millrace server;
 
-  /** A server that keeps nothing. */
+  /** A server in a temporary directory. */
   public MillraceExtension() {
-    this.setup = null;
+    start = Millrace::start;
   }
 
-  /** A server like this. */
+  /** A server with this configuration. */
   public MillraceExtension(Millrace.Setup setup) {
-    this.setup = setup;
+    start = setup::start;
+  }
+
+  /**
+   * The server, for code that cannot take it as a parameter, such as Spring's
+   * {@code @DynamicPropertySource}. It is started if necessary.
+   *
+   * <p>From this call on, the server stays up until the end of the test run: Spring caches an
+   * application context, with the server's address, for later test classes.
+   */
+  public synchronized Millrace server() {
+    lifetime = Lifetime.TEST_RUN;
+    return started();
   }
 
   @Override
-  public void beforeAll(ExtensionContext context) {
-    server = setup == null ? Millrace.start() : setup.start();
+  public synchronized void beforeAll(ExtensionContext context) {
+    runningClasses.add(context.getUniqueId());
+    startedFor(context);
   }
 
   @Override
-  public void afterAll(ExtensionContext context) {
-    if (server != null) {
-      server.close();
+  public synchronized void afterAll(ExtensionContext context) {
+    runningClasses.remove(context.getUniqueId());
+    if (runningClasses.isEmpty() && lifetime == Lifetime.TEST_CLASS) {
+      stop();
     }
   }
 
@@ -54,7 +79,37 @@ public final class MillraceExtension
   }
 
   @Override
-  public @Nullable Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+  public synchronized Object resolveParameter(
+      ParameterContext parameter, ExtensionContext context) {
+    return startedFor(context);
+  }
+
+  private Millrace startedFor(ExtensionContext context) {
+    context.getRoot().getStore(ExtensionContext.Namespace.GLOBAL).put(this, new EndOfRun());
+    return started();
+  }
+
+  private Millrace started() {
+    if (server == null) {
+      server = start.get();
+    }
     return server;
+  }
+
+  private synchronized void stop() {
+    Millrace running = server;
+    server = null;
+    if (running != null) {
+      running.close();
+    }
+  }
+
+  /** JUnit closes it at the end of the test run. */
+  @SuppressWarnings("deprecation") // Before 5.13, JUnit closes only a CloseableResource.
+  private final class EndOfRun implements AutoCloseable, ExtensionContext.Store.CloseableResource {
+    @Override
+    public void close() {
+      stop();
+    }
   }
 }

@@ -3,14 +3,16 @@ package dev.millrace.embedded;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a JVM must be told before Millrace can run in it. */
+/** The JVM flags that the server needs. */
 final class RequiredFlags {
   private static final Module BASE = Object.class.getModule();
-  private static final Module HERE = RequiredFlags.class.getModule();
+
+  /** The server runs in an unnamed module, even if this class is on the module path. */
+  private static final Module HERE = ClassLoader.getSystemClassLoader().getUnnamedModule();
 
   private RequiredFlags() {}
 
-  /** Throws with all flags there are, when one is missing. */
+  /** Throws if a flag is missing. The message lists all flags. */
   static void check() {
     List<String> all = new ArrayList<>();
     boolean missing = false;

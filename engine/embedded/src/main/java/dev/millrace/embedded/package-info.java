@@ -1,6 +1,6 @@
 /**
- * Millrace in a Java program. What is public here stays as it is in every later release; the other
- * modules' classes do not.
+ * An embedded Millrace server for Java programs and JUnit. This package is the only public Java
+ * API: later releases keep it compatible.
  */
 @NullMarked
 package dev.millrace.embedded;

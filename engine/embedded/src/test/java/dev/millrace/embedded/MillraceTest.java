@@ -1,9 +1,20 @@
 package dev.millrace.embedded;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.millrace.process.ServerProcess;
 import io.lettuce.core.RedisClient;
+import io.netty.buffer.ByteBuf;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.Logger;
 import redis.clients.jedis.Jedis;
 
 /** A server in the program's own process. */
@@ -22,14 +34,15 @@ import redis.clients.jedis.Jedis;
 class MillraceTest {
   private static final int USAGE = 1;
 
-  /** What a program does: started by a test in a JVM of its own. */
+  /** An application that has no library at all. A test starts it in a JVM of its own. */
   static final class Program {
     private Program() {}
 
-    public static void main(String[] arguments) {
-      try (Millrace server = Millrace.start();
-          Jedis client = new Jedis(server.host(), server.port())) {
-        System.out.println("it answers " + client.ping());
+    public static void main(String[] arguments) throws IOException {
+      try (Millrace server = Millrace.with("appendonly", "yes").start();
+          Socket client = new Socket(server.host(), server.port())) {
+        client.getOutputStream().write("EVAL \"return 6*7\" 0\r\n".getBytes(US_ASCII));
+        System.out.println("reply " + new String(client.getInputStream().readNBytes(3), US_ASCII));
       }
     }
   }
@@ -82,7 +95,62 @@ class MillraceTest {
   }
 
   @Test
-  void shouldNameADirectiveThatIsNone() {
+  void shouldCreateItsDirectory(@TempDir Path parent) {
+    try (Millrace server = Millrace.in(parent.resolve("var/data")).start()) {
+      assertThat(server.directory()).isEqualTo(parent.resolve("var/data")).isNotEmptyDirectory();
+    }
+  }
+
+  @Test
+  void shouldServeTheChangeStreamFromATemporaryDirectory() {
+    try (Millrace server = Millrace.with("change-stream-key", "changes").start();
+        Jedis client = new Jedis(server.uri())) {
+      client.set("who", "Ada");
+      await()
+          .untilAsserted(
+              () -> assertThat(client.xrange("changes", "-", "+").toString()).contains("Ada"));
+    }
+  }
+
+  @Test
+  void shouldServeHttpAndClusterClients() throws IOException {
+    int httpPort = ServerProcess.freePort();
+    try (Millrace server =
+            Millrace.with("cluster-enabled", "yes").with("http-port", "" + httpPort).start();
+        Jedis client = new Jedis(server.uri())) {
+      client.clusterAddSlotsRange(0, 16383);
+      await().until(() -> client.clusterInfo().contains("cluster_state:ok"));
+      assertThat(client.set("who", "Ada")).isEqualTo("OK");
+      URI metrics = URI.create("http://127.0.0.1:" + httpPort + "/metrics");
+      try (InputStream body = metrics.toURL().openStream()) {
+        assertThat(new String(body.readAllBytes(), US_ASCII)).contains("redis_connected_clients");
+      }
+    }
+  }
+
+  @Test
+  void shouldShareNothingButSlf4jWithTheApplication() throws Exception {
+    ClassLoader loader = ServerClassLoader.shared();
+
+    assertThat(loader.loadClass(ByteBuf.class.getName())).isNotSameAs(ByteBuf.class);
+    assertThat(loader.loadClass(Logger.class.getName())).isSameAs(Logger.class);
+    assertThatThrownBy(() -> loader.loadClass(Jedis.class.getName()))
+        .isInstanceOf(ClassNotFoundException.class);
+    assertThat(loader.getResource("redis/clients/jedis/Jedis.class")).isNull();
+  }
+
+  @Test
+  void shouldRestoreTheContextClassLoaderAlsoAfterAFailedStart(Millrace other) {
+    ClassLoader before = Thread.currentThread().getContextClassLoader();
+
+    assertThatThrownBy(() -> Millrace.with("port", "" + other.port()).start())
+        .isInstanceOf(UncheckedIOException.class)
+        .hasMessageContaining("Failed listening on port " + other.port());
+    assertThat(Thread.currentThread().getContextClassLoader()).isSameAs(before);
+  }
+
+  @Test
+  void shouldNameAnUnknownDirective() {
     assertThatThrownBy(() -> Millrace.with("maxmemry", "1mb").start())
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("maxmemry");
@@ -101,14 +169,19 @@ class MillraceTest {
                 .orElseThrow()
                 .split(" ", -1));
 
-    assertThat(run(flags, 0)).contains("it answers PONG").doesNotContain("WARNING");
+    assertThat(run(flags, 0)).contains("reply :42").doesNotContain("WARNING");
+  }
+
+  private static Path location(Class<?> type) throws URISyntaxException {
+    return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
   }
 
   private static String run(List<String> flags, int status) throws Exception {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(flags);
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Program.class.getName()));
+    String classPath = location(Millrace.class) + File.pathSeparator + location(Program.class);
+    command.addAll(List.of("-cp", classPath, Program.class.getName()));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(said).isEqualTo(status);

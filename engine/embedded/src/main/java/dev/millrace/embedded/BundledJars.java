@@ -1,0 +1,118 @@
+package dev.millrace.embedded;
+
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.MalformedURLException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLConnection;
+import java.net.URLStreamHandler;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+
+/**
+ * The jars of the server and its libraries, which the build stores unchanged inside this artifact.
+ * They are read as resources, so it does not matter how the application packages the artifact.
+ *
+ * <p>Immutable; any thread.
+ */
+final class BundledJars {
+  /** The resource names of the jars, separated by colons. */
+  private static final String INDEX = "META-INF/millrace/classpath";
+
+  private final Map<String, JarFile> jars = new LinkedHashMap<>();
+
+  private BundledJars() {}
+
+  /** Opens all jars, for the life of the process. */
+  static BundledJars open(ClassLoader application) throws IOException {
+    BundledJars bundled = new BundledJars();
+    try (InputStream index = resource(application, INDEX)) {
+      for (String name : new String(index.readAllBytes(), StandardCharsets.UTF_8).split(":")) {
+        bundled.jars.put(name, openCopy(application, name));
+      }
+    }
+    return bundled;
+  }
+
+  /** Random access needs a file. It is deleted once it is open, so a crash leaves nothing. */
+  private static JarFile openCopy(ClassLoader application, String name) throws IOException {
+    Path copy = Files.createTempFile("millrace-", ".jar");
+    try {
+      try (InputStream in = resource(application, name);
+          OutputStream out = Files.newOutputStream(copy)) {
+        in.transferTo(out);
+      }
+      return new JarFile(copy.toFile(), false, JarFile.OPEN_READ, Runtime.version());
+    } finally {
+      Files.delete(copy);
+    }
+  }
+
+  private static InputStream resource(ClassLoader application, String name) throws IOException {
+    InputStream in = application.getResourceAsStream(name);
+    if (in == null) {
+      throw new FileNotFoundException(
+          name
+              + " is not on the class path: use the packaged millrace-embedded, and keep its"
+              + " META-INF/millrace when you repackage it");
+    }
+    return in;
+  }
+
+  /** The entries of this name, in class path order. */
+  List<URL> find(String name) {
+    List<URL> found = new ArrayList<>();
+    jars.forEach((jarName, jar) -> {
+      JarEntry entry = jar.getJarEntry(name);
+      if (entry != null) {
+        found.add(url("/" + jarName + "!/" + name, new EntryHandler(jar, entry)));
+      }
+    });
+    return found;
+  }
+
+  private static URL url(String path, URLStreamHandler handler) {
+    try {
+      return URL.of(new URI("millrace", null, path, null), handler);
+    } catch (URISyntaxException | MalformedURLException e) {
+      throw new IllegalArgumentException(path, e);
+    }
+  }
+
+  /** Opens the one entry that its URL names. */
+  private static final class EntryHandler extends URLStreamHandler {
+    private final JarFile jar;
+    private final JarEntry entry;
+
+    EntryHandler(JarFile jar, JarEntry entry) {
+      this.jar = jar;
+      this.entry = entry;
+    }
+
+    @Override
+    protected URLConnection openConnection(URL url) {
+      return new URLConnection(url) {
+        @Override
+        public void connect() {
+          connected = true;
+        }
+
+        @Override
+        public InputStream getInputStream() throws IOException {
+          return jar.getInputStream(entry);
+        }
+      };
+    }
+  }
+}
