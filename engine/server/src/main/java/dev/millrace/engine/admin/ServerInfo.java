@@ -52,6 +52,8 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
     out.field("executable", ProcessHandle.current().info().command().orElse(""));
     out.field("config_file", file == null ? "" : file);
     out.field("io_threads_active", config.network.ioThreads.value() > 1);
+    out.field("tls_engine", server.tlsEngine());
+    out.field("tls_engine_reason", server.tlsEngineReason());
     if (config.server.availabilityZone.isSet()) {
       out.field("availability_zone", config.server.availabilityZone.value());
     }

@@ -23,6 +23,12 @@ public interface ServerStatus {
   /** The system interface the I/O threads use: io_uring, epoll or nio. */
   String transport();
 
+  /** The engine of the TLS port: boringssl, java or none. */
+  String tlsEngine();
+
+  /** Why that engine was chosen. */
+  String tlsEngineReason();
+
   /** How long a shutdown still waits for replicas, in milliseconds; -1 when there is none. */
   long shutdownInMillis();
 

@@ -15,7 +15,15 @@ public final class TlsSettings {
     OPTIONAL
   }
 
+  /** Which implementation serves the TLS port. */
+  public enum Engine {
+    /** BoringSSL if it loads and supports the configuration, otherwise Java's engine. */
+    AUTO,
+    JAVA
+  }
+
   public final NumberDirective port;
+  public final ChoiceDirective<Engine> engine;
   public final TextDirective certFile;
   public final TextDirective keyFile;
   public final TextDirective keyFilePass;
@@ -38,6 +46,7 @@ public final class TlsSettings {
 
   TlsSettings(Declarations declare) {
     port = declare.integer("tls-port", 0, 0, 65535);
+    engine = declare.choice("tls-engine", Engine.AUTO);
     certFile = declare.text("tls-cert-file", "", NAMES_FILE);
     keyFile = declare.text("tls-key-file", "", NAMES_FILE);
     keyFilePass = declare.text("tls-key-file-pass", "", SENSITIVE);
@@ -62,6 +71,7 @@ public final class TlsSettings {
   /** All but the port: what TLS is spoken with, and by whom. */
   public List<Directive> terms() {
     return List.of(
+        engine,
         certFile,
         keyFile,
         keyFilePass,

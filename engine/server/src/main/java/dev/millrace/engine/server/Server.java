@@ -222,6 +222,7 @@ public final class Server {
     loading.abandon();
     core.scripts().engine().end();
     subsystems.entrances().network().stop();
+    subsystems.entrances().tls().close();
     subsystems.plugins().close();
     subsystems.following().stop();
     storage.stop(this::giveUpIfForced);

@@ -82,6 +82,16 @@ final class ServerFacts implements ServerStatus {
   }
 
   @Override
+  public String tlsEngine() {
+    return entrances.tls().engineName();
+  }
+
+  @Override
+  public String tlsEngineReason() {
+    return entrances.tls().engineReason();
+  }
+
+  @Override
   public String transport() {
     return entrances.network().transportName();
   }

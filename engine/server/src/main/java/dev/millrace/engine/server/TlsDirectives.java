@@ -70,7 +70,35 @@ final class TlsDirectives {
   }
 
   private void read() throws ConfigException {
-    tls = Tls.read(settings(), config.persistence.directory());
+    Tls renewed = Tls.read(settings(), config.persistence.directory());
+    Tls replaced = tls;
+    tls = renewed;
+    if (replaced != null) {
+      replaced.close();
+    }
+    LOG.info("TLS engine: {} ({})", renewed.engineName(), renewed.engineReason());
+  }
+
+  /** The engine of the TLS port, for INFO. */
+  String engineName() {
+    return isInUse() ? current().engineName() : "none";
+  }
+
+  /** Why it is that one. */
+  String engineReason() {
+    return isInUse() ? current().engineReason() : "TLS is not configured";
+  }
+
+  private boolean isInUse() {
+    return tls != null && settings().isUsed();
+  }
+
+  /** Frees native memory, which would otherwise outlive an embedded server. */
+  void close() {
+    Tls last = tls;
+    if (last != null) {
+      last.close();
+    }
   }
 
   /** Reads the files at the start. */

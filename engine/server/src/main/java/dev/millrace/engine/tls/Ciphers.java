@@ -47,7 +47,7 @@ final class Ciphers {
     List<String> newer = new ArrayList<>();
     List<String> older = new ArrayList<>();
     for (String name : enabled) {
-      if (name.contains("_WITH_")) {
+      if (isForTls12(name)) {
         older.add(name);
       } else if (name.startsWith("TLS_AES_") || name.startsWith("TLS_CHACHA20_")) {
         newer.add(name);
@@ -65,6 +65,11 @@ final class Ciphers {
     }
     newer.addAll(older);
     return newer.toArray(new String[0]);
+  }
+
+  /** The names of TLS 1.3 cipher suites have no key exchange, and so no {@code WITH}. */
+  static boolean isForTls12(String name) {
+    return name.contains("_WITH_");
   }
 
   private static void require(List<String> chosen, String directive, String words)

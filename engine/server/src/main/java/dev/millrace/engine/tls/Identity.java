@@ -15,8 +15,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate, those that vouch for it, and its key. It is shown to whoever asks, whatever
- * authorities he names: he judges it himself.
+ * A certificate with its chain and its key. It is presented to every peer, whichever authorities
+ * the peer names.
  *
  * <p>Immutable; any thread.
  */
@@ -59,6 +59,10 @@ final class Identity extends X509ExtendedKeyManager {
     } catch (GeneralSecurityException e) {
       return false;
     }
+  }
+
+  List<X509Certificate> chain() {
+    return List.of(chain);
   }
 
   private @Nullable String nameFor(String keyType) {

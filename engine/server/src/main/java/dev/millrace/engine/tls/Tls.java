@@ -14,23 +14,27 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.function.LongSupplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS as it is spoken: by what the settings said and the files held when they were read. To renew a
- * certificate is to read them again; whoever is connected keeps what he has.
+ * A TLS configuration: the settings and the contents of their files at the time they were read. A
+ * renewal reads a new one and closes the old one, which does not affect open connections.
  *
- * <p>Immutable; any thread.
+ * <p>Threads: any.
  */
-public final class Tls implements SocketLayer {
+public final class Tls implements SocketLayer, AutoCloseable {
   private static final List<String> PROTOCOLS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
 
   static {
@@ -45,6 +49,14 @@ public final class Tls implements SocketLayer {
   private final SSLContext server;
   private final SSLContext client;
   private final SSLParameters parameters;
+  private final EngineChoice choice;
+
+  /**
+   * The engine of the TLS port.
+   *
+   * @param boringSsl null for Java's engine
+   */
+  private record EngineChoice(@Nullable BoringSsl boringSsl, String reason) {}
 
   /**
    * Reads the files.
@@ -53,10 +65,10 @@ public final class Tls implements SocketLayer {
    * @throws ConfigException when one of them cannot be used: which, and why
    */
   public static Tls read(TlsSettings settings, Path directory) throws ConfigException {
-    return new Tls(settings, directory);
+    return new Tls(settings, directory, System::nanoTime);
   }
 
-  private Tls(TlsSettings settings, Path directory) throws ConfigException {
+  Tls(TlsSettings settings, Path directory, LongSupplier nanoClock) throws ConfigException {
     Identity ours =
         identity(directory, settings.certFile, settings.keyFile, settings.keyFilePass.value());
     Identity asClient =
@@ -67,7 +79,7 @@ public final class Tls implements SocketLayer {
                 settings.clientKeyFile,
                 settings.clientKeyFilePass.value())
             : ours;
-    TrustManager[] trusted = trust(settings, directory);
+    X509TrustManager trusted = trust(settings, directory);
     server = context(ours, trusted);
     client = context(asClient, trusted);
     remember(server.getServerSessionContext(), settings);
@@ -81,6 +93,29 @@ public final class Tls implements SocketLayer {
       case YES -> parameters.setNeedClientAuth(true);
       case OPTIONAL -> parameters.setWantClientAuth(true);
       case NO -> parameters.setNeedClientAuth(false);
+    }
+    choice = choose(new ServerTerms(settings, ours, asClient, trusted, parameters), nanoClock);
+  }
+
+  private static EngineChoice choose(ServerTerms terms, LongSupplier nanoClock) {
+    if (terms.settings().engine.value() == TlsSettings.Engine.JAVA) {
+      return new EngineChoice(null, "tls-engine is java");
+    }
+    if (terms.settings().port.value() == 0) {
+      return new EngineChoice(null, "tls-port is 0");
+    }
+    Optional<String> obstacle = BoringSslLimits.obstacle(terms);
+    if (obstacle.isPresent()) {
+      return new EngineChoice(null, obstacle.get());
+    }
+    String reason = "it supports this configuration";
+    if (terms.asksForClientCertificates()) {
+      reason += "; client certificates with Ed25519, P-521 or RSA-PSS keys need tls-engine java";
+    }
+    try {
+      return new EngineChoice(BoringSsl.open(terms, nanoClock), reason);
+    } catch (SSLException e) {
+      return new EngineChoice(null, "BoringSSL rejects this configuration: " + e.getMessage());
     }
   }
 
@@ -98,7 +133,8 @@ public final class Tls implements SocketLayer {
     return file.value();
   }
 
-  private static TrustManager[] trust(TlsSettings settings, Path directory) throws ConfigException {
+  private static X509TrustManager trust(TlsSettings settings, Path directory)
+      throws ConfigException {
     List<X509Certificate> authorities = new ArrayList<>();
     if (settings.caCertFile.isSet()) {
       authorities.addAll(CertificateFiles.read(directory.resolve(settings.caCertFile.value())));
@@ -106,15 +142,14 @@ public final class Tls implements SocketLayer {
     if (settings.caCertDir.isSet()) {
       authorities.addAll(CertificateFiles.readAll(directory.resolve(settings.caCertDir.value())));
     }
-    if (authorities.isEmpty()) {
-      if (settings.authClients.value() != AuthClients.NO
-          || settings.replication.value()
-          || settings.cluster.value()) {
-        throw new ConfigException(
-            "tls-ca-cert-file or tls-ca-cert-dir is required to verify peer certificates,"
-                + " unless tls-auth-clients, tls-replication and tls-cluster are all no");
-      }
-      return new TrustManager[0];
+    boolean verifiesPeers =
+        settings.authClients.value() != AuthClients.NO
+            || settings.replication.value()
+            || settings.cluster.value();
+    if (authorities.isEmpty() && verifiesPeers) {
+      throw new ConfigException(
+          "tls-ca-cert-file or tls-ca-cert-dir is required to verify peer certificates,"
+              + " unless tls-auth-clients, tls-replication and tls-cluster are all no");
     }
     try {
       KeyStore store = KeyStore.getInstance("PKCS12");
@@ -124,24 +159,24 @@ public final class Tls implements SocketLayer {
       }
       TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
       factory.init(store);
-      return factory.getTrustManagers();
+      return (X509TrustManager) factory.getTrustManagers()[0];
     } catch (GeneralSecurityException | IOException e) {
       throw new ConfigException("cannot load the CA certificates: " + e.getMessage());
     }
   }
 
-  private static SSLContext context(Identity identity, TrustManager[] trusted)
+  private static SSLContext context(Identity identity, X509TrustManager trusted)
       throws ConfigException {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(new KeyManager[] {identity}, trusted, null);
+      context.init(new KeyManager[] {identity}, new TrustManager[] {trusted}, null);
       return context;
     } catch (GeneralSecurityException e) {
       throw new ConfigException("this JVM does not support TLS: " + e.getMessage());
     }
   }
 
-  /** Sessions cannot be forbidden, only be short. */
+  /** Java's engine cannot turn resumption off; it can only make sessions short. */
   private static void remember(@Nullable SSLSessionContext sessions, TlsSettings settings) {
     if (sessions != null) {
       boolean caching = settings.sessionCaching.value();
@@ -170,8 +205,32 @@ public final class Tls implements SocketLayer {
     return spoken.toArray(new String[0]);
   }
 
-  /** For a client that connects to us. */
+  /** The engine of the TLS port: {@code boringssl} or {@code java}. */
+  public String engineName() {
+    return choice.boringSsl() == null ? "java" : "boringssl";
+  }
+
+  /** Why that engine was chosen, in one line. */
+  public String engineReason() {
+    return choice.reason();
+  }
+
+  @Nullable BoringSsl boringSsl() {
+    return choice.boringSsl();
+  }
+
+  /**
+   * An engine for a connection to the TLS port. It may hold native memory, so the caller passes it
+   * to {@code ReferenceCountUtil.release} when the connection ends.
+   */
   public SSLEngine serverEngine() {
+    BoringSsl boringSsl = boringSsl();
+    SSLEngine engine = boringSsl == null ? null : boringSsl.newEngine();
+    // A connection that races with a renewal may find the native context closed.
+    return engine == null ? javaEngine() : engine;
+  }
+
+  private SSLEngine javaEngine() {
     SSLEngine engine = server.createSSLEngine();
     engine.setUseClientMode(false);
     engine.setSSLParameters(parameters);
@@ -196,6 +255,15 @@ public final class Tls implements SocketLayer {
     SSLSocket socket = over(connected, client);
     socket.startHandshake();
     return socket;
+  }
+
+  /** Frees the native context, as soon as the last connection that uses it has ended. */
+  @Override
+  public void close() {
+    BoringSsl boringSsl = boringSsl();
+    if (boringSsl != null) {
+      boringSsl.close();
+    }
   }
 
   private SSLSocket over(Socket plain, SSLContext side) throws IOException {

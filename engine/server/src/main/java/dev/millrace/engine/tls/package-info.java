@@ -1,6 +1,7 @@
 /**
- * What TLS is spoken with: certificates, keys, protocols and ciphers as the settings name them, by
- * Java's own engine. None of it is loaded before TLS is asked for.
+ * TLS as the settings describe it: certificates, keys, protocols and ciphers. The TLS port uses
+ * BoringSSL where it can, and everything else uses Java's engine. None of this is loaded before TLS
+ * is configured.
  */
 @NullMarked
 package dev.millrace.engine.tls;

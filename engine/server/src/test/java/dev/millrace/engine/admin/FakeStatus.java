@@ -35,6 +35,16 @@ final class FakeStatus implements ServerStatus, MemoryStatus, PersistenceStatus,
   }
 
   @Override
+  public String tlsEngine() {
+    return "none";
+  }
+
+  @Override
+  public String tlsEngineReason() {
+    return "TLS is not configured";
+  }
+
+  @Override
   public String transport() {
     return "epoll";
   }

@@ -60,6 +60,7 @@ class ConfigAgainstRedisTest {
           "redis-version",
           "set-max-listpack-entries",
           "set-max-listpack-value",
+          "tls-engine",
           "io-poll-time",
           "io-transport");
 

@@ -285,6 +285,18 @@ class TlsTest {
     }
   }
 
+  @Test
+  void shouldReportItsEngineAndChangeItWithoutClosingConnections() throws Exception {
+    try (InProcessServer server = serve();
+        RespClient before = connect()) {
+      assertThat(before.text("INFO", "server")).contains("tls_engine:boringssl\r\n");
+      assertThat(server.client().text("CONFIG", "SET", "tls-engine", "java")).isEqualTo("OK");
+      assertThat(before.text("INFO", "server"))
+          .contains("tls_engine:java\r\ntls_engine_reason:tls-engine is java\r\n");
+      assertThat(ping(client)).isEqualTo("+PONG");
+    }
+  }
+
   private String shownName() throws Exception {
     try (SSLSocket socket = certificates.connect(port, client)) {
       X509Certificate shown = (X509Certificate) socket.getSession().getPeerCertificates()[0];

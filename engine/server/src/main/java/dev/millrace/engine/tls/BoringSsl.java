@@ -1,0 +1,175 @@
+package dev.millrace.engine.tls;
+
+import dev.millrace.engine.config.TlsSettings;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.OpenSslCachingX509KeyManagerFactory;
+import io.netty.handler.ssl.OpenSslContextOption;
+import io.netty.handler.ssl.OpenSslSessionContext;
+import io.netty.handler.ssl.ReferenceCountedOpenSslContext;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.util.KeyManagerFactoryWrapper;
+import io.netty.internal.tcnative.SSL;
+import io.netty.util.ReferenceCountUtil;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates BoringSSL's server engines. The native context is freed when this is closed and the last
+ * of its engines is released.
+ *
+ * <p>The key is parsed once. Netty's callback that selects it is kept on purpose: it makes signing
+ * a delegated task, which keeps that work off the event loops.
+ *
+ * <p>Threads: any.
+ */
+final class BoringSsl implements AutoCloseable {
+  /** The bound of Java's engine. BoringSSL would buffer 100 KB for a client not yet verified. */
+  private static final int HANDSHAKE_MESSAGE_BYTES_MAX = 32 * 1024;
+
+  /** TLS 1.3 allows no longer lifetime; it stands for a timeout of 0, which means no limit. */
+  private static final int SESSION_SECONDS_MAX = 7 * 24 * 3600;
+
+  private final ReferenceCountedOpenSslContext context;
+  private final SSLParameters perEngine = new SSLParameters();
+
+  /** Null if sessions are not resumed. */
+  private final @Nullable TicketKeys ticketKeys;
+
+  private boolean closed;
+
+  /**
+   * Creates the context for terms to which {@link BoringSslLimits} has no objection.
+   *
+   * @throws SSLException if BoringSSL rejects the certificate, the key or the ciphers
+   */
+  static BoringSsl open(ServerTerms terms, LongSupplier nanoClock) throws SSLException {
+    BoringSsl opened = new BoringSsl(terms, nanoClock);
+    try {
+      opened.answerOneHello(terms);
+      return opened;
+    } catch (SSLException | RuntimeException e) {
+      opened.close();
+      throw e;
+    }
+  }
+
+  private BoringSsl(ServerTerms terms, LongSupplier nanoClock) throws SSLException {
+    context =
+        (ReferenceCountedOpenSslContext)
+            SslContextBuilder.forServer(
+                    new OpenSslCachingX509KeyManagerFactory(
+                        new KeyManagerFactoryWrapper(terms.identity())))
+                .sslProvider(SslProvider.OPENSSL_REFCNT)
+                .trustManager(terms.trust())
+                .protocols(terms.parameters().getProtocols())
+                .ciphers(ciphers(terms))
+                .option(
+                    OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, HANDSHAKE_MESSAGE_BYTES_MAX)
+                .build();
+    ticketKeys = configureSessions(context.sessionContext(), terms.settings(), nanoClock);
+    perEngine.setUseCipherSuitesOrder(terms.parameters().getUseCipherSuitesOrder());
+    if (terms.parameters().getNeedClientAuth()) {
+      perEngine.setNeedClientAuth(true);
+    } else {
+      perEngine.setWantClientAuth(terms.parameters().getWantClientAuth());
+    }
+  }
+
+  /** Null, for Netty's defaults, without TLS 1.2: Netty derives key types from its ciphers. */
+  private static @Nullable List<String> ciphers(ServerTerms terms) {
+    if (!terms.allows("TLSv1.2")) {
+      return null;
+    }
+    List<String> ciphers = new ArrayList<>(BoringSslLimits.TLS13_SUITES);
+    terms.tls12Ciphers().stream().filter(OpenSsl::isCipherSuiteAvailable).forEach(ciphers::add);
+    return ciphers;
+  }
+
+  private static @Nullable TicketKeys configureSessions(
+      OpenSslSessionContext sessions, TlsSettings settings, LongSupplier nanoClock) {
+    if (!settings.sessionCaching.value()) {
+      sessions.setSessionCacheEnabled(false);
+      return null;
+    }
+    int size = settings.sessionCacheSize.intValue();
+    int timeout = settings.sessionCacheTimeout.intValue();
+    int seconds = timeout == 0 ? SESSION_SECONDS_MAX : Math.min(timeout, SESSION_SECONDS_MAX);
+    sessions.setSessionCacheSize(size == 0 ? Integer.MAX_VALUE : size);
+    sessions.setSessionTimeout(seconds);
+    return new TicketKeys(sessions, seconds, nanoClock);
+  }
+
+  /**
+   * BoringSSL first sees the key in a handshake; a fault must show now, not to the first client.
+   */
+  private void answerOneHello(ServerTerms terms) throws SSLException {
+    SslContext clients =
+        SslContextBuilder.forClient()
+            .sslProvider(SslProvider.OPENSSL_REFCNT)
+            .trustManager(terms.trust())
+            .endpointIdentificationAlgorithm(null)
+            .ciphers(ciphers(terms))
+            .build();
+    SSLEngine client = clients.newEngine(ByteBufAllocator.DEFAULT);
+    SSLEngine server = createEngine();
+    try {
+      ByteBuffer nothing = ByteBuffer.allocate(0);
+      ByteBuffer hello = ByteBuffer.allocate(HANDSHAKE_MESSAGE_BYTES_MAX);
+      ByteBuffer answer = ByteBuffer.allocate(HANDSHAKE_MESSAGE_BYTES_MAX);
+      client.wrap(nothing, hello);
+      server.unwrap(hello.flip(), answer);
+      for (Runnable task; (task = server.getDelegatedTask()) != null; ) {
+        task.run();
+      }
+      // After a failure the first call produces the alert, and the second throws.
+      server.wrap(nothing, answer.clear());
+      server.wrap(nothing, answer.clear());
+    } finally {
+      ReferenceCountUtil.release(server);
+      ReferenceCountUtil.release(client);
+      ReferenceCountUtil.release(clients);
+    }
+  }
+
+  /** An engine that the caller must release, or null after {@link #close}. */
+  synchronized @Nullable SSLEngine newEngine() {
+    return closed ? null : createEngine();
+  }
+
+  private SSLEngine createEngine() {
+    if (ticketKeys != null) {
+      ticketKeys.rotateIfDue();
+    }
+    ReferenceCountedOpenSslEngine engine =
+        (ReferenceCountedOpenSslEngine) context.newEngine(ByteBufAllocator.DEFAULT);
+    engine.setSSLParameters(perEngine);
+    if (ticketKeys == null) {
+      // Netty enables TLS 1.3 tickets on every engine, whatever its context says.
+      SSL.setOptions(engine.sslPointer(), SSL.SSL_OP_NO_TICKET);
+    }
+    return engine;
+  }
+
+  /** How many hold the native context: this, until it is closed, and each unreleased engine. */
+  int references() {
+    return context.refCnt();
+  }
+
+  @Override
+  public synchronized void close() {
+    if (!closed) {
+      closed = true;
+      context.release();
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package dev.millrace.engine.tls;
+
+import io.netty.handler.ssl.OpenSsl;
+import java.security.PublicKey;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPublicKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Finds what BoringSSL cannot do of a configuration. It would ignore most of these settings without
+ * an error, so they are checked here and left to Java's engine.
+ */
+final class BoringSslLimits {
+  /** BoringSSL always enables these, and chooses among them in the client's order. */
+  static final List<String> TLS13_SUITES =
+      List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+
+  /** An operator restricts curves, signatures and algorithms of Java's engine with these. */
+  private static final List<String> JAVA_PROPERTIES =
+      List.of("jdk.tls.namedGroups", "jdk.tls.server.SignatureSchemes", "java.security.properties");
+
+  private BoringSslLimits() {}
+
+  /** Why BoringSSL cannot serve these terms. The library is loaded only if nothing else objects. */
+  static Optional<String> obstacle(ServerTerms terms) {
+    return javaProperty()
+        .or(() -> keyType(terms))
+        .or(() -> tls13Suites(terms))
+        .or(BoringSslLimits::library)
+        .or(() -> tls12Ciphers(terms));
+  }
+
+  private static Optional<String> javaProperty() {
+    return JAVA_PROPERTIES.stream()
+        .filter(name -> System.getProperty(name) != null)
+        .findFirst()
+        .map(name -> "BoringSSL does not follow the Java property " + name);
+  }
+
+  /**
+   * The clients' key types are unknown until they connect. Those of their authorities, and of this
+   * server as a client, are the best evidence of them.
+   */
+  private static Optional<String> keyType(ServerTerms terms) {
+    List<X509Certificate> certificates = new ArrayList<>(terms.identity().chain());
+    if (terms.asksForClientCertificates()) {
+      certificates.addAll(terms.clientIdentity().chain());
+      certificates.addAll(List.of(terms.trust().getAcceptedIssuers()));
+    }
+    return certificates.stream()
+        .map(X509Certificate::getPublicKey)
+        .map(BoringSslLimits::typeOf)
+        .filter(type -> !List.of("RSA", "P-256", "P-384").contains(type))
+        .findFirst()
+        .map(type -> "BoringSSL does not support certificates with " + type + " keys");
+  }
+
+  private static String typeOf(PublicKey key) {
+    return key instanceof ECPublicKey curved
+        ? "P-" + curved.getParams().getCurve().getField().getFieldSize()
+        : key.getAlgorithm();
+  }
+
+  private static Optional<String> tls13Suites(ServerTerms terms) {
+    if (!terms.allows("TLSv1.3")) {
+      return Optional.empty();
+    }
+    if (!List.of(terms.parameters().getCipherSuites()).containsAll(TLS13_SUITES)) {
+      return Optional.of("BoringSSL cannot restrict tls-ciphersuites");
+    }
+    return terms.parameters().getUseCipherSuitesOrder()
+        ? Optional.of("BoringSSL cannot apply tls-prefer-server-ciphers to TLS 1.3")
+        : Optional.empty();
+  }
+
+  private static Optional<String> library() {
+    if (OpenSsl.isAvailable()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "the BoringSSL library did not load; it needs Linux with glibc on x86-64 or arm64 and a"
+            + " temporary directory that is writable and not mounted noexec");
+  }
+
+  /** Without {@code tls-ciphers} each engine offers the ciphers that it has. */
+  private static Optional<String> tls12Ciphers(ServerTerms terms) {
+    if (!terms.allows("TLSv1.2") || !terms.settings().ciphers.isSet()) {
+      return Optional.empty();
+    }
+    return terms.tls12Ciphers().stream()
+        .filter(cipher -> !OpenSsl.isCipherSuiteAvailable(cipher))
+        .findFirst()
+        .map(cipher -> "tls-ciphers selects " + cipher + " and BoringSSL lacks it");
+  }
+}

@@ -1,0 +1,33 @@
+package dev.millrace.engine.tls;
+
+import dev.millrace.engine.config.TlsSettings;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.X509TrustManager;
+
+/**
+ * What the TLS port must offer and demand, whichever engine serves it.
+ *
+ * @param clientIdentity what this server presents when it connects to another
+ * @param parameters protocols, ciphers and client authentication, as Java's engine applies them
+ */
+record ServerTerms(
+    TlsSettings settings,
+    Identity identity,
+    Identity clientIdentity,
+    X509TrustManager trust,
+    SSLParameters parameters) {
+
+  boolean allows(String protocol) {
+    return List.of(parameters.getProtocols()).contains(protocol);
+  }
+
+  boolean asksForClientCertificates() {
+    return parameters.getNeedClientAuth() || parameters.getWantClientAuth();
+  }
+
+  List<String> tls12Ciphers() {
+    return Stream.of(parameters.getCipherSuites()).filter(Ciphers::isForTls12).toList();
+  }
+}

@@ -1,0 +1,297 @@
+package dev.millrace.engine.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.testing.Certificates;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.CertificateBuilder.Algorithm;
+import io.netty.pkitesting.X509Bundle;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One specification for both engines of the TLS port, with Java's client and without sockets. */
+class ServerEngineTest {
+  private static final String AES128 = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
+  private static final String AES256 = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384";
+  private static final String CHACHA = "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256";
+
+  enum Variant {
+    BORINGSSL_12("auto", "boringssl", "TLSv1.2"),
+    BORINGSSL_13("auto", "boringssl", "TLSv1.3"),
+    JAVA_12("java", "java", "TLSv1.2"),
+    JAVA_13("java", "java", "TLSv1.3");
+
+    final String setting;
+    final String engine;
+    final String protocol;
+
+    Variant(String setting, String engine, String protocol) {
+      this.setting = setting;
+      this.engine = engine;
+      this.protocol = protocol;
+    }
+  }
+
+  @TempDir Path directory;
+  private final List<Tls> opened = new ArrayList<>();
+  private Certificates certificates;
+  private X509Bundle client;
+  private long nanos;
+
+  @BeforeEach
+  void issue() throws Exception {
+    certificates = new Certificates(directory);
+    certificates.write("server", certificates.issue("server", 10));
+    client = certificates.issue("client", 10);
+  }
+
+  @AfterEach
+  void close() {
+    opened.forEach(Tls::close);
+  }
+
+  private Tls read(String... namesAndValues) throws Exception {
+    Config config = new Config();
+    config.set(List.of("tls-port", "6380", "tls-ca-cert-file", "authority.pem"), true);
+    config.set(List.of("tls-cert-file", "server.pem", "tls-key-file", "server.key"), true);
+    config.set(List.of(namesAndValues), true);
+    opened.add(new Tls(config.tls, directory, () -> nanos));
+    return opened.getLast();
+  }
+
+  private Tls read(Variant variant, String... namesAndValues) throws Exception {
+    List<String> all = new ArrayList<>(List.of(namesAndValues));
+    all.addAll(List.of("tls-engine", variant.setting, "tls-protocols", variant.protocol));
+    Tls tls = read(all.toArray(String[]::new));
+    assertThat(tls.engineName()).as(tls.engineReason()).isEqualTo(variant.engine);
+    return tls;
+  }
+
+  private SSLContext clients(@Nullable X509Bundle shown) throws Exception {
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(
+        shown == null ? null : shown.toKeyManagerFactory().getKeyManagers(),
+        client.toTrustManagerFactory().getTrustManagers(),
+        null);
+    return context;
+  }
+
+  private static SSLEngine engineOf(SSLContext clients) {
+    // Java's client resumes sessions only with a peer that has a name.
+    return clients.createSSLEngine("server", 6380);
+  }
+
+  /** Does a handshake and sends a byte each way; returns the client's session. */
+  private static SSLSession ping(Tls tls, SSLEngine client) throws SSLException {
+    try (Conversation talk = new Conversation(client, tls.serverEngine())) {
+      ping(talk);
+      return client.getSession();
+    }
+  }
+
+  private static void ping(Conversation talk) throws SSLException {
+    talk.settle();
+    talk.client.send(new byte[] {1});
+    talk.server.send(new byte[] {2});
+    talk.settle();
+    assertThat(talk.server.received.toByteArray()).endsWith(1);
+    assertThat(talk.client.received.toByteArray()).endsWith(2);
+  }
+
+  private void assertRefused(Tls tls, SSLEngine client) {
+    assertThatThrownBy(() -> ping(tls, client)).isInstanceOf(SSLException.class);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldSignInATaskCarryBytesBothWaysAndClose(Variant variant) throws Exception {
+    byte[] bytes = new byte[200_000];
+    new SplittableRandom(1).nextBytes(bytes);
+    try (Conversation talk =
+        new Conversation(engineOf(clients(client)), read(variant).serverEngine())) {
+      talk.settle();
+      assertThat(talk.server.tasks).isPositive();
+      assertThat(talk.client.engine.getSession().getProtocol()).isEqualTo(variant.protocol);
+
+      talk.client.send(bytes);
+      talk.server.send(bytes);
+      talk.settle();
+      assertThat(talk.server.received.toByteArray()).isEqualTo(bytes);
+      assertThat(talk.client.received.toByteArray()).isEqualTo(bytes);
+
+      talk.server.engine.closeOutbound();
+      talk.settle();
+      assertThat(talk.client.engine.isInboundDone()).isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldCheckClientCertificatesAsConfigured(Variant variant) throws Exception {
+    X509Bundle expired = certificates.issue("client", -1);
+    X509Bundle foreign = new Certificates(directory.resolve("others")).issue("client", 10);
+    Tls required = read(variant);
+    assertRefused(required, engineOf(clients(null)));
+    assertRefused(required, engineOf(clients(expired)));
+    assertRefused(required, engineOf(clients(foreign)));
+
+    Tls optional = read(variant, "tls-auth-clients", "optional");
+    assertThat(ping(optional, engineOf(clients(null))).getLocalCertificates()).isNull();
+    assertThat(ping(optional, engineOf(clients(client))).getLocalCertificates()).isNotEmpty();
+    assertRefused(optional, engineOf(clients(foreign)));
+
+    Tls off = read(variant, "tls-auth-clients", "no", "tls-ca-cert-file", "");
+    assertThat(ping(off, engineOf(clients(foreign))).getLocalCertificates()).isNull();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldRefuseTheOtherProtocolAndPlainText(Variant variant) throws Exception {
+    Tls tls = read(variant);
+    SSLEngine other = engineOf(clients(client));
+    other.setEnabledProtocols(
+        new String[] {variant.protocol.equals("TLSv1.2") ? "TLSv1.3" : "TLSv1.2"});
+    assertRefused(tls, other);
+
+    try (Conversation talk = new Conversation(engineOf(clients(client)), tls.serverEngine())) {
+      ByteBuffer plain = ByteBuffer.wrap("PING\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII));
+      assertThatThrownBy(() -> talk.server.engine.unwrap(plain, ByteBuffer.allocate(20_000)))
+          .isInstanceOf(SSLException.class);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"BORINGSSL_12", "JAVA_12"})
+  void shouldChooseOnlyConfiguredCiphersInTheConfiguredOrder(Variant variant) throws Exception {
+    String ciphers = "ECDHE-ECDSA-AES256-GCM-SHA384:ECDHE-ECDSA-AES128-GCM-SHA256";
+    Tls byClient = read(variant, "tls-ciphers", ciphers);
+    Tls byServer = read(variant, "tls-ciphers", ciphers, "tls-prefer-server-ciphers", "yes");
+
+    assertThat(ping(byClient, offering(CHACHA, AES128, AES256)).getCipherSuite()).isEqualTo(AES128);
+    assertThat(ping(byServer, offering(CHACHA, AES128, AES256)).getCipherSuite()).isEqualTo(AES256);
+    assertRefused(byClient, offering(CHACHA));
+  }
+
+  private SSLEngine offering(String... ciphers) throws Exception {
+    SSLEngine engine = engineOf(clients(client));
+    engine.setEnabledCipherSuites(ciphers);
+    return engine;
+  }
+
+  /** In a resumed handshake the server presents no certificate. */
+  private static boolean resumes(Tls tls, CountingClient client) throws SSLException {
+    int before = client.certificatesChecked;
+    ping(tls, engineOf(client.context));
+    return client.certificatesChecked == before;
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void shouldResumeSessionsButNotAfterARenewal(Variant variant) throws Exception {
+    Tls tls = read(variant);
+    CountingClient counting = new CountingClient(client);
+    assertThat(resumes(tls, counting)).isFalse();
+    assertThat(resumes(tls, counting)).isTrue();
+    assertThat(resumes(read(variant), counting)).isFalse();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"BORINGSSL_12", "BORINGSSL_13"})
+  void shouldResumeNoSessionWithoutCachingOrAfterTheTimeout(Variant variant) throws Exception {
+    CountingClient counting = new CountingClient(client);
+    Tls uncached = read(variant, "tls-session-caching", "no");
+    assertThat(resumes(uncached, counting)).isFalse();
+    assertThat(resumes(uncached, counting)).isFalse();
+
+    Tls tls = read(variant, "tls-session-cache-timeout", "1000");
+    assertThat(resumes(tls, counting)).isFalse();
+    nanos += TimeUnit.SECONDS.toNanos(999);
+    assertThat(resumes(tls, counting)).isTrue();
+    nanos += TimeUnit.SECONDS.toNanos(1000);
+    assertThat(resumes(tls, counting)).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "tls-engine, java, tls-engine is java",
+    "tls-port, 0, tls-port is 0",
+    "tls-ciphersuites, TLS_AES_256_GCM_SHA384, cannot restrict tls-ciphersuites",
+    "tls-prefer-server-ciphers, yes, cannot apply tls-prefer-server-ciphers",
+    "tls-ciphers, AESGCM:ECDHE-RSA-AES128-SHA256, TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256",
+    "tls-ciphers, ECDHE-RSA-AES128-GCM-SHA256, BoringSSL rejects this configuration"
+  })
+  void shouldLeaveToJavaWhatBoringSslCannotDo(String name, String value, String reason)
+      throws Exception {
+    Tls tls = read(name, value);
+    assertThat(tls.engineName()).isEqualTo("java");
+    assertThat(tls.engineReason()).contains(reason);
+    assertThat(ping(tls, engineOf(clients(client))).getProtocol()).isEqualTo("TLSv1.3");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"rsa2048, boringssl", "ecp384, boringssl", "ed25519, java"})
+  void shouldServeEachKeyTypeWithAnEngineThatSupportsIt(Algorithm algorithm, String engine)
+      throws Exception {
+    client =
+        new CertificateBuilder()
+            .subject("CN=both")
+            .setIsCertificateAuthority(true)
+            .algorithm(algorithm)
+            .buildSelfSigned();
+    certificates.write("both", client);
+    Tls tls =
+        read(
+            "tls-cert-file",
+            "both.pem",
+            "tls-key-file",
+            "both.key",
+            "tls-ca-cert-file",
+            "both.pem");
+    assertThat(tls.engineName()).isEqualTo(engine);
+    assertThat(ping(tls, engineOf(clients(client))).getLocalCertificates()).isNotEmpty();
+    assertThat(read("tls-ca-cert-file", "both.pem").engineName()).isEqualTo(engine);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  void shouldFreeAReplacedContextWithItsLastConnection(String protocol) throws Exception {
+    Tls tls = read("tls-protocols", protocol);
+    BoringSsl boringSsl = Objects.requireNonNull(tls.boringSsl());
+    assertRefused(tls, engineOf(clients(null)));
+    assertThat(boringSsl.references()).isOne();
+
+    try (Conversation talk = new Conversation(engineOf(clients(client)), tls.serverEngine())) {
+      tls.close();
+      ping(talk);
+      assertThat(boringSsl.references()).isOne();
+    }
+    assertThat(boringSsl.references()).isZero();
+    assertThat(ping(tls, engineOf(clients(client))).getProtocol()).isEqualTo(protocol);
+  }
+
+  @Test
+  void shouldUseBoringSslByDefault() throws Exception {
+    assertThat(read().engineName()).isEqualTo("boringssl");
+  }
+}
