@@ -3,6 +3,7 @@ package dev.millrace.engine.cluster;
 import dev.millrace.backlog.ForkPoint;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.MasterData.Finding;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.SlotTable;
 import dev.millrace.engine.following.MasterCheck;
@@ -19,8 +20,8 @@ import java.util.stream.IntStream;
 
 /**
  * Keeps a replica from replacing its dataset with that of another node at its master's address, or
- * with that of a master that has restarted without its data. What the master's ACL does not let the
- * replica ask is not checked.
+ * with that of a master that has restarted with older data or none. What the master's ACL does not
+ * let the replica ask is not checked.
  *
  * <p>Runs on: the link's thread.
  */
@@ -31,18 +32,23 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
   /**
    * What this replica has of its master.
    *
-   * @param keys those in the master's slots; 0 if it has not replicated from this master yet
+   * @param keys those in the master's slots
    */
-  record Held(String masterId, ReplicationHistory history, long offset, long keys) {
+  record Held(
+      String masterId, boolean hasSlots, ReplicationHistory history, long offset, long keys) {
     /**
-     * Whether the master has lost this data. Its history alone does not tell, because a stock
-     * master begins a new one after loading its AOF.
+     * Of two diverged streams the longer one wins, so a replica that was away does not discard all
+     * that its master has written since. Without a common history only the keys tell, because a
+     * stock master begins a new history after loading its AOF.
      */
-    boolean isLostBy(MasterHistory master, long masterKeys) {
-      ForkPoint shared = ForkPoint.of(history, offset, master.history(), master.offset());
-      return !master.isReplica()
-          && (shared == null || shared.offset() < offset)
-          && masterKeys * 2 < keys;
+    Finding compare(MasterHistory master, long masterKeys) {
+      if (master.isReplica()) {
+        return Finding.INTACT;
+      }
+      if (ForkPoint.of(history, offset, master.history(), master.offset()) != null) {
+        return master.offset() < offset ? Finding.BEHIND : Finding.INTACT;
+      }
+      return masterKeys * 2 < keys ? Finding.EMPTIED : Finding.INTACT;
     }
   }
 
@@ -55,10 +61,10 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
         return;
       }
       requireIdentity(master, held.masterId);
-      boolean isLost = held.keys > 0 && hasLost(master, held);
-      if (executor.call(() -> cluster.masterData().checked(held.masterId, isLost))) {
+      Finding found = held.hasSlots ? compare(master, held) : Finding.INTACT;
+      if (executor.call(() -> cluster.masterData().checked(held.masterId, found))) {
         throw new IOException(
-            "the master has restarted without its data; this replica keeps its "
+            "the master has lost data in a restart; this replica keeps its "
                 + held.keys
                 + " keys. CLUSTER FAILOVER FORCE promotes it, CLUSTER REPLICATE "
                 + held.masterId
@@ -76,14 +82,17 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
       return Optional.empty();
     }
     long keys =
-        !cluster.masterData().isHeld()
-            ? 0
-            : IntStream.range(0, SlotTable.SLOTS)
-                .filter(slot -> cluster.slots().owner(slot) == master)
-                .mapToLong(slot -> server.keyspace().slots().keys(slot))
-                .sum();
+        IntStream.range(0, SlotTable.SLOTS)
+            .filter(slot -> cluster.slots().owner(slot) == master)
+            .mapToLong(slot -> server.keyspace().slots().keys(slot))
+            .sum();
     return Optional.of(
-        new Held(master.id(), server.replication().history(), server.replication().offset(), keys));
+        new Held(
+            master.id(),
+            master.hasSlots(),
+            server.replication().history(),
+            server.replication().offset(),
+            keys));
   }
 
   private static void requireIdentity(MasterConnection master, String expected) throws IOException {
@@ -101,13 +110,13 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
     }
   }
 
-  private static boolean hasLost(MasterConnection master, Held held) throws IOException {
+  private static Finding compare(MasterConnection master, Held held) throws IOException {
     MasterHistory history = MasterHistory.askedOf(master);
     String keyspace = master.askForText(INFO_BYTES_MAX, "INFO", "keyspace");
     if (history == null || keyspace == null) {
-      return false;
+      return Finding.INTACT;
     }
     Matcher keys = KEYS.matcher(keyspace);
-    return held.isLostBy(history, keys.find() ? Long.parseLong(keys.group(1)) : 0);
+    return held.compare(history, keys.find() ? Long.parseLong(keys.group(1)) : 0);
   }
 }

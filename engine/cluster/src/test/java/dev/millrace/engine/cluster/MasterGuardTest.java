@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.cluster.state.MasterData.Finding;
 import dev.millrace.engine.following.MasterHistory;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -13,21 +14,37 @@ class MasterGuardTest {
   private final ReplicationHistory ours = ReplicationHistory.ofMaster(ReplicationId.random(random));
   private final ReplicationHistory other =
       ReplicationHistory.ofMaster(ReplicationId.random(random));
-  private final MasterGuard.Held held = new MasterGuard.Held("m", ours, 1_000, 100);
+  private final ReplicationHistory restarted = ours.fork(ReplicationId.random(random), 900);
+  private final MasterGuard.Held held = new MasterGuard.Held("m", true, ours, 1_000, 100);
+
+  private Finding compare(ReplicationHistory master, long offset, long keys) {
+    return held.compare(new MasterHistory(master, 0, offset, false), keys);
+  }
 
   @Test
-  void shouldFindTheDataLostWhenTheMasterRestartsEmptyOrFromAnOldSnapshot() {
-    assertThat(held.isLostBy(new MasterHistory(other, 0, 0, false), 0)).isTrue();
-    assertThat(held.isLostBy(new MasterHistory(ours, 0, 10, false), 1)).isTrue();
+  void shouldFindAMasterThatHasRestartedEmpty() {
+    assertThat(compare(other, 0, 0)).isEqualTo(Finding.EMPTIED);
+  }
+
+  @Test
+  void shouldFindAMasterWithOlderDataHoweverManyKeysItHas() {
+    assertThat(compare(ours, 10, 1)).isEqualTo(Finding.BEHIND);
+    assertThat(compare(restarted, 900, 100)).isEqualTo(Finding.BEHIND);
+    assertThat(compare(restarted, 999, 500)).isEqualTo(Finding.BEHIND);
+  }
+
+  @Test
+  void shouldFollowAMasterThatHasWrittenMoreSinceItsRestartThanItLost() {
+    assertThat(compare(restarted, 5_000, 1)).isEqualTo(Finding.INTACT);
   }
 
   @Test
   void shouldFollowAMasterWhoseClientsHaveDeletedTheKeys() {
-    assertThat(held.isLostBy(new MasterHistory(ours, 0, 2_000, false), 0)).isFalse();
+    assertThat(compare(ours, 2_000, 0)).isEqualTo(Finding.INTACT);
   }
 
   @Test
   void shouldFollowAStockMasterThatHasLoadedItsAof() {
-    assertThat(held.isLostBy(new MasterHistory(other, 0, 0, false), 99)).isFalse();
+    assertThat(compare(other, 0, 99)).isEqualTo(Finding.INTACT);
   }
 }

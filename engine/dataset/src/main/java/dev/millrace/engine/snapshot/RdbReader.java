@@ -8,6 +8,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.StringJoiner;
 
 /**
  * Reads an RDB stream of Redis or Valkey as its bytes arrive: all versions up to Redis 8.10 and
@@ -24,6 +25,13 @@ import java.util.Map;
  * <p>Owned by: one thread.
  */
 public final class RdbReader implements AutoCloseable {
+  /**
+   * Valkey's record of an unfinished slot import is reported as an auxiliary field: this prefix and
+   * the import's name, with the first and last slot of each range as the value.
+   */
+  public static final String SLOT_IMPORT_FIELD = "slot-import:";
+
+  private static final int SLOT_RANGES_MAX = 16_384;
   private static final int BUFFER_BYTES = 256 << 10;
   private static final int KEY_SHOWN_BYTES = 64;
 
@@ -108,7 +116,7 @@ public final class RdbReader implements AutoCloseable {
         }
         case RdbFormat.OPCODE_KEY_METADATA -> {
           if (RdbFormat.isOfValkey(version)) {
-            skipSlotImport();
+            readSlotImport(visitor, at);
           } else {
             ModuleData.skipWithKey(in);
           }
@@ -198,12 +206,19 @@ public final class RdbReader implements AutoCloseable {
   }
 
   /** Which slots were on their way to the server; their keys are in the file like any others. */
-  private void skipSlotImport() throws IOException {
-    in.skipString("a slot import");
-    for (long left = in.readLength("a slot import"); left > 0; left--) {
-      in.readLength("a slot");
-      in.readLength("a slot");
+  private void readSlotImport(RdbVisitor visitor, long at) throws IOException {
+    in.readText(value, "a slot import");
+    String name = text(in.stringAddress(), in.stringLength());
+    value.clear();
+    long count = in.readLength("a slot import");
+    if (count > SLOT_RANGES_MAX) {
+      throw new RdbFormatException("a slot import has " + count + " slot ranges", at);
     }
+    StringJoiner ranges = new StringJoiner(" ");
+    for (long left = count; left > 0; left--) {
+      ranges.add(in.readLength("a slot") + "-" + in.readLength("a slot"));
+    }
+    visitor.aux(SLOT_IMPORT_FIELD + name, ranges.toString());
   }
 
   private void readAux(RdbVisitor visitor, long at) throws IOException {

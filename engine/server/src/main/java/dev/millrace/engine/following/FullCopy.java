@@ -16,6 +16,7 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +57,7 @@ final class FullCopy implements MasterLink.Copy {
   private final LostMaster lostMaster;
   private final List<byte[]> libraries = new ArrayList<>();
   private @Nullable IncomingDataset incoming;
-  private int database;
+  private Map<String, String> auxFields = Map.of();
   private boolean emptied;
 
   /**
@@ -165,7 +166,7 @@ final class FullCopy implements MasterLink.Copy {
       room.lacked();
       throw new UnloadableCopyException("there is not enough memory: " + e.getMessage(), e);
     }
-    database = RdbAux.selectedDatabase(loader.aux());
+    auxFields = loader.aux();
     LOG.info(
         "loaded {} keys from the master in {} ms",
         loader.keysLoaded(),
@@ -191,9 +192,10 @@ final class FullCopy implements MasterLink.Copy {
             next,
             libraries,
             offer.offset(),
-            database,
+            RdbAux.selectedDatabase(auxFields),
             ReplicationHistory.ofMaster(offer.id()),
             link.isWithoutDataset()));
+    link.fullSynced(auxFields);
     room.sufficed();
   }
 

@@ -6,8 +6,10 @@ import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.ReplicationCounters;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -127,6 +129,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private volatile long copyBytes = -1;
   private volatile long copyBytesRead;
   private final ReplicaProgress progress;
+  private final AtomicReference<@Nullable Map<String, String>> fullSync = new AtomicReference<>();
 
   // The master knows nothing of acknowledgements, and would answer them in the stream.
   private volatile boolean bySync;
@@ -210,6 +213,16 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   @Override
   public long heardNanos() {
     return heardOf ? lastIoNanos : 0;
+  }
+
+  /** A full sync with these auxiliary RDB fields has replaced the dataset. */
+  void fullSynced(Map<String, String> fields) {
+    fullSync.set(fields);
+  }
+
+  @Override
+  public @Nullable Map<String, String> takeFullSyncFields() {
+    return fullSync.getAndSet(null);
   }
 
   /** Notes how far the stream has been applied, for acknowledgements. Executor thread. */

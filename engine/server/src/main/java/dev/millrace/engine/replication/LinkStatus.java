@@ -1,6 +1,8 @@
 package dev.millrace.engine.replication;
 
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** The state of the link to a master. Any thread. */
 public interface LinkStatus {
@@ -24,4 +26,9 @@ public interface LinkStatus {
 
   /** When the master last sent any of its stream, by {@code System.nanoTime()}; 0 for never. */
   long heardNanos();
+
+  /**
+   * The auxiliary RDB fields of the latest full sync; null if there was none since the last call.
+   */
+  @Nullable Map<String, String> takeFullSyncFields();
 }

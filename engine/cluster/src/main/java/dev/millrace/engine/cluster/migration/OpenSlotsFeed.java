@@ -15,6 +15,7 @@ import dev.millrace.engine.replication.Replica;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -61,8 +62,8 @@ public final class OpenSlotsFeed {
   /** Repeats all states for a replica that has connected, because an RDB does not hold them. */
   public void tick() {
     LinkStatus link = server.role().link();
-    if (link != null && link.stateWord().equals("sync")) {
-      cluster.masterImports().clear();
+    if (link != null) {
+      noteFullSync(link);
     }
     if (link != null || server.clients().holdsWrites()) {
       return;
@@ -128,17 +129,24 @@ public final class OpenSlotsFeed {
   /** Runs CLUSTER SYNCSLOTS, by which a stock master reports its atomic migrations. */
   public void syncSlots(Call call) {
     SlotDeletion.syncSlots(call);
+    String arguments =
+        IntStream.range(2, call.argc()).mapToObj(call::text).collect(Collectors.joining(" "));
     LinkStatus link = server.role().link();
-    if (link != null && link.isConnected()) {
-      cluster
-          .masterImports()
-          .heard(
-              IntStream.range(2, call.argc())
-                  .mapToObj(call::text)
-                  .collect(Collectors.joining(" ")));
+    if (link == null) {
+      // The AOF is being loaded, and may hold the imports of an earlier master.
+      cluster.masterImports().removeIfEnded(arguments);
     } else {
-      // A replayed AOF may hold the imports of an earlier master.
-      cluster.masterImports().clear();
+      noteFullSync(link);
+      cluster.masterImports().heard(arguments);
+      cluster.changes().save(_ -> {});
+    }
+  }
+
+  private void noteFullSync(LinkStatus link) {
+    Map<String, String> fields = link.takeFullSyncFields();
+    if (fields != null) {
+      cluster.masterImports().fullSynced(fields);
+      cluster.changes().save(_ -> {});
     }
   }
 

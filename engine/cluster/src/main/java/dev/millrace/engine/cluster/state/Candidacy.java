@@ -86,6 +86,7 @@ final class Candidacy {
         || host.isStuck()) {
       return;
     }
+    pauseMasterThatLostData(master);
     long limit = Math.max(LIMIT_MILLIS_LEAST, LIMIT_TIMEOUTS * settings.nodeTimeout());
     long age = world.now() - startMillis;
     if (age > RETRY_LIMITS * limit) {
@@ -103,6 +104,15 @@ final class Candidacy {
       askForVotes();
     } else if (voters.size() >= Math.max(needed, known.majority())) {
       win();
+    }
+  }
+
+  /** Writes that it accepts during the election would be discarded. */
+  private void pauseMasterThatLostData(Node master) {
+    Link link = master.to();
+    // Its first reply has told its config epoch.
+    if (link != null && link.answers > 0 && known.masterData.shouldPauseMaster()) {
+      sender.askForHandover(master);
     }
   }
 

@@ -99,9 +99,6 @@ public final class Cluster {
 
   /** The dataset is there, from now on the node is one of the cluster's. */
   public void dataLoaded() {
-    if (known.self().isReplica()) {
-      known.masterData.synced();
-    }
     claims.compareWithKeys();
     settle();
   }

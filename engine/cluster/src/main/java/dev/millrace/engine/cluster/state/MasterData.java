@@ -1,26 +1,34 @@
 package dev.millrace.engine.cluster.state;
 
+import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether this replica holds its master's data, and whether that master has lost it.
+ * Whether this replica holds its master's data, and whether that master has lost some of it.
+ *
+ * <p>A replica can also be ahead of its master because a failover has discarded writes, and must
+ * then roll back. The config epoch tells the two cases apart: a promotion raises it, and a restart
+ * does not. So nodes.conf stores the master's config epoch at the last sync.
  *
  * <p>Owned by: executor thread.
  */
 public final class MasterData {
   private static final Logger LOG = LoggerFactory.getLogger(MasterData.class);
 
-  private enum State {
-    /** The dataset may be another master's, so a full sync is expected. */
-    UNSYNCED,
-    HELD,
-    /** Stays so, however many new keys the master gets. */
-    LOST_BY_MASTER
+  /** What a replica finds when it compares its master with itself. */
+  public enum Finding {
+    INTACT,
+    /** The master has less of the same replication stream. */
+    BEHIND,
+    /** The master has an unrelated stream, and few keys. */
+    EMPTIED
   }
 
   private final Nodes nodes;
-  private State state = State.UNSYNCED;
+  private OptionalLong syncedEpoch = OptionalLong.empty();
+  private Finding finding = Finding.INTACT;
+  private boolean pauseRequested;
 
   MasterData(Nodes nodes) {
     this.nodes = nodes;
@@ -28,29 +36,61 @@ public final class MasterData {
 
   /** This node was given a master, whose dataset is to replace its own. */
   void reset() {
-    state = State.UNSYNCED;
+    begin(OptionalLong.empty());
   }
 
-  /** This replica's link is up, or it has loaded its dataset at the start. */
-  void synced() {
-    state = State.HELD;
+  /** This replica is in sync with a master that has this config epoch. */
+  void synced(long epoch) {
+    begin(OptionalLong.of(epoch));
   }
 
-  /** Whether the dataset comes from the current master. */
-  public boolean isHeld() {
-    return state != State.UNSYNCED;
+  private void begin(OptionalLong epoch) {
+    syncedEpoch = epoch;
+    finding = Finding.INTACT;
+    pauseRequested = false;
   }
 
+  /** Empty until the dataset comes from the current master. */
+  OptionalLong syncedEpoch() {
+    return syncedEpoch;
+  }
+
+  /**
+   * Whether this replica must keep its data. If it has missed a promotion, it wins no votes under
+   * the old epoch, and the answer changes as soon as it hears of the new one.
+   */
   boolean isLostByMaster() {
-    return state == State.LOST_BY_MASTER;
+    Node master = nodes.self().master();
+    return switch (finding) {
+      case INTACT -> false;
+      case BEHIND -> master != null && master.configEpoch <= syncedEpoch.orElseThrow();
+      case EMPTIED -> true;
+    };
   }
 
-  /** Records the outcome of a check of a master, and returns whether it has lost its data. */
-  public boolean checked(String masterId, boolean isLost) {
+  /** True only once for each loss: a replica that cannot win must not block its master's writes. */
+  boolean shouldPauseMaster() {
+    boolean isDue = isLostByMaster() && !pauseRequested;
+    pauseRequested |= isDue;
+    return isDue;
+  }
+
+  /** Records the outcome of a check of a master, and returns whether to refuse the sync. */
+  public boolean checked(String masterId, Finding found) {
     Node master = nodes.self().master();
-    if (isLost && state == State.HELD && master != null && master.id().equals(masterId)) {
-      LOG.warn("Master {} has restarted without its data; refusing its full sync", master);
-      state = State.LOST_BY_MASTER;
+    boolean wasLost = isLostByMaster();
+    // An emptied master stays so, however many new keys it gets.
+    if (syncedEpoch.isPresent()
+        && finding != Finding.EMPTIED
+        && master != null
+        && master.id().equals(masterId)) {
+      finding = found;
+    }
+    if (isLostByMaster() && !wasLost) {
+      LOG.warn(
+          "Master {} has restarted {}; refusing to sync with it",
+          master,
+          found == Finding.EMPTIED ? "without its data" : "with older data");
     }
     return isLostByMaster();
   }

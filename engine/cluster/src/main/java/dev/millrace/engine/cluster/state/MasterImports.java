@@ -1,9 +1,11 @@
 package dev.millrace.engine.cluster.state;
 
+import dev.millrace.engine.snapshot.RdbReader;
+import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -14,6 +16,8 @@ import java.util.regex.Pattern;
  * <p>Only slots that the master has announced count. Keys in any other foreign slot may have come
  * by MIGRATE, which a Redis master does not announce, and then exist nowhere else.
  *
+ * <p>nodes.conf carries them across a restart, and the master's RDB across a full sync.
+ *
  * <p>Owned by: executor thread.
  */
 public final class MasterImports {
@@ -23,29 +27,59 @@ public final class MasterImports {
   private static final Pattern REDIS_TASK =
       Pattern.compile("(?i)conf asm-task (\\w+):\\w+:\\w+:import:([\\w-]+):([\\d -]+)");
   private static final List<String> REDIS_ENDS = List.of("completed", "failed", "canceled");
+  private static final Pattern VARIABLE = Pattern.compile("masterImport:(\\w+):(\\d{1,5})");
   private static final Pattern RANGE = Pattern.compile("\\b(\\d{1,5})[ -](\\d{1,5})\\b");
 
-  private final Map<String, BitSet> slotsByImport = new HashMap<>();
+  private final Map<String, BitSet> slotsByImport = new TreeMap<>();
 
   MasterImports() {}
 
   /** The master has sent CLUSTER SYNCSLOTS with these arguments, joined by spaces. */
   public void heard(String arguments) {
     Matcher start = VALKEY_START.matcher(arguments);
-    Matcher end = VALKEY_END.matcher(arguments);
     Matcher task = REDIS_TASK.matcher(arguments);
     if (start.matches()) {
       started(start.group(1), start.group(2));
-    } else if (end.matches()) {
-      slotsByImport.remove(end.group(1));
-    } else if (task.matches() && REDIS_ENDS.contains(task.group(2))) {
-      slotsByImport.remove(task.group(1));
     } else if (task.matches()) {
       started(task.group(1), task.group(3));
     }
+    removeIfEnded(arguments);
+  }
+
+  /** Like {@link #heard}, but ignores the start of an import. */
+  public void removeIfEnded(String arguments) {
+    Matcher end = VALKEY_END.matcher(arguments);
+    Matcher task = REDIS_TASK.matcher(arguments);
+    if (end.matches()) {
+      slotsByImport.remove(end.group(1));
+    } else if (task.matches() && REDIS_ENDS.contains(task.group(2))) {
+      slotsByImport.remove(task.group(1));
+    }
+  }
+
+  /** A full sync has replaced the dataset; its RDB had these auxiliary fields. */
+  public void fullSynced(Map<String, String> fields) {
+    clear();
+    fields.forEach((name, value) -> {
+      if (name.equals("cluster-asm-task")) {
+        heard("conf asm-task " + value);
+      } else if (name.startsWith(RdbReader.SLOT_IMPORT_FIELD)) {
+        started(name.substring(RdbReader.SLOT_IMPORT_FIELD.length()), value);
+      }
+    });
   }
 
   private void started(String id, String ranges) {
+    BitSet slots = slotsIn(ranges);
+    // A slot is in one import at a time, which also bounds the map.
+    slotsByImport.values().removeIf(other -> other.isEmpty() || other.intersects(slots));
+    // The ID becomes part of a word in nodes.conf.
+    if (id.matches("\\w+")) {
+      slotsByImport.put(id, slots);
+    }
+  }
+
+  private static BitSet slotsIn(String ranges) {
     BitSet slots = new BitSet();
     for (Matcher range = RANGE.matcher(ranges); range.find(); ) {
       int first = Integer.parseInt(range.group(1));
@@ -54,14 +88,32 @@ public final class MasterImports {
         slots.set(first, last + 1);
       }
     }
-    // A slot is in one import at a time, which also bounds the map.
-    slotsByImport.values().removeIf(other -> other.isEmpty() || other.intersects(slots));
-    slotsByImport.put(id, slots);
+    return slots;
   }
 
-  /** The end of an import may be missed: the master has changed, or a full sync has begun. */
-  public void clear() {
+  /** This node has another master, or none. */
+  void clear() {
     slotsByImport.clear();
+  }
+
+  /** One variable of nodes.conf for each slot range, with its value. */
+  List<String> variables() {
+    List<String> all = new ArrayList<>();
+    slotsByImport.forEach((id, slots) -> {
+      for (SlotRange range : SlotRange.of(slots)) {
+        all.add("masterImport:" + id + ":" + range.first() + " " + range.last());
+      }
+    });
+    return all;
+  }
+
+  /** Reads a variable of nodes.conf, unless it is of another kind. */
+  void readVariable(String name, long value) {
+    Matcher variable = VARIABLE.matcher(name);
+    if (variable.matches()) {
+      BitSet slots = slotsByImport.computeIfAbsent(variable.group(1), _ -> new BitSet());
+      slots.or(slotsIn(variable.group(2) + " " + value));
+    }
   }
 
   /** The slots of all unfinished imports. */

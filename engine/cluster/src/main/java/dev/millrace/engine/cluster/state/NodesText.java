@@ -18,11 +18,13 @@ import java.util.stream.Collectors;
  * <pre>
  *   id ip:port@busport[,hostname] flags master|- ping-sent pong-received epoch connected|disconnected
  *       slot first-last … [slot-&gt;-id of who gets it] [slot-&lt;-id of who had it]
- *   vars currentEpoch n lastVoteEpoch n
+ *   vars currentEpoch n lastVoteEpoch n [syncedEpoch n] [masterImport:id:first last] …
  * </pre>
  *
  * <p>In the file, {@code name=value} fields may follow the host name, as in Redis 7.2: the shard ID
- * and the second client port. Others are ignored.
+ * and the second client port. Others are ignored. A replica adds the variables of {@link
+ * MasterData} and {@link MasterImports}. Redis, Valkey and earlier releases skip unknown variables,
+ * the latter only if the value is a number.
  */
 public final class NodesText {
   private static final int WORDS_LEAST = 8;
@@ -47,12 +49,13 @@ public final class NodesText {
         append(out, node, busEndpoint(node), fileFields(node));
       }
     }
-    return out.append("vars currentEpoch ")
-        .append(known.currentEpoch)
-        .append(" lastVoteEpoch ")
-        .append(known.lastVoteEpoch)
-        .append('\n')
-        .toString();
+    out.append("vars currentEpoch ").append(known.currentEpoch);
+    out.append(" lastVoteEpoch ").append(known.lastVoteEpoch);
+    if (known.self().isReplica()) {
+      known.masterData.syncedEpoch().ifPresent(epoch -> out.append(" syncedEpoch ").append(epoch));
+      known.masterImports.variables().forEach(variable -> out.append(' ').append(variable));
+    }
+    return out.append('\n').toString();
   }
 
   /** The lines of all nodes, with the addresses that nodes use. */
@@ -147,7 +150,7 @@ public final class NodesText {
           continue;
         }
         if (words.getFirst().equalsIgnoreCase("vars")) {
-          readEpochs(words);
+          readVariables(words);
         } else {
           readNode(words, world);
         }
@@ -166,7 +169,7 @@ public final class NodesText {
     return stripped.isEmpty() ? List.of() : List.of(stripped.split("\\s+", -1));
   }
 
-  private void readEpochs(List<String> words) throws NodesFileException {
+  private void readVariables(List<String> words) throws NodesFileException {
     if (words.size() % 2 == 0) {
       throw new NodesFileException("a value is missing");
     }
@@ -175,7 +178,8 @@ public final class NodesText {
       switch (words.get(i).toLowerCase(java.util.Locale.ROOT)) {
         case "currentepoch" -> known.currentEpoch = value;
         case "lastvoteepoch" -> known.lastVoteEpoch = value;
-        default -> {}
+        case "syncedepoch" -> known.masterData.synced(value);
+        default -> known.masterImports.readVariable(words.get(i), value);
       }
     }
   }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.NodeFlag;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,7 +93,10 @@ final class Roles {
       return;
     }
     if (host.isLinkUp()) {
-      known.masterData.synced();
+      if (!known.masterData.syncedEpoch().equals(OptionalLong.of(master.configEpoch))) {
+        durable.changed();
+      }
+      known.masterData.synced(master.configEpoch);
     }
     Node above = master.master();
     if (above != null && above.isMaster()) {

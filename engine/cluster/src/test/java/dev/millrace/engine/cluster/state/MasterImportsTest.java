@@ -3,6 +3,7 @@ package dev.millrace.engine.cluster.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.BitSet;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** A replica that is promoted while its stock master imports slots atomically. */
@@ -48,6 +49,30 @@ class MasterImportsTest {
     member.known.openSlots.masterImports(2, source.id());
 
     assertThat(droppedByPromotion()).isEqualTo(Member.slots(3));
+  }
+
+  @Test
+  void shouldKnowTheImportsAfterARestartUntilTheyEnd() throws NodesFileException {
+    imports.heard("ESTABLISH SOURCE c NAME One SLOTSRANGE 2 3 5 5");
+    imports.heard("CONF ASM-TASK two:c:b:import:none:6-6");
+
+    MasterImports restarted = member.restarted().masterImports;
+    assertThat(restarted.slots()).isEqualTo(Member.slots(2, 3, 5, 6));
+
+    restarted.removeIfEnded("ESTABLISH SOURCE c NAME old SLOTSRANGE 4 4");
+    restarted.removeIfEnded("FINISH STATE SUCCESS NAME One");
+    assertThat(restarted.slots()).isEqualTo(Member.slots(6));
+  }
+
+  @Test
+  void shouldTakeTheImportsFromTheRdbOfAFullSync() {
+    imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 2");
+
+    imports.fullSynced(Map.of("slot-import:two", "3-4 6-6"));
+    assertThat(imports.slots()).isEqualTo(Member.slots(3, 4, 6));
+
+    imports.fullSynced(Map.of("cluster-asm-task", "three:c:b:import:accumulate-buffer:5-5"));
+    assertThat(droppedByPromotion()).isEqualTo(Member.slots(5));
   }
 
   @Test

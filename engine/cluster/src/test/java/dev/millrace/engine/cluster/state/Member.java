@@ -62,6 +62,13 @@ final class Member implements Settings {
     known.nodes.add(self);
   }
 
+  /** What a process knows that starts from this node's nodes.conf. */
+  Knowledge restarted() throws NodesFileException {
+    Knowledge read = new Knowledge(world, host);
+    new NodesText(read, false).read(new NodesText(known, false).file(), world);
+    return read;
+  }
+
   static String id(String name) {
     return name.repeat(40);
   }

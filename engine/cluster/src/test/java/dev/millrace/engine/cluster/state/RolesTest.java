@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.cluster.state.MasterData.Finding;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Gossip;
 import dev.millrace.engine.cluster.wire.NodeFlag;
@@ -98,18 +99,18 @@ class RolesTest {
     Member replica = new Member("a");
     Node master = replica.master("b", 1, 1);
     replica.roles.follow(master);
-    assertThat(replica.known.masterData.checked(master.id(), true))
+    assertThat(replica.known.masterData.checked(master.id(), Finding.EMPTIED))
         .as("before the first sync")
         .isFalse();
     replica.roles.lookAtMaster();
-    assertThat(replica.known.masterData.checked(master.id(), true)).isTrue();
-    assertThat(replica.known.masterData.checked(master.id(), false)).isTrue();
+    assertThat(replica.known.masterData.checked(master.id(), Finding.EMPTIED)).isTrue();
+    assertThat(replica.known.masterData.checked(master.id(), Finding.INTACT)).isTrue();
     replica.candidacy.advance();
     replica.world.pass(1_000);
     replica.candidacy.advance();
     replica.durable.run();
     assertThat(replica.lastTo(master).header().forced()).isTrue();
     replica.changes.replicate(master.id());
-    assertThat(replica.known.masterData.checked(master.id(), false)).isFalse();
+    assertThat(replica.known.masterData.checked(master.id(), Finding.INTACT)).isFalse();
   }
 }

@@ -1,0 +1,94 @@
+package dev.millrace.engine.cluster.state;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.cluster.state.MasterData.Finding;
+import dev.millrace.engine.cluster.wire.PacketType;
+import org.junit.jupiter.api.Test;
+
+/** A replica that has been in sync, and finds that it is ahead of its master. */
+class MasterDataTest {
+  private final Member member = new Member("a");
+  private final MasterData data = member.known.masterData;
+  private final Node master = member.master("b", 5, 1);
+  private final Node voter = member.master("c", 6, 2);
+
+  MasterDataTest() {
+    member.roles.follow(master);
+    member.roles.lookAtMaster();
+  }
+
+  private void pass(long millis) {
+    for (long passed = 0; passed < millis; passed += 100) {
+      member.world.pass(100);
+      member.candidacy.advance();
+      member.durable.run();
+    }
+  }
+
+  @Test
+  void shouldPauseTheMasterOnceAndAskForVotes() {
+    requireNonNull(master.to()).answers++;
+    assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
+
+    pass(30_000);
+
+    assertThat(member.sentTo(master))
+        .startsWith(PacketType.HANDOVER)
+        .containsOnlyOnce(PacketType.HANDOVER);
+    assertThat(member.lastTo(voter).type()).isEqualTo(PacketType.VOTE_REQUEST);
+    assertThat(member.lastTo(voter).header().forced()).isTrue();
+  }
+
+  @Test
+  void shouldStillRefuseAfterItsOwnRestart() throws NodesFileException {
+    assertThat(member.restarted().masterData.checked(master.id(), Finding.BEHIND)).isTrue();
+  }
+
+  @Test
+  void shouldRollBackOnceItHearsThatTheMasterWasPromotedAgain() {
+    assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
+
+    master.configEpoch = 8;
+    pass(3_000);
+
+    assertThat(data.checked(master.id(), Finding.BEHIND)).isFalse();
+    assertThat(member.sentTo(voter)).isEmpty();
+  }
+
+  @Test
+  void shouldKeepUpWithTheEpochWhileItIsInSync() {
+    master.configEpoch = 8;
+    member.roles.lookAtMaster();
+
+    assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
+  }
+
+  @Test
+  void shouldRollBackForANewMasterEvenAcrossARestart() throws NodesFileException {
+    member.roles.follow(voter);
+
+    assertThat(data.checked(voter.id(), Finding.BEHIND)).isFalse();
+    assertThat(member.restarted().masterData.checked(voter.id(), Finding.BEHIND)).isFalse();
+    assertThat(member.restarted().masterData.checked(voter.id(), Finding.EMPTIED)).isFalse();
+  }
+
+  @Test
+  void shouldAcceptTheOlderDataAfterClusterReplicate() {
+    assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
+
+    member.changes.replicate(master.id());
+
+    assertThat(data.checked(master.id(), Finding.BEHIND)).isFalse();
+  }
+
+  @Test
+  void shouldYieldToAMasterThatOvertakesItButNotToAnEmptiedOne() {
+    assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
+    assertThat(data.checked(master.id(), Finding.INTACT)).isFalse();
+
+    assertThat(data.checked(master.id(), Finding.EMPTIED)).isTrue();
+    assertThat(data.checked(master.id(), Finding.INTACT)).isTrue();
+  }
+}
