@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
 final class PeerLine {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLine.class);
   private static final int INFO_BYTES_MAX = 64 << 10;
+  private static final String UNKNOWN_OPTION = "-ERR Unrecognized REPLCONF option";
 
   private final PartContext server;
 
@@ -42,7 +43,8 @@ final class PeerLine {
       return Verdict.UNREACHABLE;
     }
     try (VoterConnection to = VoterConnection.to(node, server)) {
-      return Verdict.of(to.askForLine(command(message)));
+      String reply = to.askForLine(command(message));
+      return reply.startsWith(UNKNOWN_OPTION) ? Verdict.UNSUPPORTED : Verdict.of(reply);
     } catch (IOException e) {
       LOG.debug("Cannot send a message to node {}: {}", address, e.toString());
       return Verdict.UNREACHABLE;
@@ -56,7 +58,7 @@ final class PeerLine {
   /** Opens a replication link with {@code hello}. On the link's thread. */
   static Verdict greet(MasterConnection master, Message.Hello hello) throws IOException {
     String reply = master.ask(command(hello));
-    if (!reply.startsWith("-ERR Unrecognized REPLCONF option")) {
+    if (!reply.startsWith(UNKNOWN_OPTION)) {
       return reply.startsWith("+") ? Verdict.of(reply) : Verdict.NOT_LEADER;
     }
     // During a rolling upgrade the leader may not know the message. Its INFO says who it is.

@@ -37,7 +37,7 @@ final class ServerHost implements Host {
       "UNCOMMITTED Leadership lost or unconfirmed; the command may or may not have been committed.";
 
   private static final Executor SOON =
-      CompletableFuture.delayedExecutor(3, TimeUnit.MILLISECONDS, Runnable::run);
+      CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Runnable::run);
 
   private final PartContext server;
   private final Supplier<String> localHost;

@@ -25,6 +25,18 @@ public sealed interface Proposal {
   }
 
   /**
+   * A restarted candidate has stopped waiting for the other members. If it is elected, those that
+   * may have more are recorded as {@link Bypassed}.
+   */
+  record Bypass(String group, String id, long epoch, String node, long offset) implements Proposal {
+    @Override
+    public List<String> words() {
+      // In a form that a voter of an older release parses, and refuses.
+      return new Stand(group, id, epoch, Group.BYPASSING + node, offset).words();
+    }
+  }
+
+  /**
    * A node is to lead.
    *
    * @param epoch that it would begin
@@ -128,11 +140,7 @@ public sealed interface Proposal {
   private static @Nullable Proposal parsed(List<String> words) {
     int count = words.size();
     return switch (words.getFirst()) {
-      case "stand" ->
-          count != 6
-              ? null
-              : new Stand(
-                  words.get(1), words.get(2), number(words, 3), words.get(4), number(words, 5));
+      case "stand" -> count != 6 ? null : stand(words);
       case "lead", "force" ->
           count != 7
               ? null
@@ -164,6 +172,15 @@ public sealed interface Proposal {
                   words.get(1), words.get(2), number(words, 3), leader(words), number(words, 7));
       default -> null;
     };
+  }
+
+  private static Proposal stand(List<String> words) {
+    String node = words.get(4);
+    if (node.startsWith(Group.BYPASSING)) {
+      String name = node.substring(Group.BYPASSING.length());
+      return new Bypass(words.get(1), words.get(2), number(words, 3), name, number(words, 5));
+    }
+    return new Stand(words.get(1), words.get(2), number(words, 3), node, number(words, 5));
   }
 
   private static Leader leader(List<String> words) {

@@ -55,10 +55,12 @@ public class Register {
   private @Nullable Group changed(Group present, Proposal proposal) {
     return switch (proposal) {
       case Proposal.Stand asked ->
-          asked.id().equals(present.id())
-                  && asked.epoch() == present.epoch()
-                  && present.has(asked.node())
+          mayStand(present, asked.id(), asked.epoch(), asked.node())
               ? present.standing(asked.node(), asked.offset())
+              : null;
+      case Proposal.Bypass asked ->
+          mayStand(present, asked.id(), asked.epoch(), asked.node())
+              ? present.standing(Group.BYPASSING + asked.node(), asked.offset())
               : null;
       case Proposal.Lead asked -> {
         if (!asked.id().equals(present.id())) {
@@ -91,10 +93,14 @@ public class Register {
     };
   }
 
+  private static boolean mayStand(Group present, String id, long epoch, String node) {
+    return id.equals(present.id()) && epoch == present.epoch() && present.has(node);
+  }
+
   /** Only a member has every acknowledged write, and only if its disk is the current one. */
   protected boolean mayLead(Group present, Proposal.Lead asked) {
     String node = asked.leader().node();
-    return present.has(node) && present.candidates().getOrDefault(node, 0L) >= present.committed();
+    return present.has(node) && Math.max(0, present.reported(node)) >= present.committed();
   }
 
   /** Only who leads, and in the incarnation in which it was named, says who else is a member. */

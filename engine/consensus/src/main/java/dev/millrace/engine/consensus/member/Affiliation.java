@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus.member;
 
+import dev.millrace.engine.consensus.group.Bypassed;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 
@@ -59,6 +60,27 @@ final class Affiliation {
       become(identity.in(told.id(), told.epoch()));
     }
     return isOurs;
+  }
+
+  /** Whether following that leader could discard acknowledged writes; see {@link RollCall}. */
+  boolean holdsBypassedWrites(Group told) {
+    for (Bypassed each : told.bypassed()) {
+      if (each.node().equals(node())
+          && identity.epoch() < each.epoch()
+          && host.end() > each.offset()) {
+        warn(
+            "A restarted node was elected while this one was away, and lacks this node's data from offset "
+                + each.offset()
+                + " to "
+                + host.end()
+                + ". If that node was restored from a snapshot, those writes may have been"
+                + " acknowledged, so this node keeps them and does not follow. To restore them, run"
+                + " MILLRACE CONSENSUS TAKEOVER FORCE here; to discard them, start this node in an"
+                + " empty directory");
+        return true;
+      }
+    }
+    return false;
   }
 
   private boolean mayJoin(Group told) {

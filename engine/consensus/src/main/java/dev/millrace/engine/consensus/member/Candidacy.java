@@ -10,6 +10,7 @@ final class Candidacy {
   private final String name;
   private final Affiliation self;
   private final Host host;
+  private final RollCall rollCall;
   private final long turnNanos;
 
   /** Until then a leader may hold a lease from this node. */
@@ -21,10 +22,17 @@ final class Candidacy {
   private long askedTwinInEpoch;
 
   /** A candidacy that waits {@code turnNanos} for each better candidate. */
-  Candidacy(String name, Affiliation self, Host host, long turnNanos, long mayLeadFrom) {
+  Candidacy(
+      String name,
+      Affiliation self,
+      Host host,
+      RollCall rollCall,
+      long turnNanos,
+      long mayLeadFrom) {
     this.name = name;
     this.self = self;
     this.host = host;
+    this.rollCall = rollCall;
     this.turnNanos = turnNanos;
     this.mayLeadFrom = mayLeadFrom;
   }
@@ -72,10 +80,18 @@ final class Candidacy {
 
   /** Tells the voters where this node's stream ends; null if they know. */
   @Nullable Proposal stand(Group known) {
-    Long offset = known.candidates().get(self.node());
-    return offset != null && offset == host.end()
+    long offset = rollCall.offset(known);
+    return known.reported(self.node()) == offset
         ? null
-        : new Proposal.Stand(name, known.id(), known.epoch(), self.node(), host.end());
+        : new Proposal.Stand(name, known.id(), known.epoch(), self.node(), offset);
+  }
+
+  /** What a node that may not lead proposes: its offset, if a roll call waits for that. */
+  @Nullable Proposal answerRollCall(Group known) {
+    boolean isCalled =
+        known.candidates().containsKey(self.node())
+            && known.reported(self.node()) == Group.UNREPORTED;
+    return isCalled && known.has(self.node()) && host.isWhole() ? stand(known) : null;
   }
 
   /** What a candidate proposes now; null while it waits. */
@@ -87,14 +103,18 @@ final class Candidacy {
     if (stand != null) {
       return stand;
     }
+    if (!rollCall.isOver(known)) {
+      return rollCall.next(known, now);
+    }
     return isHurried || now >= mayLeadFrom + betterCandidates(known) * turnNanos
         ? new Proposal.Lead(name, known.id(), known.epoch() + 1, self.asLeader(), false)
         : null;
   }
 
   private long betterCandidates(Group known) {
-    long offset = host.end();
+    long offset = rollCall.offset(known);
     return known.candidates().entrySet().stream()
+        .filter(other -> known.has(other.getKey()))
         .filter(other ->
             other.getValue() > offset
                 || (other.getValue() == offset && other.getKey().compareTo(self.node()) < 0))

@@ -174,9 +174,13 @@ final class Leadership {
       case Message.Notice notice -> {
         host.tickSoon();
         boolean isDone =
-            notice.kind() == Message.Kind.LEAVING
-                ? inSync.release(notice.node())
-                : handOver(notice.node());
+            switch (notice.kind()) {
+              case LEAVING -> inSync.release(notice.node());
+              case CONFIRM ->
+                  followers().stream()
+                      .anyMatch(each -> each.node().equals(notice.node()) && inSync.hasAll(each));
+              default -> handOver(notice.node());
+            };
         yield isDone ? Verdict.OK : Verdict.DECLINED;
       }
     };

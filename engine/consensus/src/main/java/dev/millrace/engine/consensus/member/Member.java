@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A node that has restarted or resigned leads only when it is elected again.
  *   <li>A node that has lost its AOF, or is a copy of a running one, takes another name.
  *   <li>A node syncs only with the elected leader, and not if that lacks what the node committed.
+ *   <li>A restarted node does not lead while another member may have more ({@link RollCall}).
  * </ol>
  *
  * <p>Owned by: executor thread. Roles change only between two rounds, never inside a command.
@@ -62,6 +63,7 @@ public class Member {
   private final Voters voters;
   private final Affiliation self;
   private final DiskWatch disk;
+  private final RollCall rollCall;
   private final Candidacy candidacy;
 
   private State state = State.SEARCHING;
@@ -99,7 +101,9 @@ public class Member {
     disk = new DiskWatch(host, 2 * timeout);
     // It may have granted a lease just before the restart, under another consensus-timeout.
     long longest = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMillis, identity.leaseMillis()));
-    candidacy = new Candidacy(name, self, host, timeout / LOOKS, host.nanos() + promise(longest));
+    rollCall = new RollCall(name, self, host, timeout);
+    candidacy =
+        new Candidacy(name, self, host, rollCall, timeout / LOOKS, host.nanos() + promise(longest));
   }
 
   private static long promise(long lease) {
@@ -228,6 +232,7 @@ public class Member {
     if (known != null && known.epoch() == releasedEpoch && standAtOnce(releasedEpoch)) {
       releasedEpoch = 0;
       candidacy.released(now);
+      rollCall.confirm();
     }
     if (leadership != null) {
       lead(leadership, now);
@@ -250,7 +255,7 @@ public class Member {
     }
     Proposal proposal = known == null ? null : proposal(known, now);
     if (proposal != null) {
-      propose(proposal, _ -> {});
+      propose(proposal, answer -> rollCall.answered(proposal, answer));
     } else if (now >= nextQuestion) {
       nextQuestion = now + timeout / LOOKS;
       look();
@@ -262,7 +267,7 @@ public class Member {
       return leadership.proposal(now);
     }
     if (isElected(known) || !mayLead(known)) {
-      return null;
+      return isElected(known) ? null : candidacy.answerRollCall(known);
     }
     if (state != State.STANDING) {
       // So that all know which member has the most before one of them may lead.
@@ -346,10 +351,20 @@ public class Member {
   }
 
   private void learn(Group told, String formerLeader) {
+    // A leader knows what it has committed, and says so in its next hello.
+    if (leadership == null && holdsBypassedWrites(told)) {
+      host.await();
+      state = State.SEARCHING;
+      group = null;
+      return;
+    }
     if (!self.adopt(told)) {
       return;
     }
     group = told;
+    if (!isMemberOf(told) || isElected(told) || !needsRollCall(told)) {
+      rollCall.confirm();
+    }
     if (leadership != null && isElected(told) && told.epoch() == leadership.committed().epoch()) {
       leadership.learn(told);
       return;
@@ -371,6 +386,14 @@ public class Member {
 
   boolean isMemberOf(Group told) {
     return told.has(self.node());
+  }
+
+  boolean needsRollCall(Group told) {
+    return rollCall.isNeeded(told);
+  }
+
+  boolean holdsBypassedWrites(Group told) {
+    return self.holdsBypassedWrites(told);
   }
 
   boolean hasBadDisk() {
@@ -513,15 +536,18 @@ public class Member {
   /** Checks whether the leader is still there. */
   private void watch(long now) {
     long silence = host.silence();
+    Group known = group;
     if (silence >= 0 && silence < timeout) {
       lostSince = -1;
+      if (known != null) {
+        rollCall.askLeader(known);
+      }
       return;
     }
     if (lostSince < 0) {
       lostSince = now;
       lookSoon();
     }
-    Group known = group;
     // Without voters it would desert a leader that waits for it.
     boolean answered = lastAnswer > lostSince;
     boolean isOver =

@@ -70,6 +70,8 @@ public sealed interface Message {
     HAND_OVER,
     /** To the leader: the sender is about to stop. */
     LEAVING,
+    /** To the leader: does the sender have every acknowledged write? */
+    CONFIRM,
     /** To the successor: the sender never serves this epoch again, so its lease is void. */
     RESIGNED,
     /** From a new leader: ask the voters now. */

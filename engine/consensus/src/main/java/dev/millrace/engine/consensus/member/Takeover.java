@@ -86,7 +86,13 @@ public final class Takeover {
       end(false, "ERR This node cannot lead because its disk takes no writes");
     } else if (told != null && told.equals(member.group()) && member.mayLead(told)) {
       askLeader(told);
-    } else if (mode == Mode.SAFE) {
+    } else {
+      refuseOrForce(told);
+    }
+  }
+
+  private void refuseOrForce(@Nullable Group told) {
+    if (mode == Mode.SAFE) {
       end(
           false,
           "ERR "
@@ -110,7 +116,11 @@ public final class Takeover {
           if (verdict == Verdict.DECLINED) {
             end(false, "TRYAGAIN The leader declined: " + verdict.reason());
           } else if (verdict != Verdict.OK && !isOver()) {
-            member.standAtOnce(told.epoch());
+            if (member.needsRollCall(told)) {
+              refuseOrForce(told);
+            } else {
+              member.standAtOnce(told.epoch());
+            }
           }
         });
   }
@@ -121,6 +131,9 @@ public final class Takeover {
     }
     if (member.isMemberOf(told) && host.end() < told.committed()) {
       return "This node's data is older than the commit offset that the voters have recorded";
+    }
+    if (member.mayLead(told) && member.needsRollCall(told)) {
+      return "This node has restarted and cannot tell yet whether another in-sync replica has more";
     }
     return "This node is not an in-sync replica of " + told.leader().address() + " (yet)";
   }

@@ -8,6 +8,7 @@ public enum Verdict {
   LACKS_WRITES("it lacks writes that this node has acknowledged"),
   UNRELATED("its replication stream does not contain this node's data"),
   DECLINED("the successor is not in sync, or another handover is under way"),
+  UNSUPPORTED("it is of a release that does not know this message"),
   /** There was no reply, or none that this version understands. */
   UNREACHABLE("it does not reply");
 

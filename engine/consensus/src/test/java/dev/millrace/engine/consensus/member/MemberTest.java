@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.consensus.group.Answer;
+import dev.millrace.engine.consensus.group.Bypassed;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 import dev.millrace.engine.consensus.group.Proposal;
@@ -76,6 +77,95 @@ class MemberTest {
   private void followOther() {
     Group led = propose(new Proposal.Lead("g", "id", 1, OTHER, false));
     propose(new Proposal.Admit("g", "id", led.version(), OTHER, "self", "here:1"));
+  }
+
+  /** The leader confirms this node's data, and is lost. */
+  private void confirm(Member member) {
+    host.verdict = Verdict.OK;
+    host.silence = 0;
+    ticks(member, 3);
+    host.silence = -1;
+  }
+
+  private void report(String node, long offset) {
+    propose(new Proposal.Stand("g", "id", group().epoch(), node, offset));
+  }
+
+  /** A member that has restarted with that much, while its leader is down. */
+  private Member restarted(long end) {
+    host.end = end;
+    host.durable = end;
+    return new Member("g", 1_000, new NodeIdentity("self", 2, "id", 1), host, voters);
+  }
+
+  @Test
+  void shouldLeadAfterARestartOnceTheOthersHaveReportedNoMore() {
+    followOther();
+    report("other", 10);
+    Member member = restarted(50);
+    ticks(member, 50);
+    assertThat(takeOver(member, Takeover.Mode.SAFE)).startsWith("ERR").contains("restarted");
+    assertThat(host.notes).anyMatch(note -> note.contains("waits up to 30 s"));
+
+    report("other", 51);
+    ticks(member, 300);
+    assertThat(host.leads).isFalse();
+
+    report("other", 50);
+    ticks(member, 5);
+    assertThat(host.leads).isTrue();
+    assertThat(group().bypassed()).isEmpty();
+  }
+
+  @Test
+  void shouldLeadAfterARestartWithoutAnAbsentMemberOnlyLateAndOnRecord() {
+    followOther();
+    Member member = restarted(50);
+    ticks(member, 300);
+    assertThat(host.leads).isFalse();
+
+    ticks(member, 20);
+    assertThat(host.leads).isTrue();
+    assertThat(group().bypassed()).containsExactly(new Bypassed("other", 2, 50));
+    assertThat(Group.of(group().words())).isEqualTo(group());
+  }
+
+  @Test
+  void shouldEndTheWaitAfterARestartByForce() {
+    followOther();
+    assertThat(takeOver(restarted(50), Takeover.Mode.FORCE)).startsWith("OK leading from offset");
+  }
+
+  private void electOtherWithoutThisNode(long offset) {
+    followOther();
+    propose(
+        Objects.requireNonNull(
+            Proposal.of(new Proposal.Bypass("g", "id", 1, "other", offset).words())));
+    propose(new Proposal.Lead("g", "id", 2, OTHER, false));
+  }
+
+  @Test
+  void shouldKeepWritesThatALeaderElectedWithoutItLacks() {
+    electOtherWithoutThisNode(49);
+    Member member = restarted(50);
+    ticks(member, 30);
+    assertThat(host.followed).isEmpty();
+    assertThat(host.notes).singleElement().asString().contains("from offset 49 to 50");
+
+    assertThat(takeOver(member, Takeover.Mode.SAFE)).startsWith("ERR");
+    assertThat(takeOver(member, Takeover.Mode.FORCE)).startsWith("OK");
+    assertThat(group().bypassed()).isEmpty();
+  }
+
+  @Test
+  void shouldFollowALeaderElectedWithoutItThatLacksNothing() {
+    electOtherWithoutThisNode(50);
+    Member member = restarted(50);
+    ticks(member, 3);
+    host.end = 60;
+    host.silence = 0;
+    ticks(member, 10);
+    assertThat(host.followed).isEqualTo("there:1");
   }
 
   @Test
@@ -166,7 +256,8 @@ class MemberTest {
     followOther();
     NodeIdentity before = new NodeIdentity("self", 1, "id", 1, 20_000, Committed.NOTHING);
     Member member = new Member("g", 1_000, before.startedAgain(1, 1_000), host, voters);
-    ticks(member, 200);
+    confirm(member);
+    ticks(member, 197);
     assertThat(host.leads).isFalse();
     ticks(member, 30);
     assertThat(host.leads).isTrue();
@@ -214,6 +305,7 @@ class MemberTest {
     Member member = node("id");
     ticks(member, 3);
     assertThat(host.followed).isEqualTo("there:1");
+    host.verdict = Verdict.OK;
     host.silence = 0;
     ticks(member, 20);
     host.silence = -1;

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rules of {@link Member} that a simulation can leave out, each with the situation that needs
- * it. The commit offset recorded by the voters is a second defence behind many of them, so it is
- * left out together with any rule.
+ * it. The commit offset recorded by the voters and the roll call are second defences behind many of
+ * them, so they are left out together with any rule.
  */
 enum Rules {
   /** None is left out. */
@@ -24,6 +24,8 @@ enum Rules {
   A_TAKEOVER_IS_NOT_FORCED(run -> new Situations(run).takeOverWhileBehind()),
   THE_LINK_CHECKS_THE_LEADER(run -> new Situations(run).reuseLeadersAddress()),
   AN_OLD_DISK_DOES_NOT_LEAD(run -> new Situations(run).restoreSnapshot()),
+  A_RESTARTED_NODE_WAITS_FOR_THE_OTHERS(run -> new Situations(run).restoreLastMoment()),
+  A_BYPASSED_NODE_KEEPS_ITS_WRITES(run -> new Situations(run).restoreLastMomentAlone()),
   A_CLONE_TAKES_ANOTHER_NAME(run -> new Situations(run).cloneLeader()),
   WAITING_WRITES_NEED_THEIR_COPIES(run -> new Situations(run).loseFollowers()),
   A_LEASE_HAS_THE_FOLLOWERS_LENGTH(run -> new Situations(run).mixTimeouts()),
@@ -64,6 +66,16 @@ enum Rules {
       }
 
       @Override
+      boolean needsRollCall(Group told) {
+        return hasRollCall() && super.needsRollCall(told);
+      }
+
+      @Override
+      boolean holdsBypassedWrites(Group told) {
+        return Rules.this == ALL && super.holdsBypassedWrites(told);
+      }
+
+      @Override
       boolean hasBadDisk() {
         return Rules.this != A_LEADER_WITH_A_STALLED_DISK_RESIGNS && super.hasBadDisk();
       }
@@ -73,6 +85,10 @@ enum Rules {
         return inSync(of, timeout, led);
       }
     };
+  }
+
+  private boolean hasRollCall() {
+    return this == ALL || this == A_BYPASSED_NODE_KEEPS_ITS_WRITES;
   }
 
   private InSync inSync(Host host, long timeout, Group led) {

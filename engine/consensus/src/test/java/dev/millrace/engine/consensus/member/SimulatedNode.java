@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.pipeline.GatedReplies;
 import dev.millrace.engine.simulation.Timeline;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -129,6 +130,10 @@ final class SimulatedNode implements Host {
 
   Disk snapshot() {
     return new Disk(identity, log.subList(0, forced));
+  }
+
+  boolean hasAllOf(Disk disk) {
+    return Collections.indexOfSubList(log, disk.log) == 0;
   }
 
   void restore(Disk disk) {

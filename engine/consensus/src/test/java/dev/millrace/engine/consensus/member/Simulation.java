@@ -44,6 +44,7 @@ final class Simulation {
   private long numbers;
   private int thinkMillis = 120;
   private boolean calm;
+  private boolean areClientsSilent;
   private int answeredInCalm;
   private int violations;
   private long lastAcknowledged;
@@ -68,6 +69,10 @@ final class Simulation {
     apart = List.of();
     restartAll();
     time.passNanos(12_000 * MILLI);
+    if (nodes.stream().noneMatch(SimulatedNode::leads)) {
+      // A restarted node is waiting for a member that has lost its disk.
+      pass(20_000);
+    }
     calm = true;
     time.passNanos(2_000 * MILLI);
     return this;
@@ -75,6 +80,11 @@ final class Simulation {
 
   void think(int millis) {
     thinkMillis = millis;
+  }
+
+  /** Clients send nothing from now on. */
+  void silenceClients() {
+    areClientsSilent = true;
   }
 
   void pass(long millis) {
@@ -93,6 +103,13 @@ final class Simulation {
     if (!holds) {
       note("VIOLATED: " + expectation);
       violations++;
+    }
+  }
+
+  /** Passes the time until a node leads, but not as long as a roll call waits for the absent. */
+  void awaitLeader() {
+    for (int i = 0; i < 10 && nodes.stream().noneMatch(SimulatedNode::leads); i++) {
+      pass(1_000);
     }
   }
 
@@ -232,6 +249,9 @@ final class Simulation {
   }
 
   private void again(int target, int millis) {
+    if (areClientsSilent) {
+      return;
+    }
     time.afterNanos(random.nextLong(millis * MILLI) + MILLI, () -> ask(target));
   }
 

@@ -1,6 +1,8 @@
 package dev.millrace.engine.consensus.member;
 
+import dev.millrace.engine.consensus.group.Group;
 import java.util.List;
+import java.util.Objects;
 
 /** Sequences of failures and of operators' actions that random ones would rarely produce. */
 final class Situations {
@@ -139,8 +141,43 @@ final class Situations {
     restored.restore(snapshot);
     restored.start();
     world.pass(2_500);
-    recover();
+    recover().awaitLeader();
     return world.requireService();
+  }
+
+  /** The same with a snapshot that is newer than the commit offset that the voters have. */
+  Simulation restoreLastMoment() {
+    startAloneOnRecentSnapshot();
+    world.pass(5_000);
+    recover().awaitLeader();
+    return world.requireService();
+  }
+
+  /** The other nodes return only after the restored one has stopped waiting for them. */
+  Simulation restoreLastMomentAlone() {
+    SimulatedNode restored = startAloneOnRecentSnapshot();
+    Group group = Objects.requireNonNull(world.voters.register.find("main"));
+    List<SimulatedNode> intact =
+        world.nodes().stream().filter(node -> node != restored && group.has(node.name())).toList();
+    List<SimulatedNode.Disk> before = intact.stream().map(SimulatedNode::snapshot).toList();
+    world.silenceClients();
+    world.pass(25_000);
+    recover();
+    for (int i = 0; i < intact.size() && restored.leads(); i++) {
+      world.require(intact.get(i).hasAllOf(before.get(i)), "an intact node keeps its writes");
+    }
+    return world;
+  }
+
+  private SimulatedNode startAloneOnRecentSnapshot() {
+    world.begin();
+    SimulatedNode restored = node(world.anyOf(NODES));
+    SimulatedNode.Disk snapshot = restored.snapshot();
+    world.pass(20 + world.anyOf(200));
+    killAll();
+    restored.restore(snapshot);
+    restored.start();
+    return restored;
   }
 
   /** A follower's machine is replaced by a copy of the running leader's. */
