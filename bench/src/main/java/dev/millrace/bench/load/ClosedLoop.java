@@ -1,7 +1,6 @@
 package dev.millrace.bench.load;
 
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -76,7 +75,6 @@ public final class ClosedLoop {
         clients.add(client);
         connection.register(selector, client);
       }
-      long cpu = threadCpuNanos();
       long start = System.nanoTime();
       int awaited = 0;
       for (SelectionKey key : selector.keys()) {
@@ -115,7 +113,7 @@ public final class ClosedLoop {
         }
         selector.selectedKeys().clear();
       }
-      return new Measured(done, now - start, latency, threadCpuNanos() - cpu);
+      return new Measured(done, now - start, latency);
     } finally {
       for (Client client : clients) {
         client.connection.close();
@@ -130,9 +128,5 @@ public final class ClosedLoop {
     if (!client.connection.send()) {
       key.interestOps(SelectionKey.OP_READ | SelectionKey.OP_WRITE);
     }
-  }
-
-  static long threadCpuNanos() {
-    return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
   }
 }

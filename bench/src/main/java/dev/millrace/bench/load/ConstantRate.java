@@ -107,19 +107,19 @@ public final class ConstantRate {
         // young takes a tenth of a second, and looks like a stall of the server.
         System.gc();
         long start = System.nanoTime() + SETTLE_NANOS;
-        Future<Long> sender =
+        Future<?> sender =
             sending.submit(() -> {
               try {
-                return send(clients, most, start, 1e9 / perSecond, ended);
+                send(clients, most, start, 1e9 / perSecond, ended);
+                return null;
               } finally {
                 selector.wakeup(); // all may be answered already
               }
             });
-        long cpu = ClosedLoop.threadCpuNanos();
         long total = receive(selector, clients, micros, sender);
         long nanos = System.nanoTime() - start;
-        cpu = ClosedLoop.threadCpuNanos() - cpu;
-        return new Measured(total, nanos, latency, cpu + sender.get());
+        sender.get();
+        return new Measured(total, nanos, latency);
       } catch (ExecutionException e) {
         throw new IOException("sending failed", e.getCause());
       } finally {
@@ -133,7 +133,7 @@ public final class ConstantRate {
 
   /** Returns how many replies came: all there were to come, once the sender has ended. */
   private static long receive(
-      Selector selector, List<Client> clients, LongConsumer micros, Future<Long> sender)
+      Selector selector, List<Client> clients, LongConsumer micros, Future<?> sender)
       throws IOException, ExecutionException, InterruptedException {
     ByteBuffer space = ByteBuffer.allocateDirect(READ_BYTES);
     long done = 0;
@@ -173,8 +173,7 @@ public final class ConstantRate {
     return sum;
   }
 
-  /** Returns the processor time it took. */
-  private static long send(
+  private static void send(
       List<Client> clients, long most, long start, double nanosBetween, BooleanSupplier ended)
       throws IOException {
     for (long i = 0; i < most && !ended.getAsBoolean(); i++) {
@@ -196,7 +195,6 @@ public final class ConstantRate {
         gone = client.connection.sendRest();
       }
     }
-    return ClosedLoop.threadCpuNanos();
   }
 
   private static void pause() throws IOException {

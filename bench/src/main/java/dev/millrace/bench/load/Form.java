@@ -2,7 +2,6 @@ package dev.millrace.bench.load;
 
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * A request's form, or several that take turns. {@code #} stands for twelve digits of a key number
@@ -38,7 +37,15 @@ public enum Form {
 
   /** The form of that name, in any case. */
   public static Form named(String name) {
-    return valueOf(name.toUpperCase(Locale.ROOT));
+    return Arrays.stream(values())
+        .filter(form -> form.name().equalsIgnoreCase(name))
+        .findAny()
+        .orElseThrow(() -> new IllegalArgumentException("unknown test '" + name + "'"));
+  }
+
+  /** The requests that take turns, with {@code #} and {@code $} in them. */
+  List<String> requests() {
+    return requests.stream().map(words -> String.join(" ", words)).toList();
   }
 
   /** The n-th request's command and arguments, with {@code #} and {@code $} in them. */

@@ -8,9 +8,8 @@ import org.HdrHistogram.Histogram;
  * @param requests how many were answered
  * @param nanos from the first request to the last reply
  * @param latency of requests, in microseconds
- * @param cpuNanos processor time of the generator's threads
  */
-public record Measured(long requests, long nanos, Histogram latency, long cpuNanos) {
+public record Measured(long requests, long nanos, Histogram latency) {
   /** Requests per second. */
   public double requestsPerSecond() {
     return requests * 1e9 / nanos;
@@ -19,11 +18,6 @@ public record Measured(long requests, long nanos, Histogram latency, long cpuNan
   /** A percentile of latency in milliseconds. */
   public double millisAt(double percentile) {
     return latency.getValueAtPercentile(percentile) / 1000.0;
-  }
-
-  /** What the generator itself took for a request, in microseconds of processor time. */
-  public double ownMicrosPerRequest() {
-    return cpuNanos / 1000.0 / requests;
   }
 
   static Histogram newHistogram() {

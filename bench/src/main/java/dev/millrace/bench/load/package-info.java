@@ -1,6 +1,8 @@
 /**
- * A load generator that costs little beside the server it drives: requests are encoded before the
- * clock starts, replies are counted and not parsed.
+ * Load generators. {@link dev.millrace.bench.load.LoadGenerator} runs a C program that is cheaper
+ * than any server and checks every reply, for comparisons of throughput. {@link
+ * dev.millrace.bench.load.ClosedLoop} and {@link dev.millrace.bench.load.ConstantRate} run in this
+ * JVM and only count replies, for background load and for latency at a fixed rate.
  */
 @NullMarked
 package dev.millrace.bench.load;

@@ -1,10 +1,10 @@
 package dev.millrace.bench.servers;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * A server to be measured and how it is started. All get the very same directives, but for those
@@ -27,25 +27,26 @@ public record Contender(String title, List<String> program, List<String> own) {
 
   /** A {@code redis-server}, or whatever takes its directives. */
   public static Contender redis(String title, String program) {
-    return new Contender(title, List.of(program), List.of());
+    return new Contender(title, List.of(absolute(program)), List.of());
   }
 
-  /**
-   * The program that answers without doing anything ({@code responder.c}), which shows what the
-   * sockets and the generator take; none where no C compiler has built it.
-   */
-  public static Optional<Contender> responder() {
-    return Optional.ofNullable(System.getProperty("millrace.responder"))
-        .map(program -> redis("a fixed reply", program));
-  }
-
-  /** One given as {@code TITLE=PATH}. */
+  /** One given as {@code TITLE=PATH}; arguments may follow the path, separated by spaces. */
   public static Contender given(String text) {
     int equals = text.indexOf('=');
     if (equals < 1 || equals == text.length() - 1) {
       throw new IllegalArgumentException("'" + text + "' is not TITLE=PATH");
     }
-    return redis(text.substring(0, equals), text.substring(equals + 1));
+    String command = text.substring(equals + 1);
+    List<String> words =
+        new ArrayList<>(
+            Files.exists(Path.of(command)) ? List.of(command) : List.of(command.split(" +", -1)));
+    words.set(0, absolute(words.getFirst()));
+    return new Contender(text.substring(0, equals), words, List.of());
+  }
+
+  /** A server runs in a directory of its own, where a relative path would not be found. */
+  private static String absolute(String program) {
+    return program.contains("/") ? Path.of(program).toAbsolutePath().toString() : program;
   }
 
   /** The same server under another name, told this too. */

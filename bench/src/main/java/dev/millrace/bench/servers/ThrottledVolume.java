@@ -2,15 +2,12 @@ package dev.millrace.bench.servers;
 
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.Objects;
 
 /**
  * Makes the volume of one server at a time slow, through a preloaded library ({@code throttle.c}).
@@ -32,36 +29,11 @@ public final class ThrottledVolume implements AutoCloseable {
   /** Builds the library with this C compiler. */
   public ThrottledVolume(String compiler) throws IOException, InterruptedException {
     try {
-      compile(compiler);
+      new CCompiler(compiler, "slow the volume", "gcc libc6-dev")
+          .compile(ThrottledVolume.class, List.of(SOURCE), library, List.of("-shared", "-fPIC"));
     } catch (IOException | InterruptedException e) {
       close();
       throw e;
-    }
-  }
-
-  private void compile(String compiler) throws IOException, InterruptedException {
-    Path source = directory.resolve(SOURCE);
-    try (InputStream text = ThrottledVolume.class.getResourceAsStream(SOURCE)) {
-      Files.copy(Objects.requireNonNull(text, SOURCE), source);
-    }
-    List<String> command =
-        List.of(compiler, "-O2", "-shared", "-fPIC", "-o", library.toString(), source.toString());
-    String advice = " (Debian: apt-get install gcc libc6-dev)";
-    Process process;
-    try {
-      process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    } catch (IOException e) {
-      throw new IOException(
-          "a C compiler is required to slow the volume, and '"
-              + compiler
-              + "' cannot be run"
-              + advice,
-          e);
-    }
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    if (process.waitFor() != 0) {
-      throw new IOException(
-          "'" + compiler + "' cannot compile " + SOURCE + advice + ":\n" + output);
     }
   }
 

@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** Servers that have a port for TLS beside the plain one, by which they are filled and asked. */
 public final class TlsServers {
@@ -36,15 +35,15 @@ public final class TlsServers {
     return all;
   }
 
-  /** The port on which a server speaks TLS, if it is one of these. */
-  public static Optional<String> port(Contender server) {
-    int at = server.own().indexOf(PORT);
-    return at < 0 ? Optional.empty() : Optional.of(server.own().get(at + 1));
+  /** The TLS port of one of these servers. */
+  public static int port(Contender server) {
+    return Integer.parseInt(server.own().get(server.own().indexOf(PORT) + 1));
   }
 
   private static void makeCertificate(Path directory) throws IOException, InterruptedException {
     String command =
-        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout server.key -out server.crt";
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+            + " -subj /CN=localhost -keyout server.key -out server.crt";
     Process openssl =
         new ProcessBuilder(command.split(" ", -1))
             .directory(directory.toFile())

@@ -1,5 +1,8 @@
 package dev.millrace.bench.sidebyside;
 
+import dev.millrace.bench.load.ClosedLoop;
+import dev.millrace.bench.load.Form;
+import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
 import dev.millrace.bench.servers.MeasuredServer;
@@ -12,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
@@ -34,6 +38,7 @@ import picocli.CommandLine.Option;
 public final class Allocation implements Callable<Integer> {
   private static final int CONNECTIONS = 50;
   private static final int VALUE_BYTES = 64;
+  private static final long SEED = 2026;
   private static final double TOLD = 0.01;
   private static final Pattern THREAD =
       Pattern.compile("^\"([^\"]+)\".* allocated=([0-9.]+)([KMG]?)", Pattern.MULTILINE);
@@ -73,16 +78,23 @@ public final class Allocation implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     StringBuilder table = new StringBuilder();
     table.append("| workload | bytes per command | allocated by |\n|---|---:|---|\n");
-    Load load = new OwnLoad(new Options(CONNECTIONS, requests, keys, VALUE_BYTES, false));
+    KeyDraw draw = KeyDraw.uniform(keys, new SplittableRandom(SEED));
     try (MeasuredServer server =
         new MeasuredServer(Contender.millrace(), List.of(), Durability.EVERYSEC.directives())) {
-      for (Work work : Work.of(tests, pipelines)) {
-        progress.println(work.title());
-        // The first time is for the compilers.
-        load.run(server, work);
-        Map<String, Long> before = allocatedBytes(server);
-        load.run(server, work);
-        table.append(row(work, before, allocatedBytes(server), work.requests(requests)));
+      for (String test : tests) {
+        for (int pipeline : pipelines) {
+          Form form = Form.named(test);
+          String title = form + ", pipeline " + pipeline;
+          progress.println(title);
+          ClosedLoop load =
+              new ClosedLoop(server.port(), CONNECTIONS, pipeline, form, VALUE_BYTES, draw);
+          long commands = RoundOptions.scaled(requests, pipeline);
+          // The first run is for the JIT compiler.
+          load.run(commands);
+          Map<String, Long> before = allocatedBytes(server);
+          load.run(commands);
+          table.append(row(title, before, allocatedBytes(server), commands));
+        }
       }
     }
     System.out.print(table);
@@ -116,7 +128,7 @@ public final class Allocation implements Callable<Integer> {
   }
 
   private static String row(
-      Work work, Map<String, Long> before, Map<String, Long> after, long commands) {
+      String title, Map<String, Long> before, Map<String, Long> after, long commands) {
     record Share(String thread, double bytes) {}
     List<Share> shares = new ArrayList<>();
     double sum = 0;
@@ -132,6 +144,6 @@ public final class Allocation implements Callable<Integer> {
       told.append(told.isEmpty() ? "" : ", ")
           .append(String.format(Locale.ROOT, "%s %.2f", share.thread, share.bytes));
     }
-    return String.format(Locale.ROOT, "| %s | %.2f | %s |%n", work.title(), sum, told);
+    return String.format(Locale.ROOT, "| %s | %.2f | %s |%n", title, sum, told);
   }
 }

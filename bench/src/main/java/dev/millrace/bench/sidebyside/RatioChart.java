@@ -4,124 +4,117 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Draws the ratios of a report as horizontal bars: throughput above, processor time below, with a
- * line where both servers are equal. Plain SVG 1.1, in colours that read on light and dark pages.
+ * Draws the ratios to the best peer as horizontal bars, throughput on the left and CPU time on the
+ * right, with whiskers between the quartiles. Plain SVG 1.1, in colors that are legible on light
+ * and dark pages.
  */
 final class RatioChart {
-  private static final int LABEL_WIDTH = 210;
-  private static final int BARS_WIDTH = 420;
-  private static final int WIDTH = LABEL_WIDTH + BARS_WIDTH + 70;
-  private static final int ROW = 34;
-  private static final int BAR = 12;
-  private static final int TOP = 56;
-  private static final int LINE = 16;
-  private static final String THROUGHPUT = "#2f7d4f";
-  private static final String PROCESSOR = "#b0703a";
-  private static final String TEXT = "#808080";
+  private static final int LABEL_WIDTH = 230;
+  private static final int BARS_WIDTH = 260;
+  private static final int PANEL_WIDTH = BARS_WIDTH + 50;
+  private static final int WIDTH = LABEL_WIDTH + 2 * PANEL_WIDTH;
+  private static final int LEGEND_ENTRY_WIDTH = 150;
+  private static final int TOP = 62;
+  private static final int BAR = 11;
+  private static final int GAP = 8;
+  private static final List<String> COLORS = List.of("#2f8f5b", "#4a86c5", "#c07a3a", "#9a6fb8");
+  private static final String GRAY = "#808080";
 
-  private RatioChart() {}
+  private final List<Comparison> rows;
+  private final List<String> contenders;
+  private final int rowHeight;
+  private final int bottom;
+  private final StringBuilder svg = new StringBuilder();
 
-  /** The picture; the heading's lines stand below it. */
-  static String svg(Report report, List<String> heading) {
-    List<Report.Line> lines = report.lines();
-    double most = 1;
-    for (Report.Line line : lines) {
-      most = Math.max(most, line.ratio(Sample::requestsPerSecond));
-      most = Math.max(most, line.ratio(Sample::cpuMicrosPerRequest));
-    }
-    double scale = BARS_WIDTH / most;
-    List<String> notes =
-        heading.stream().filter(line -> !line.isBlank() && !line.startsWith("#")).toList();
-    int bottom = TOP + ROW * lines.size();
-    int height = bottom + LINE * (notes.size() + 1) + 8;
-    StringBuilder svg = new StringBuilder();
-    add(
-        svg,
+  private RatioChart(List<Comparison> rows, List<String> contenders) {
+    this.rows = rows;
+    this.contenders = contenders;
+    this.rowHeight = contenders.size() * BAR + GAP;
+    this.bottom = TOP + rows.size() * rowHeight;
+  }
+
+  static String svg(List<Comparison> rows, List<String> contenders) {
+    return new RatioChart(rows, contenders).draw();
+  }
+
+  private String draw() {
+    svg.append(
         String.format(
             Locale.ROOT,
             "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%d\" height=\"%d\""
-                + " viewBox=\"0 0 %d %d\" font-family=\"sans-serif\" font-size=\"12\">",
+                + " viewBox=\"0 0 %1$d %2$d\" font-family=\"sans-serif\" font-size=\"11\">\n",
             WIDTH,
-            height,
-            WIDTH,
-            height));
-    text(
-        svg,
-        LABEL_WIDTH,
-        18,
-        THROUGHPUT,
-        "start",
-        "requests per second, Millrace / other: higher is better");
-    text(
-        svg,
-        LABEL_WIDTH,
-        36,
-        PROCESSOR,
-        "start",
-        "CPU time per request, Millrace / other: lower is better");
-    int y = TOP;
-    for (Report.Line line : lines) {
-      text(
-          svg,
-          LABEL_WIDTH - 8,
-          y + BAR + 4,
-          TEXT,
-          "end",
-          line.run().title() + " · " + line.other().title());
-      bar(svg, y, line.ratio(Sample::requestsPerSecond), scale, THROUGHPUT);
-      bar(svg, y + BAR + 2, line.ratio(Sample::cpuMicrosPerRequest), scale, PROCESSOR);
-      y += ROW;
+            bottom + 2 * BAR));
+    for (int i = 0; i < contenders.size(); i++) {
+      int x = LABEL_WIDTH + i * LEGEND_ENTRY_WIDTH;
+      bar(x, GAP, BAR, i);
+      text(x + BAR + 4, GAP + BAR - 2, "start", contenders.get(i));
     }
-    double one = LABEL_WIDTH + scale;
-    add(
-        svg,
-        String.format(
-            Locale.ROOT,
-            "<line x1=\"%.1f\" y1=\"%d\" x2=\"%.1f\" y2=\"%d\" stroke=\"%s\" stroke-dasharray=\"4 3\"/>",
-            one,
-            TOP - 8,
-            one,
-            bottom,
-            TEXT));
-    int note = bottom + LINE;
-    for (String line : notes) {
-      text(svg, 8, note, TEXT, "start", line);
-      note += LINE;
+    for (int i = 0; i < rows.size(); i++) {
+      text(LABEL_WIDTH - GAP, TOP + (i + 0.5) * rowHeight, "end", rows.get(i).title());
     }
+    panel(LABEL_WIDTH, Figure.THROUGHPUT, "Requests per second: higher is better");
+    panel(LABEL_WIDTH + PANEL_WIDTH, Figure.CPU_TIME, "CPU time per request: lower is better");
     return svg.append("</svg>\n").toString();
   }
 
-  private static void bar(StringBuilder svg, int y, double ratio, double scale, String colour) {
-    double width = Double.isNaN(ratio) ? 0 : ratio * scale;
-    add(
-        svg,
-        String.format(
-            Locale.ROOT,
-            "<rect x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>",
-            LABEL_WIDTH,
-            y,
-            width,
-            BAR,
-            colour));
-    String figure = String.format(Locale.ROOT, "%.2f", ratio);
-    text(svg, (int) (LABEL_WIDTH + width + 6), y + BAR - 2, TEXT, "start", figure);
+  private void panel(int left, Figure figure, String title) {
+    double largest = 1;
+    for (Comparison row : rows) {
+      for (String contender : contenders) {
+        largest = Math.max(largest, row.ratioToBestPeer(contender, figure).upper());
+      }
+    }
+    double scale = BARS_WIDTH / largest;
+    text(left, TOP - 2 * GAP, "start", title);
+    for (int row = 0; row < rows.size(); row++) {
+      for (int i = 0; i < contenders.size(); i++) {
+        Quartiles ratio = rows.get(row).ratioToBestPeer(contenders.get(i), figure);
+        int y = TOP + row * rowHeight + i * BAR;
+        double middle = y + (BAR - 1) / 2.0;
+        bar(left, y, ratio.median() * scale, i);
+        line(left + ratio.lower() * scale, middle, left + ratio.upper() * scale, middle);
+        String label = String.format(Locale.ROOT, "%.2f", ratio.median());
+        text(left + Math.max(1, ratio.upper()) * scale + 4, y + BAR - 2, "start", label);
+      }
+    }
+    line(left + scale, TOP - GAP, left + scale, bottom);
+    text(left + scale, bottom + BAR, "middle", "best peer = 1");
   }
 
-  private static void text(
-      StringBuilder svg, int x, int y, String colour, String anchor, String text) {
-    add(
-        svg,
+  private void bar(int x, int y, double width, int contender) {
+    svg.append(
         String.format(
             Locale.ROOT,
-            "<text x=\"%d\" y=\"%d\" fill=\"%s\" text-anchor=\"%s\">%s</text>",
+            "<rect x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\" fill-opacity=\"0.75\"/>\n",
             x,
             y,
-            colour,
-            anchor,
-            text.replace("&", "&amp;").replace("<", "&lt;")));
+            width,
+            BAR - 1,
+            COLORS.get(contender % COLORS.size())));
   }
 
-  private static void add(StringBuilder svg, String line) {
-    svg.append(line).append('\n');
+  private void line(double x1, double y1, double x2, double y2) {
+    svg.append(
+        String.format(
+            Locale.ROOT,
+            "<line x1=\"%.1f\" y1=\"%.1f\" x2=\"%.1f\" y2=\"%.1f\" stroke=\"%s\"/>\n",
+            x1,
+            y1,
+            x2,
+            y2,
+            GRAY));
+  }
+
+  private void text(double x, double y, String anchor, String text) {
+    svg.append(
+        String.format(
+            Locale.ROOT,
+            "<text x=\"%.1f\" y=\"%.1f\" fill=\"%s\" text-anchor=\"%s\">%s</text>\n",
+            x,
+            y,
+            GRAY,
+            anchor,
+            text.replace("&", "&amp;").replace("<", "&lt;")));
   }
 }

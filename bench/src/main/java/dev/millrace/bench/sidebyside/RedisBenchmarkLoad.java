@@ -1,18 +1,22 @@
 package dev.millrace.bench.sidebyside;
 
-import dev.millrace.bench.servers.MeasuredServer;
+import dev.millrace.bench.load.Load;
+import dev.millrace.bench.load.Run;
+import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.servers.ProcessFacts;
-import dev.millrace.bench.servers.TlsServers;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Runs {@code redis-benchmark} and reads its CSV: {@code
- * "test","rps","avg","min","p50","p95","p99","max"}, latencies in milliseconds.
+ * "test","rps","avg","min","p50","p95","p99","max"}, latencies in milliseconds. The program has no
+ * time limit, so a run gets as many requests as the previous run's rate suggests.
+ *
+ * <p>Owned by: the thread of the run.
  */
 final class RedisBenchmarkLoad implements Load {
   private static final int RPS = 1;
@@ -21,21 +25,66 @@ final class RedisBenchmarkLoad implements Load {
   private static final int FIELDS = 8;
   private static final long RUN_SECONDS_MAX = 300;
 
-  private final String program;
-  private final List<String> prefix;
-  private final Options options;
-  private final ProcessFacts own;
+  /** Its clock counts milliseconds, so a run must not be too short. */
+  private static final long BATCHES_MIN = 2000;
 
-  /**
-   * A generator.
-   *
-   * @param prefix what comes before its command line, such as {@code taskset -c 1}
-   */
-  RedisBenchmarkLoad(String program, List<String> prefix, Options options) throws IOException {
-    this.own = new ProcessFacts(ProcessHandle.current().pid());
-    this.program = program;
-    this.prefix = prefix;
-    this.options = options;
+  private final List<String> command = new ArrayList<>();
+  private final Traffic traffic;
+  private final ProcessFacts own = new ProcessFacts(ProcessHandle.current().pid());
+  private double requestsPerSecond = 50_000;
+
+  RedisBenchmarkLoad(String program, int port, Workload workload, int keys) throws IOException {
+    traffic = workload.traffic();
+    String options =
+        String.format(
+            Locale.ROOT,
+            "-h 127.0.0.1 -p %d -c %d -d %d -r %d -P %d -t %s --csv%s",
+            port,
+            traffic.clients(),
+            traffic.valueBytes(),
+            keys,
+            traffic.pipeline(),
+            traffic.form(),
+            workload.usesTls() ? " --tls --insecure" : "");
+    command.add(program);
+    command.addAll(List.of(options.split(" ", -1)));
+  }
+
+  @Override
+  public Run run(long nanosMax, long requestsMax) throws IOException, InterruptedException {
+    long inTime = (long) (requestsPerSecond * (nanosMax / 1e9));
+    long requests = Math.min(requestsMax, Math.max(inTime, BATCHES_MIN * traffic.pipeline()));
+    long cpuBefore = own.endedChildrenMicros();
+    List<String> fields = benchmark(requests);
+    requestsPerSecond = Double.parseDouble(fields.get(RPS));
+    return new Run(
+        requests,
+        (long) (requests * 1e9 / requestsPerSecond),
+        TimeUnit.MICROSECONDS.toNanos(own.endedChildrenMicros() - cpuBefore),
+        Double.parseDouble(fields.get(P50)),
+        Double.parseDouble(fields.get(P99)));
+  }
+
+  private List<String> benchmark(long requests) throws IOException, InterruptedException {
+    List<String> words = new ArrayList<>(command);
+    words.addAll(List.of("-n", Long.toString(requests)));
+    Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
+    process.getOutputStream().close();
+    // The output is a few lines, less than a pipe holds.
+    if (!process.waitFor(RUN_SECONDS_MAX, TimeUnit.SECONDS)) {
+      process.destroyForcibly();
+      throw new IOException("took more than " + RUN_SECONDS_MAX + " s: " + words);
+    }
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    for (String line : output.split("\n", -1)) {
+      List<String> fields = List.of(line.replace("\"", "").split(",", -1));
+      if (fields.size() == FIELDS
+          && fields.getFirst().startsWith(traffic.form().name())
+          && !fields.get(RPS).equals("inf")) {
+        return fields;
+      }
+    }
+    throw new IOException("redis-benchmark printed: " + output);
   }
 
   @Override
@@ -44,60 +93,7 @@ final class RedisBenchmarkLoad implements Load {
   }
 
   @Override
-  public Sample run(MeasuredServer server, Work work) throws IOException, InterruptedException {
-    long requests = work.requests(options.requests());
-    long cpuBefore = server.facts().cpuMicros();
-    long ownBefore = own.endedChildrenMicros();
-    List<String> fields = benchmark(server, work, requests);
-    double cpuMicros = server.facts().cpuMicros() - cpuBefore;
-    return new Sample(
-        Double.parseDouble(fields.get(RPS)),
-        Double.parseDouble(fields.get(P50)),
-        Double.parseDouble(fields.get(P99)),
-        Double.NaN,
-        cpuMicros / requests,
-        (double) (own.endedChildrenMicros() - ownBefore) / requests);
-  }
-
-  private List<String> benchmark(MeasuredServer server, Work work, long requests)
-      throws IOException, InterruptedException {
-    Optional<String> tlsPort = TlsServers.port(server.contender());
-    List<String> command = new ArrayList<>(prefix);
-    command.addAll(
-        List.of(
-            program,
-            "-h",
-            "127.0.0.1",
-            "-p",
-            tlsPort.orElse(Integer.toString(server.port())),
-            "-c",
-            Integer.toString(options.connections()),
-            "-n",
-            Long.toString(requests),
-            "-d",
-            Integer.toString(options.valueBytes()),
-            "-r",
-            Long.toString(options.keys()),
-            "-P",
-            Integer.toString(work.pipeline()),
-            "-t",
-            work.test(),
-            "--csv"));
-    tlsPort.ifPresent(_ -> command.addAll(List.of("--tls", "--insecure")));
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    process.getOutputStream().close();
-    // The output is a few lines, less than a pipe holds.
-    if (!process.waitFor(RUN_SECONDS_MAX, TimeUnit.SECONDS)) {
-      process.destroyForcibly();
-      throw new IOException("took more than " + RUN_SECONDS_MAX + " s: " + command);
-    }
-    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    for (String line : output.split("\n", -1)) {
-      List<String> fields = List.of(line.replace("\"", "").split(",", -1));
-      if (fields.size() == FIELDS && fields.get(0).equalsIgnoreCase(work.test())) {
-        return fields;
-      }
-    }
-    throw new IOException("redis-benchmark printed: " + output);
+  public void close() {
+    // Every run is a process of its own.
   }
 }

@@ -1,212 +1,224 @@
 package dev.millrace.bench.sidebyside;
 
-import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.load.Measured;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 
-/** Collects samples and writes them as Markdown. The first contender is Millrace. */
+/**
+ * Collects the results of a run and writes them as Markdown.
+ *
+ * <p>Owned by: the thread of the run.
+ */
 final class Report {
-  /** What was run: the generator's name and the work. */
-  record Run(String load, Work work) {
-    String title() {
-      return work.title();
-    }
+  private record AtRate(String workload, double perSecond, String contender) {}
+
+  private static final double LISTED_THREAD_SHARE_MIN = 0.02;
+
+  private final Lineup lineup;
+  private final Map<String, Comparison> comparisons = new LinkedHashMap<>();
+  private final Map<AtRate, List<double[]>> latencies = new LinkedHashMap<>();
+  private final Map<String, MemoryPerKey> memory = new LinkedHashMap<>();
+
+  Report(Lineup lineup) {
+    this.lineup = lineup;
   }
 
-  private final Contender ours;
-  private final List<Contender> others;
-  private final Map<Run, Map<Contender, List<Sample>>> samples = new LinkedHashMap<>();
-  private final Map<Run, Map<Contender, List<Sample>>> atRate = new LinkedHashMap<>();
-  private final Map<Contender, MemoryPerKey> memory = new LinkedHashMap<>();
-
-  Report(List<Contender> contenders) {
-    ours = contenders.getFirst();
-    others = contenders.subList(1, contenders.size());
+  /** The row of this title, which is created if necessary. */
+  Comparison comparison(String title) {
+    return comparisons.computeIfAbsent(title, _ -> new Comparison(title, lineup.peerTitles()));
   }
 
-  void add(Load load, Work work, Contender contender, Sample sample) {
-    add(samples, new Run(load.title(), work), contender, sample);
+  /** The rows that have at least one round. */
+  List<Comparison> comparisons() {
+    return comparisons.values().stream().filter(each -> each.rounds() > 0).toList();
   }
 
-  /** A run that is over only once the replicas have all of it. */
-  void addLevel(Load load, Work work, Contender contender, Sample sample) {
-    add(
-        samples,
-        new Run(load.title() + ", until the replicas have caught up", work),
-        contender,
-        sample);
+  void addAtRate(Workload workload, double perSecond, String contender, Measured run) {
+    latencies
+        .computeIfAbsent(new AtRate(workload.title(), perSecond, contender), _ -> new ArrayList<>())
+        .add(new double[] {run.millisAt(50), run.millisAt(99), run.millisAt(99.9)});
   }
 
-  void addAtRate(Work work, double perSecond, Contender contender, Sample sample) {
-    String rate = String.format(Locale.ROOT, "%,.0f per second", perSecond);
-    add(atRate, new Run(rate, work), contender, sample);
-  }
-
-  void add(Contender contender, MemoryPerKey perKey) {
+  void addMemory(String contender, MemoryPerKey perKey) {
     memory.put(contender, perKey);
   }
 
-  private static void add(
-      Map<Run, Map<Contender, List<Sample>>> to, Run run, Contender contender, Sample sample) {
-    to.computeIfAbsent(run, w -> new LinkedHashMap<>())
-        .computeIfAbsent(contender, c -> new ArrayList<>())
-        .add(sample);
+  String markdown(String settings) {
+    return "## Millrace compared with its peers\n\n"
+        + settings
+        + "\n"
+        + ratiosToBestPeer()
+        + ratiosToOthers()
+        + details()
+        + latency()
+        + memory();
   }
 
-  /** The first other server's median of requests per second. */
-  double peakOfOther(Load load, Work work) {
-    Map<Contender, List<Sample>> by = samples.getOrDefault(new Run(load.title(), work), Map.of());
-    return Medians.of(by.getOrDefault(others.getFirst(), List.of()), Sample::requestsPerSecond);
-  }
-
-  /** One line of a table: a run, one other server, and the samples of both. */
-  record Line(Run run, Contender other, List<Sample> ours, List<Sample> theirs) {
-    double ours(ToDoubleFunction<Sample> figure) {
-      return Medians.of(ours, figure);
-    }
-
-    double theirs(ToDoubleFunction<Sample> figure) {
-      return Medians.of(theirs, figure);
-    }
-
-    double ratio(ToDoubleFunction<Sample> figure) {
-      return Medians.ofRatios(ours, theirs, figure);
-    }
-  }
-
-  /** Every run beside every other server, in the order they were measured. */
-  List<Line> lines() {
-    return lines(samples);
-  }
-
-  private List<Line> lines(Map<Run, Map<Contender, List<Sample>>> of) {
-    List<Line> lines = new ArrayList<>();
-    of.forEach((run, by) -> {
-      for (Contender other : others) {
-        lines.add(
-            new Line(
-                run, other, by.getOrDefault(ours, List.of()), by.getOrDefault(other, List.of())));
-      }
-    });
-    return lines;
-  }
-
-  /**
-   * The tables.
-   *
-   * @param heading lines that say what was run
-   */
-  String markdown(List<String> heading) {
+  /** One row's results as plain text, to show while the run goes on. */
+  String progress(Comparison row) {
     StringBuilder text = new StringBuilder();
-    for (String line : heading) {
-      text.append(line).append('\n');
-    }
-    if (!samples.isEmpty()) {
-      throughput(text);
-      processorTime(text);
-    }
-    if (!atRate.isEmpty()) {
-      latency(text);
-    }
-    if (!memory.isEmpty()) {
-      memory(text);
+    for (String contender : Lineup.titles(lineup.all())) {
+      text.append(
+          format(
+              "  %-20s %,10.0f/s %s  %7.2f us %s  generator %3.0f %% busy  %s\n",
+              contender,
+              row.median(contender, Sample::requestsPerSecond),
+              plain(row.ratioToBestPeer(contender, Figure.THROUGHPUT)),
+              row.median(contender, Sample::cpuMicros),
+              plain(row.ratioToBestPeer(contender, Figure.CPU_TIME)),
+              100 * row.median(contender, Sample::generatorBusy),
+              busiestThreads(row, contender)));
     }
     return text.toString();
   }
 
-  private void throughput(StringBuilder text) {
-    text.append(
-        """
-
-        | workload | compared with | rounds | Millrace req/s | its req/s | ratio | Millrace p50 / p99 ms | its p50 / p99 ms | load |
-        |---|---|---:|---:|---:|---:|---:|---:|---|
-        """);
-    for (Line line : lines(samples)) {
-      text.append(
-          String.format(
-              Locale.ROOT,
-              "| %s | %s | %d | %,.0f | %,.0f | **%.2f** | %.2f / %.2f | %.2f / %.2f | %s |\n",
-              line.run().title(),
-              line.other().title(),
-              line.ours().size(),
-              line.ours(Sample::requestsPerSecond),
-              line.theirs(Sample::requestsPerSecond),
-              line.ratio(Sample::requestsPerSecond),
-              line.ours(Sample::p50Millis),
-              line.ours(Sample::p99Millis),
-              line.theirs(Sample::p50Millis),
-              line.theirs(Sample::p99Millis),
-              line.run().load()));
-    }
+  private static String plain(Quartiles ratio) {
+    return format("%.2f (%.2f-%.2f)", ratio.median(), ratio.lower(), ratio.upper());
   }
 
-  private void processorTime(StringBuilder text) {
-    text.append(
-        """
-
-        | CPU time per request | compared with | Millrace µs | its µs | ratio | load generator µs, on each |
-        |---|---|---:|---:|---:|---:|
-        """);
-    for (Line line : lines(samples)) {
-      text.append(
-          String.format(
-              Locale.ROOT,
-              "| %s | %s | %.2f | %.2f | **%.2f** | %.2f / %.2f |\n",
-              line.run().title(),
-              line.other().title(),
-              line.ours(Sample::cpuMicrosPerRequest),
-              line.theirs(Sample::cpuMicrosPerRequest),
-              line.ratio(Sample::cpuMicrosPerRequest),
-              line.ours(Sample::loadMicrosPerRequest),
-              line.theirs(Sample::loadMicrosPerRequest)));
+  private String ratiosToBestPeer() {
+    StringBuilder head = new StringBuilder("workload | best peer: requests/s | µs");
+    lineup
+        .ratedTitles()
+        .forEach(title -> head.append(" | ").append(title).append(": requests/s | CPU"));
+    List<String> rows = new ArrayList<>();
+    for (Comparison row : comparisons()) {
+      StringBuilder text =
+          new StringBuilder(
+              format(
+                  "%s | %,.0f | %.2f",
+                  row.title(),
+                  row.median(row.bestPeer(Figure.THROUGHPUT), Sample::requestsPerSecond),
+                  row.median(row.bestPeer(Figure.CPU_TIME), Sample::cpuMicros)));
+      for (String contender : lineup.ratedTitles()) {
+        for (Figure figure : Figure.values()) {
+          text.append(" | ").append(row.ratioToBestPeer(contender, figure).markdown());
+        }
+      }
+      rows.add(text.toString());
     }
+    return table("Ratios to the best peer", head.toString(), rows);
   }
 
-  private void latency(StringBuilder text) {
-    text.append(
-        """
-
-        | latency at a constant rate | rate | compared with | Millrace p50 / p99 / p99.9 ms | its p50 / p99 / p99.9 ms | ratio of p99.9 |
-        |---|---|---|---:|---:|---:|
-        """);
-    for (Line line : lines(atRate)) {
-      text.append(
-          String.format(
-              Locale.ROOT,
-              "| %s | %s | %s | %.2f / %.2f / %.2f | %.2f / %.2f / %.2f | **%.2f** |\n",
-              line.run().title(),
-              line.run().load(),
-              line.other().title(),
-              line.ours(Sample::p50Millis),
-              line.ours(Sample::p99Millis),
-              line.ours(Sample::p999Millis),
-              line.theirs(Sample::p50Millis),
-              line.theirs(Sample::p99Millis),
-              line.theirs(Sample::p999Millis),
-              line.ratio(Sample::p999Millis)));
+  private String ratiosToOthers() {
+    if (lineup.ours().isEmpty() || lineup.others().isEmpty()) {
+      return "";
     }
+    String ours = lineup.ours().getFirst().title();
+    List<String> others = Lineup.titles(lineup.others());
+    StringBuilder head = new StringBuilder("workload");
+    others.forEach(title -> head.append(" | to ").append(title).append(": requests/s | CPU"));
+    List<String> rows = new ArrayList<>();
+    for (Comparison row : comparisons()) {
+      StringBuilder text = new StringBuilder(row.title());
+      for (String other : others) {
+        for (Figure figure : Figure.values()) {
+          text.append(" | ").append(row.ratio(ours, other, figure).markdown());
+        }
+      }
+      rows.add(text.toString());
+    }
+    return table("Ratios of " + ours + " to the other contenders", head.toString(), rows);
   }
 
-  private void memory(StringBuilder text) {
-    text.append(
-        """
+  private String details() {
+    List<String> rows = new ArrayList<>();
+    for (Comparison row : comparisons()) {
+      for (String contender : Lineup.titles(lineup.all())) {
+        rows.add(
+            format(
+                "%s | %s | %d | %,.0f | %.2f | %.2f / %.2f | %.2f | %.0f %% | %s",
+                row.title(),
+                contender,
+                row.rounds(),
+                row.median(contender, Sample::requestsPerSecond),
+                row.median(contender, Sample::cpuMicros),
+                row.median(contender, sample -> sample.run().p50Millis()),
+                row.median(contender, sample -> sample.run().p99Millis()),
+                row.median(contender, Sample::generatorMicros),
+                100 * row.median(contender, Sample::generatorBusy),
+                busiestThreads(row, contender)));
+      }
+    }
+    return table(
+        "Medians of each server",
+        "workload | server | rounds | requests/s | µs | p50 / p99 ms | generator µs"
+            + " | generator busy | mean µs by thread",
+        rows);
+  }
 
-        | memory per key | keys | used_memory bytes | allocator bytes | resident bytes |
-        |---|---:|---:|---:|---:|
-        """);
+  /** Means, because a median would hide a thread that works in a few rounds only. */
+  private static String busiestThreads(Comparison row, String contender) {
+    Map<String, Double> micros = new LinkedHashMap<>();
+    for (Sample sample : row.samples(contender)) {
+      for (String thread : sample.threadNanos().keySet()) {
+        micros.merge(thread, sample.threadMicros(thread) / row.rounds(), Double::sum);
+      }
+    }
+    double least = LISTED_THREAD_SHARE_MIN * row.median(contender, Sample::cpuMicros);
+    return micros.entrySet().stream()
+        .filter(thread -> thread.getValue() >= least)
+        .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+        .map(thread -> format("%s %.2f", thread.getKey(), thread.getValue()))
+        .collect(Collectors.joining(", "));
+  }
+
+  private String latency() {
+    List<String> rows = new ArrayList<>();
+    latencies.forEach((at, runs) ->
+        rows.add(
+            format(
+                "%s | %,.0f | %s | %.2f | %.2f | %.2f",
+                at.workload,
+                at.perSecond,
+                at.contender,
+                median(runs, 0),
+                median(runs, 1),
+                median(runs, 2))));
+    return table(
+        "Latency at a constant rate",
+        "workload | requests/s | server | p50 ms | p99 ms | p99.9 ms",
+        rows);
+  }
+
+  private static double median(List<double[]> runs, int column) {
+    return Quartiles.of(runs.stream().mapToDouble(run -> run[column])).median();
+  }
+
+  private String memory() {
+    List<String> rows = new ArrayList<>();
     memory.forEach((contender, perKey) ->
-        text.append(
-            String.format(
-                Locale.ROOT,
-                "| %s | %,d | **%.1f** | %.1f | %.1f |\n",
-                contender.title(),
+        rows.add(
+            format(
+                "%s | %,d | **%.1f** | %.1f | %.1f",
+                contender,
                 perKey.keys(),
                 perKey.usedBytes(),
                 perKey.allocatedBytes(),
                 perKey.residentBytes())));
+    return table(
+        "Memory per key",
+        "server | keys | used_memory bytes | allocator bytes | resident bytes",
+        rows);
+  }
+
+  /** A table without rows is left out. */
+  private static String table(String title, String head, List<String> rows) {
+    if (rows.isEmpty()) {
+      return "";
+    }
+    String rule = "|---|" + "---:|".repeat(head.split("\\|", -1).length - 1);
+    return format(
+        "\n### %s\n\n| %s |\n%s\n| %s |\n", title, head, rule, String.join(" |\n| ", rows));
+  }
+
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on this module's class path
+  private static String format(String format, Object... arguments) {
+    return String.format(Locale.ROOT, format, arguments);
   }
 }

@@ -1,35 +1,51 @@
 package dev.millrace.bench.sidebyside;
 
+import dev.millrace.bench.load.Run;
+import java.util.Map;
+
 /**
- * One run of one work against one server.
+ * One run against one server.
  *
- * @param requestsPerSecond as the generator counts
- * @param p50Millis median latency as the generator sees it
- * @param p99Millis the 99th percentile
- * @param p999Millis the 99.9th percentile; not a number where the generator does not tell it
- * @param cpuMicrosPerRequest processor time of the server process
- * @param loadMicrosPerRequest processor time of the generator
+ * @param threadNanos the server's CPU time, by thread name
  */
-record Sample(
-    double requestsPerSecond,
-    double p50Millis,
-    double p99Millis,
-    double p999Millis,
-    double cpuMicrosPerRequest,
-    double loadMicrosPerRequest) {
-  /**
-   * The same run, taken as over only so much later.
-   *
-   * @param cpuMicros processor time of the server process until then
-   * @param requests how many the run had
-   */
-  Sample until(double secondsLater, long cpuMicros, long requests) {
-    return new Sample(
-        requests / (requests / requestsPerSecond + secondsLater),
-        p50Millis,
-        p99Millis,
-        p999Millis,
-        (double) cpuMicros / requests,
-        loadMicrosPerRequest);
+record Sample(Run run, Map<String, Long> threadNanos) {
+  /** In the names of the JIT compiler's threads, which Linux cuts to 15 characters. */
+  private static final String COMPILER = " CompilerThre";
+
+  double requestsPerSecond() {
+    return run.requests() * 1e9 / run.nanos();
+  }
+
+  /** The server's CPU time per request. */
+  double cpuMicros() {
+    return microsPerRequest(threadNanos.values().stream().mapToLong(Long::longValue).sum());
+  }
+
+  double threadMicros(String thread) {
+    return microsPerRequest(threadNanos.getOrDefault(thread, 0L));
+  }
+
+  boolean hasCompiler() {
+    return threadNanos.keySet().stream().anyMatch(name -> name.contains(COMPILER));
+  }
+
+  double compilerMicros() {
+    return threadNanos.keySet().stream()
+        .filter(name -> name.contains(COMPILER))
+        .mapToDouble(this::threadMicros)
+        .sum();
+  }
+
+  double generatorMicros() {
+    return microsPerRequest(run.cpuNanos());
+  }
+
+  /** The fraction of a core that the generator used. Near 1, the generator is the limit. */
+  double generatorBusy() {
+    return (double) run.cpuNanos() / run.nanos();
+  }
+
+  private double microsPerRequest(long nanos) {
+    return nanos / 1e3 / run.requests();
   }
 }

@@ -9,60 +9,111 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import picocli.CommandLine;
+import picocli.CommandLine.ExitCode;
 
 /** The comparison, as small as it can be. Its figures mean nothing. */
 @Tag("server")
 @Tag("long")
 class SideBySideTest {
-  private static final String SMALL =
-      "--warmup 0 --tests set --pipelines 1 --requests 500 --keys 10 --connections 2"
-          + " --memory-keys 0 ";
+  private static final String SMALL = "--warmup 0 --keys 10 --contenders millrace,redis7 ";
 
-  private static CommandLine comparison(String... directives) {
-    return new CommandLine(
-        new SideBySide(new Contender("Millrace", LiveServer.program(), List.of(directives))));
+  private final StringWriter tables = new StringWriter();
+  private final StringWriter progress = new StringWriter();
+
+  private int run(String options, String... directives) {
+    return SideBySide.commandLine(
+            new Contender("Millrace", LiveServer.program(), List.of(directives)))
+        .setOut(new PrintWriter(tables))
+        .setErr(new PrintWriter(progress))
+        .execute((SMALL + options).split(" ", -1));
+  }
+
+  @Test
+  void shouldReportAndDrawEveryKindOfWorkload(@TempDir Path directory) throws Exception {
+    Path chart = directory.resolve("chart.svg");
+    String cases = "set:c200,get:p16,set:redis-benchmark,cache,get:tls,get:handshakes,get:v16k";
+
+    int status =
+        run(
+            "--rounds 2 --round-millis 5 --also Other=redis-server --cases "
+                + cases
+                + " --chart "
+                + chart);
+
+    assertThat(status).as("%s", progress).isZero();
+    for (String each : cases.split(",", -1)) {
+      assertThat(tables.toString())
+          .contains("| " + Workload.parse(each).title() + " | Millrace | 2 |");
+    }
+    assertThat(tables.toString())
+        .contains("to Other: requests/s")
+        .containsPattern("Peers: Redis [0-9.]+\n");
+    var svg = DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(chart.toFile());
+    assertThat(svg.getElementsByTagName("rect").getLength()).isEqualTo(1 + 2 * 7);
   }
 
   @Test
   void shouldShareTheRoundsAmongStartsOfServersThatSpeakTls(@TempDir Path directory)
       throws IOException {
     Path log = directory.resolve("millrace.log");
-    Path tables = directory.resolve("tables.md");
-    String options = SMALL + "--rounds 3 --starts 2 --tls --load redis-benchmark --out";
-    List<String> words = new ArrayList<>(List.of(options.split(" ", -1)));
-    words.add(tables.toString());
+    Path out = directory.resolve("tables.md");
 
-    int status = comparison("--logfile", log.toString()).execute(words.toArray(String[]::new));
+    int status =
+        run(
+            "--tests set --pipelines 1 --requests 500 --connections 2 --rounds 3 --starts 2 --tls"
+                + " --load redis-benchmark --out "
+                + out,
+            "--logfile",
+            log.toString());
 
-    assertThat(status).isZero();
-    assertThat(tables).content().contains("2 TLS connections", "| SET, pipeline 1 | Redis | 3 |");
+    assertThat(status).as("%s", progress).isZero();
+    assertThat(out).content().contains("| SET, 2 clients, TLS, redis-benchmark | Millrace | 3 |");
     assertThat(Files.readAllLines(log))
         .filteredOn(line -> line.contains("Ready to accept connections"))
         .hasSize(2);
+  }
+
+  @Test
+  void shouldAlsoMeasureReplicasLatencyAndMemory() {
+    int status =
+        run(
+            "--tests lpush --pipelines 1 --connections 2 --rounds 1 --requests 100 --zipf"
+                + " --replicas 1 --constant-rate 0.5 --constant-seconds 0.1 --memory-keys 100");
+
+    assertThat(status).as("%s", progress).isZero();
+    assertThat(tables.toString())
+        .contains(
+            "LPUSH, 2 clients, until replicated", "Latency at a constant rate", "Memory per key");
+  }
+
+  @Test
+  void shouldFailAndNameTheServerThatRefusesRequests() {
+    int status = run("--cases get --rounds 1", "--min-replicas-to-write", "1");
+
+    assertThat(status).isEqualTo(ExitCode.SOFTWARE);
+    assertThat(progress.toString()).contains("Millrace: ", "NOREPLICAS");
+    assertThat(tables.toString()).contains("Incomplete");
   }
 
   @ParameterizedTest
   @CsvSource({
     "--rounds 2 --starts 3, --starts must be between 1 and --rounds",
     "--rounds 0, --rounds must be at least 1",
-    "--tls, --tls requires --load redis-benchmark",
+    "--cases get --tls, --cases cannot be combined with",
+    "--cases got, unknown test 'got'",
+    "--contenders memcached, is not one of",
+    "--also Millrace=redis-server, the same title",
     "--also valkey, is not TITLE=PATH"
   })
   void shouldRefuseWhatCannotBeMeasured(String options, String why) {
-    StringWriter said = new StringWriter();
-
-    int status =
-        comparison().setErr(new PrintWriter(said)).execute((SMALL + options).split(" ", -1));
-
-    assertThat(status).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(said.toString()).contains(why);
+    assertThat(run(options)).isEqualTo(ExitCode.USAGE);
+    assertThat(progress.toString()).contains(why);
   }
 }

@@ -1,0 +1,15 @@
+package dev.millrace.bench.load;
+
+import java.io.IOException;
+
+/** Clients that load one server, one run at a time. */
+public interface Load extends AutoCloseable {
+  /** Sends requests until the first of the two limits, and waits for the last reply. */
+  Run run(long nanosMax, long requestsMax) throws IOException, InterruptedException;
+
+  /** The name of the generator, for the report. */
+  String title();
+
+  @Override
+  void close() throws IOException;
+}

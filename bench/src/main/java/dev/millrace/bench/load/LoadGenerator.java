@@ -1,0 +1,106 @@
+package dev.millrace.bench.load;
+
+import dev.millrace.bench.load.Traffic.Security;
+import dev.millrace.bench.servers.CCompiler;
+import dev.millrace.process.ServerProcess;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.IntUnaryOperator;
+
+/**
+ * The compiled load generator ({@code load.c}) and its files of keys. It is written in C because a
+ * generator that needs more CPU time than the server measures itself, and because a JVM would run
+ * its JIT compiler during the rounds.
+ *
+ * <p>Owned by: the thread of the run.
+ */
+public final class LoadGenerator implements AutoCloseable {
+  /** How the generator does its I/O. */
+  public enum Io {
+    /** Falls back to epoll where io_uring is not available. */
+    IO_URING,
+    /** A system call for every send and receive, as in most client libraries. */
+    EPOLL
+  }
+
+  static final List<String> SOURCES = List.of("load.c", "resp.c", "tls.c", "uring.c", "load.h");
+  private static final int DRAWS_MIN = 1 << 20;
+  private static final int FILL_CLIENTS = 4;
+  private static final int FILL_BATCH_BYTES = 1 << 16;
+  private static final int FILL_PIPELINE_MAX = 64;
+
+  private final Path directory = ServerProcess.newDirectory("millrace-bench-load-");
+  private final Path program = directory.resolve("load");
+  private final Io io;
+
+  /**
+   * Compiles the generator.
+   *
+   * @param compiler the C compiler
+   * @param withTls whether any load will use TLS, which needs OpenSSL's headers
+   */
+  public LoadGenerator(String compiler, Io io, boolean withTls)
+      throws IOException, InterruptedException {
+    this.io = io;
+    new CCompiler(
+            compiler, "build the load generator", "gcc libc6-dev" + (withTls ? " libssl-dev" : ""))
+        .compile(
+            LoadGenerator.class,
+            SOURCES,
+            program,
+            withTls ? List.of("-DWITH_TLS", "-lssl", "-lcrypto") : List.of());
+  }
+
+  /** Draws a sequence of key numbers, which each load that is given it repeats endlessly. */
+  public Path drawKeys(int keys, KeyDraw draw) throws IOException {
+    return keyFile("drawn", Math.max(DRAWS_MIN, 2 * keys), _ -> (int) draw.next());
+  }
+
+  /** Connects clients to a port of this machine. */
+  public Load connect(int port, Traffic traffic, Path keys) throws IOException {
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                program.toString(),
+                Integer.toString(port),
+                traffic.security().name().toLowerCase(Locale.ROOT),
+                io.name().toLowerCase(Locale.ROOT),
+                Integer.toString(traffic.clients()),
+                Integer.toString(traffic.pipeline()),
+                Integer.toString(traffic.valueBytes()),
+                keys.toString()));
+    command.addAll(traffic.form().requests());
+    return new NativeLoad(command);
+  }
+
+  /** Sets so many keys to the values that a GET of this generator expects. */
+  public void fill(int port, int keys, int valueBytes) throws IOException, InterruptedException {
+    int pipeline = Math.clamp(FILL_BATCH_BYTES / (valueBytes + 1), 1, FILL_PIPELINE_MAX);
+    Traffic sets = new Traffic(Form.SET, FILL_CLIENTS, pipeline, valueBytes, Security.PLAIN);
+    try (Load load = connect(port, sets, keyFile("all", keys, i -> i))) {
+      load.run(Long.MAX_VALUE, keys);
+    }
+  }
+
+  private Path keyFile(String name, int count, IntUnaryOperator key) throws IOException {
+    ByteBuffer numbers = ByteBuffer.allocate(count * Integer.BYTES).order(ByteOrder.nativeOrder());
+    for (int i = 0; i < count; i++) {
+      numbers.putInt(key.applyAsInt(i));
+    }
+    Path file = directory.resolve(name);
+    // A new file, because truncating the old one would crash a process that still maps it.
+    Files.deleteIfExists(file);
+    return Files.write(file, numbers.array());
+  }
+
+  @Override
+  public void close() {
+    ServerProcess.delete(directory);
+  }
+}

@@ -1,0 +1,17 @@
+package dev.millrace.bench.load;
+
+/**
+ * What the clients of a {@link Load} send.
+ *
+ * @param pipeline how many requests a client sends before it waits for their replies
+ */
+public record Traffic(Form form, int clients, int pipeline, int valueBytes, Security security) {
+  /** How the clients connect. */
+  public enum Security {
+    PLAIN,
+    /** TLS on connections that stay open. */
+    TLS,
+    /** A new TLS connection for every batch, one at a time. */
+    HANDSHAKES
+  }
+}

@@ -1,0 +1,54 @@
+package dev.millrace.bench.servers;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Compiles C files that are resources of this module.
+ *
+ * @param program the compiler, such as {@code cc}
+ * @param purpose completes the sentence "a C compiler is required to"
+ * @param packages the Debian packages that the sources need
+ */
+public record CCompiler(String program, String purpose, String packages) {
+  /** Compiles these resources of the owner's package; they are copied next to the output. */
+  public void compile(Class<?> owner, List<String> files, Path output, List<String> options)
+      throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(List.of(program, "-O2", "-o", output.toString()));
+    for (String file : files) {
+      Path copy = output.resolveSibling(file);
+      try (InputStream text = owner.getResourceAsStream(file)) {
+        Files.copy(Objects.requireNonNull(text, file), copy);
+      }
+      if (file.endsWith(".c")) {
+        command.add(copy.toString());
+      }
+    }
+    command.addAll(options);
+    String advice = " (Debian: apt-get install " + packages + ")";
+    Process process;
+    try {
+      process = new ProcessBuilder(command).redirectErrorStream(true).start();
+    } catch (IOException e) {
+      throw new IOException(
+          "a C compiler is required to "
+              + purpose
+              + ", and '"
+              + program
+              + "' cannot be run"
+              + advice,
+          e);
+    }
+    String messages = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    if (process.waitFor() != 0) {
+      throw new IOException(
+          "'" + program + "' cannot compile " + files.getFirst() + advice + ":\n" + messages);
+    }
+  }
+}

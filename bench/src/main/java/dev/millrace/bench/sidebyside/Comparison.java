@@ -1,0 +1,68 @@
+package dev.millrace.bench.sidebyside;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+
+/**
+ * The rounds of one workload. Ratios are taken within a round and then summarized, so a machine
+ * that is slower for a while does not change them.
+ *
+ * <p>Owned by: the thread of the run.
+ */
+final class Comparison {
+  private final String title;
+  private final List<String> peers;
+  private final List<Map<String, Sample>> rounds = new ArrayList<>();
+
+  /** Starts without rounds; the peers are titles of contenders. */
+  Comparison(String title, List<String> peers) {
+    this.title = title;
+    this.peers = peers;
+  }
+
+  String title() {
+    return title;
+  }
+
+  /** Adds a round, which has a sample of every contender. */
+  void add(Map<String, Sample> round) {
+    rounds.add(new HashMap<>(round));
+  }
+
+  int rounds() {
+    return rounds.size();
+  }
+
+  List<Sample> samples(String contender) {
+    return rounds.stream().map(round -> Objects.requireNonNull(round.get(contender))).toList();
+  }
+
+  double median(String contender, ToDoubleFunction<Sample> figure) {
+    return Quartiles.of(samples(contender).stream().mapToDouble(figure)).median();
+  }
+
+  /** The peer with the best median. The best of each round would be whichever was lucky in it. */
+  String bestPeer(Figure figure) {
+    return peers.stream()
+        .min(Comparator.comparingDouble(peer -> figure.rank(median(peer, figure::of))))
+        .orElseThrow();
+  }
+
+  Quartiles ratio(String contender, String other, Figure figure) {
+    List<Sample> ours = samples(contender);
+    List<Sample> theirs = samples(other);
+    return Quartiles.of(
+        IntStream.range(0, rounds.size())
+            .mapToDouble(i -> figure.of(ours.get(i)) / figure.of(theirs.get(i))));
+  }
+
+  Quartiles ratioToBestPeer(String contender, Figure figure) {
+    return ratio(contender, bestPeer(figure), figure);
+  }
+}

@@ -1,0 +1,24 @@
+package dev.millrace.bench.sidebyside;
+
+import java.util.Locale;
+import java.util.stream.DoubleStream;
+
+/** The median of some values, and the range that holds their middle half. */
+record Quartiles(double lower, double median, double upper) {
+  /** Of at least one value. A quartile that lies between two values is interpolated. */
+  static Quartiles of(DoubleStream values) {
+    double[] sorted = values.sorted().toArray();
+    return new Quartiles(at(sorted, 0.25), at(sorted, 0.5), at(sorted, 0.75));
+  }
+
+  private static double at(double[] sorted, double fraction) {
+    double position = fraction * (sorted.length - 1);
+    double below = sorted[(int) Math.floor(position)];
+    double above = sorted[(int) Math.ceil(position)];
+    return below + (above - below) * (position - Math.floor(position));
+  }
+
+  String markdown() {
+    return String.format(Locale.ROOT, "**%.2f** (%.2f–%.2f)", median, lower, upper);
+  }
+}

@@ -1,0 +1,117 @@
+package dev.millrace.bench.sidebyside;
+
+import dev.millrace.bench.load.Load;
+import dev.millrace.bench.load.Run;
+import dev.millrace.bench.servers.ThreadTimes;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
+
+/**
+ * Plays the rounds of one workload. In a round every server has one short run, in random order,
+ * while the others are idle.
+ *
+ * <p>Owned by: the thread of the run.
+ */
+final class Rounds implements AutoCloseable {
+  /**
+   * The samples of one round, by contender.
+   *
+   * @param replicated the same runs, counted until the replicas had caught up; empty without any
+   */
+  record Round(Map<String, Sample> samples, Map<String, Sample> replicated) {}
+
+  private record Entrant(RunningServer server, Load load) {}
+
+  private static final long WARMUP_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final double IDLE_COMPILER_SHARE_MAX = 0.02;
+
+  /** A run follows one that is shorter by this factor, which refills the CPU's caches. */
+  private static final int LEAD_IN_DIVISOR = 10;
+
+  /** Lets the server finish and fall asleep, because only then is its CPU time exact. */
+  private static final long SETTLE_MILLIS = 2;
+
+  private final Workload workload;
+  private final RoundOptions options;
+  private final List<Entrant> entrants = new ArrayList<>();
+
+  Rounds(Workload workload, RoundOptions options) {
+    this.workload = workload;
+    this.options = options;
+  }
+
+  /** Adds a server with its clients, which {@link #close} disconnects, and warms it up. */
+  void enter(RunningServer server, Load load) throws IOException, InterruptedException {
+    Entrant entrant = new Entrant(server, load);
+    entrants.add(entrant);
+    long deadline = System.nanoTime() + (long) (options.warmupSeconds * 1e9);
+    long nanos = options.nanosMax(workload);
+    for (int idleRuns = 0; idleRuns < options.warmup; ) {
+      Sample sample = measure(entrant, nanos, options.requestsMax(workload));
+      boolean compiles = sample.compilerMicros() > IDLE_COMPILER_SHARE_MAX * sample.cpuMicros();
+      idleRuns = compiles && System.nanoTime() < deadline ? 0 : idleRuns + 1;
+      nanos = sample.hasCompiler() ? Math.max(nanos, WARMUP_RUN_NANOS) : nanos;
+    }
+    server.awaitReplicas();
+  }
+
+  Round play(RandomGenerator random) throws IOException, InterruptedException {
+    Round round = new Round(new HashMap<>(), new HashMap<>());
+    Collections.shuffle(entrants, random);
+    for (Entrant entrant : entrants) {
+      try {
+        play(entrant, round);
+      } catch (IOException e) {
+        throw entrant.server.explain(e);
+      }
+    }
+    return round;
+  }
+
+  private void play(Entrant entrant, Round round) throws IOException, InterruptedException {
+    RunningServer server = entrant.server;
+    long nanos = options.nanosMax(workload);
+    long requests = options.requestsMax(workload);
+    if (!workload.needsLongRuns() && !server.hasReplicas()) {
+      entrant.load.run(nanos / LEAD_IN_DIVISOR, Math.ceilDiv(requests, LEAD_IN_DIVISOR));
+      Thread.sleep(SETTLE_MILLIS);
+    }
+    if (!server.hasReplicas()) {
+      round.samples.put(server.title(), measure(entrant, nanos, requests));
+      return;
+    }
+    ThreadTimes before = server.threadTimes();
+    Sample sample = measure(entrant, nanos, requests);
+    Run replicated = sample.run().longerBy(server.awaitReplicas());
+    round.samples.put(server.title(), sample);
+    round.replicated.put(
+        server.title(), new Sample(replicated, server.threadTimes().since(before)));
+  }
+
+  private Sample measure(Entrant entrant, long nanosMax, long requestsMax)
+      throws IOException, InterruptedException {
+    switch (workload.traffic().form()) {
+      // These keys would grow from run to run.
+      case LPUSH -> entrant.server.call("DEL mylist");
+      case XADD -> entrant.server.call("DEL mystream");
+      default -> {}
+    }
+    ThreadTimes before = entrant.server.threadTimes();
+    Run run = entrant.load.run(nanosMax, requestsMax);
+    Thread.sleep(SETTLE_MILLIS);
+    return new Sample(run, entrant.server.threadTimes().since(before));
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (Entrant entrant : entrants) {
+      entrant.load.close();
+    }
+  }
+}

@@ -1,0 +1,93 @@
+package dev.millrace.bench.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import dev.millrace.bench.load.LoadGenerator.Io;
+import dev.millrace.bench.load.Traffic.Security;
+import dev.millrace.bench.servers.CCompiler;
+import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.Durability;
+import dev.millrace.bench.servers.MeasuredServer;
+import dev.millrace.bench.servers.PlainClient;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The generator in C, with the real Redis as its oracle. */
+@Tag("server")
+@Tag("long")
+class LoadGeneratorTest {
+  private static final int KEYS = 100;
+
+  private static MeasuredServer redis() throws Exception {
+    return new MeasuredServer(
+        Contender.redis("Redis", "redis-server"), List.of(), Durability.OFF.directives());
+  }
+
+  @ParameterizedTest
+  @EnumSource(Io.class)
+  void shouldCountAsManyRequestsAsTheServerOfEveryFormAndSize(Io io) throws Exception {
+    try (MeasuredServer server = redis();
+        PlainClient client = new PlainClient(server.port());
+        LoadGenerator generator = new LoadGenerator("cc", io, false)) {
+      Path keys = generator.drawKeys(KEYS, KeyDraw.uniform(KEYS, new SplittableRandom(1)));
+      for (int valueBytes : new int[] {0, 5, 64, 20_000}) {
+        for (Form form : EnumSet.complementOf(EnumSet.of(Form.SET_WAIT))) {
+          generator.fill(server.port(), KEYS, valueBytes);
+          Traffic traffic = new Traffic(form, 3, 2, valueBytes, Security.PLAIN);
+          try (Load load = generator.connect(server.port(), traffic, keys)) {
+            long before = client.info("stats", "total_commands_processed");
+
+            long requests =
+                load.run(Long.MAX_VALUE, 12).requests() + load.run(Long.MAX_VALUE, 5).requests();
+
+            assertThat(requests).isEqualTo(12 + 6);
+            assertThat(client.info("stats", "total_commands_processed"))
+                .isEqualTo(before + 1 + requests);
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void shouldFailAtAWrongValueAMissingKeyOrAnError() throws Exception {
+    try (MeasuredServer server = redis();
+        PlainClient client = new PlainClient(server.port());
+        LoadGenerator generator = new LoadGenerator("cc", Io.IO_URING, false)) {
+      Path keys = generator.drawKeys(1, () -> 7);
+      Traffic gets = new Traffic(Form.GET, 1, 1, 12, Security.PLAIN);
+      for (String damage :
+          List.of(
+              "SET %s 000000000008", "SET %s 0000000000077", "DEL %s", "LPUSH %s 000000000007")) {
+        client.call(damage.replace("%s", "key:000000000007"));
+        try (Load load = generator.connect(server.port(), gets, keys)) {
+          assertThatIOException()
+              .isThrownBy(() -> load.run(Long.MAX_VALUE, 1))
+              .withMessageStartingWith("wrong reply");
+        }
+      }
+    }
+  }
+
+  @Test
+  void shouldCompileWithoutWarnings(@TempDir Path directory) throws Exception {
+    Path program = directory.resolve("load");
+
+    new CCompiler("cc", "run this test", "gcc libc6-dev libssl-dev")
+        .compile(
+            LoadGenerator.class,
+            LoadGenerator.SOURCES,
+            program,
+            List.of("-Wall", "-Wextra", "-Werror", "-DWITH_TLS", "-lssl", "-lcrypto"));
+
+    assertThat(program).isExecutable();
+  }
+}
