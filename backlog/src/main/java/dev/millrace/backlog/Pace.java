@@ -33,6 +33,11 @@ public final class Pace implements SequenceBarrier {
     napNanos = nanos;
   }
 
+  /** The length of the next nap. Any thread. */
+  public long napNanos() {
+    return napNanos;
+  }
+
   /**
    * Somebody waits for what is published about now: ends the nap, or has the next one left out. Any
    * thread; a system call only where the consumer sleeps.

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each consumer runs in its own thread, beside the others, and sees every event entered. A
  * consumer that throws is reported and called again with the next event: since it reads the backlog
  * from where it stands, nothing is skipped. With a wait strategy that times out, consumers get
- * {@link EventHandler#onTimeout} when idle.
+ * {@link EventHandler#onTimeout} when idle. A control event ends every consumer's nap ({@link
+ * Pace}).
  *
  * <p>Owned by: executor thread, from the first publish on.
  */
@@ -46,7 +47,7 @@ public final class StreamRing implements AutoCloseable {
   private long lastOffset;
   private long coalesced;
 
-  private record Consumer(BatchEventProcessor<StreamEvent> processor, Thread thread) {}
+  private record Consumer(BatchEventProcessor<StreamEvent> processor, Thread thread, Pace pace) {}
 
   /** Told what a consumer's handler threw; called on the consumer's thread, and must not throw. */
   @FunctionalInterface
@@ -80,7 +81,7 @@ public final class StreamRing implements AutoCloseable {
     processor.setExceptionHandler(new FailureReport(threadName, failures));
     ring.addGatingSequences(processor.getSequence());
     Thread thread = Thread.ofPlatform().name(threadName).daemon(true).unstarted(processor);
-    consumers.add(new Consumer(processor, thread));
+    consumers.add(new Consumer(processor, thread, pace));
     return pace;
   }
 
@@ -245,6 +246,11 @@ public final class StreamRing implements AutoCloseable {
     // ring.
     ring.get(sequence).set(kind, offset, db, payload);
     ring.publish(sequence);
+    if (kind != StreamEvent.Kind.APPENDED) {
+      for (int i = 0; i < consumers.size(); i++) {
+        consumers.get(i).pace.hurry();
+      }
+    }
   }
 
   private void checkOffset(long offset) {

@@ -86,6 +86,30 @@ class StreamRingTest {
   }
 
   @Test
+  void shouldEndANapForAControlEvent() {
+    Recorder journal = new Recorder(false);
+    try (StreamRing ring = new StreamRing(8, new AdaptiveWaitStrategy(), (_, _, _) -> {})) {
+      Pace pace = ring.addConsumer("napping", journal);
+      pace.napNanos(Long.MAX_VALUE / 2);
+      ring.start();
+      await().until(() -> isParked("napping"));
+      pace.napNanos(0);
+
+      ring.tryPublishAppended(10, 0);
+      ring.tryPublishControl(StreamEvent.Kind.SYNC_REQUEST, 10, 0, null);
+
+      await().until(() -> journal.seen.size() == 2);
+      assertThat(journal.seen).containsExactly("APPENDED at 10 db 0", "SYNC_REQUEST at 10 db 0");
+    }
+  }
+
+  private static boolean isParked(String name) {
+    return Thread.getAllStackTraces().keySet().stream()
+        .anyMatch(
+            each -> each.getName().equals(name) && each.getState() == Thread.State.TIMED_WAITING);
+  }
+
+  @Test
   void shouldCoalesceAppendedAndQueueControlsInOrderWhenFull() {
     Recorder slow = new Recorder(true);
     try (StreamRing ring = ring(2, slow)) {

@@ -42,7 +42,7 @@ class PastTest {
   }
 
   private CommandLineRun run(Object... arguments) {
-    // What is answered is in the log's file half a millisecond later.
+    // An acknowledged write reaches the AOF a few milliseconds later.
     client.waitAOF(1, 0, 5000);
     CommandLineRun run = CommandLineRun.of(arguments);
     assertThat(run.status()).as(run.err() + run.out()).isZero();

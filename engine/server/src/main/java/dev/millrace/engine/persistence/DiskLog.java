@@ -8,9 +8,11 @@ import dev.millrace.aof.Journal;
 import dev.millrace.aof.JournalState;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.Pace;
 import dev.millrace.backlog.StreamEvent;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * the rest any.
  */
 public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
+  /** Without a running journal, the thread only has to keep the ring from filling up. */
+  private static final long IDLE_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
   private final Backlog backlog;
   private final DurableListener durableListener;
   private volatile FailureListener failureListener = (state, why) -> {};
@@ -29,6 +34,10 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   private volatile @Nullable SegmentedLog log;
   private volatile @Nullable Journal journal;
   private volatile boolean writesAwaited;
+
+  // Guarded by this.
+  private @Nullable Pace pace;
+  private long writingNapNanos;
 
   /** No AOF yet; {@code durableListener} is notified after each fsync. */
   public DiskLog(Backlog backlog, DurableListener durableListener) {
@@ -41,6 +50,21 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
    */
   void notifyOfWrites(boolean wanted) {
     writesAwaited = wanted;
+  }
+
+  /** Sets the pace of the journal thread, and how long it naps between two writes. */
+  synchronized void pacedBy(Pace threadPace, long napNanos) {
+    pace = threadPace;
+    writingNapNanos = napNanos;
+    adjustPace();
+  }
+
+  private synchronized void adjustPace() {
+    if (pace != null) {
+      boolean writes = journal != null && state() != JournalState.STOPPED;
+      pace.napNanos(writes ? writingNapNanos : IDLE_NAP_NANOS);
+      pace.hurry();
+    }
   }
 
   /** Sets what is notified when the state of a journal changes. Before {@link #open}. */
@@ -62,6 +86,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
         new Journal(opened, backlog, durableListener, failureListener, System::nanoTime);
     log = opened;
     journal = writer;
+    adjustPace();
   }
 
   /** Goes on writing to the same log after the journal has stopped, from where it ends. */
@@ -70,6 +95,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
       throw new IllegalStateException("the journal is still running");
     }
     journal = new Journal(require(), backlog, durableListener, failureListener, System::nanoTime);
+    adjustPace();
   }
 
   /** True once there is a log. */
@@ -144,6 +170,9 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     Journal writer = journal;
     if (writer != null) {
       writer.onEvent(event, sequence, endOfBatch);
+      if (event.kind() == StreamEvent.Kind.STOP) {
+        adjustPace();
+      }
       if (endOfBatch && writesAwaited) {
         durableListener.durable(durableOffset());
       }

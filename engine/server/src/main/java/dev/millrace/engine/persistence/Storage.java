@@ -120,7 +120,7 @@ public final class Storage implements LogAtShutdown {
 
     JournalProgress progress = new JournalProgress(store, keptLog, keeper, snapshots);
     pressure = new DiskPressure(progress, System::nanoTime);
-    writeTimes = new WriteTimes(store, System::currentTimeMillis, requests::submit);
+    writeTimes = new WriteTimes(store, dataset.clock, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
     gate = new ReplyGate(progress::crashSafeOffset, keeper::durableOffset);
   }

@@ -33,8 +33,12 @@ public final class StreamStore {
   private static final long BACKLOG_BYTES_MAX = 256L << 20;
   private static final long JOURNAL_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** How late the journal may write what no client waits for; waking it every round costs more. */
-  private static final long JOURNAL_NAP_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+  /**
+   * How late the journal may write what no client waits for. A wake-up and a write cost as much as
+   * dozens of commands; but with a much longer nap, a journal that is scheduled late would reach
+   * the limit of {@link DiskPressure} and make writers wait.
+   */
+  private static final long JOURNAL_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final Backlog backlog;
   private final DiskLog log;
@@ -108,7 +112,7 @@ public final class StreamStore {
   /** Sets what every reply waits for, and so how promptly the journal takes what is published. */
   void repliesWait(ReplyGate.Until until) {
     repliesWait = until;
-    journalPace.napNanos(until == ReplyGate.Until.NOW ? JOURNAL_NAP_NANOS : 0);
+    log.pacedBy(journalPace, until == ReplyGate.Until.NOW ? JOURNAL_NAP_NANOS : 0);
     awaitWrites(false);
   }
 

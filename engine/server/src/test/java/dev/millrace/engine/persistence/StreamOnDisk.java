@@ -8,6 +8,7 @@ import dev.millrace.aof.SegmentReplay;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.AdaptiveWaitStrategy;
 import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.Pace;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.backlog.StreamRing;
@@ -44,6 +45,7 @@ public final class StreamOnDisk implements AutoCloseable {
   final DiskLog disk = new DiskLog(backlog, offset -> {});
   final ReplicationStream stream;
   final LogKeeper keeper;
+  final Pace pace;
   private final StreamRing ring =
       new StreamRing(
           64, new AdaptiveWaitStrategy(TimeUnit.MILLISECONDS.toNanos(1)), (t, e, f) -> {});
@@ -51,7 +53,7 @@ public final class StreamOnDisk implements AutoCloseable {
 
   StreamOnDisk(Path directory) {
     config = configured("--dir", directory.toString(), "--appendonly", "yes");
-    ring.addConsumer("journal", disk);
+    pace = ring.addConsumer("journal", disk);
     stream = new ReplicationStream(backlog, ring, 1, 0);
     keeper = new LogKeeper(config, disk, backlog, stream, () -> {});
     ring.start();

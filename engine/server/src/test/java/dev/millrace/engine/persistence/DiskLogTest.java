@@ -1,0 +1,32 @@
+package dev.millrace.engine.persistence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.backlog.StreamEvent;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DiskLogTest {
+  private static final long WRITING_NAP_NANOS = 1000;
+
+  @Test
+  void shouldNapBrieflyOnlyWhileThereIsAnAofToWrite(@TempDir Path directory) throws IOException {
+    try (StreamOnDisk parts = new StreamOnDisk(directory)) {
+      parts.disk.pacedBy(parts.pace, WRITING_NAP_NANOS);
+      assertThat(parts.pace.napNanos()).isGreaterThan(WRITING_NAP_NANOS);
+
+      parts.disk.open(parts.inMemory(0));
+      assertThat(parts.pace.napNanos()).isEqualTo(WRITING_NAP_NANOS);
+
+      parts.say("written");
+      parts.stream.control(StreamEvent.Kind.STOP, parts.disk.journal());
+      parts.awaitDrained();
+      assertThat(parts.pace.napNanos()).isGreaterThan(WRITING_NAP_NANOS);
+
+      parts.disk.reopen();
+      assertThat(parts.pace.napNanos()).isEqualTo(WRITING_NAP_NANOS);
+    }
+  }
+}
