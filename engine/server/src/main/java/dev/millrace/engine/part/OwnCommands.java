@@ -15,7 +15,10 @@ public interface OwnCommands {
   /** Runs one, on a database of that number. */
   void run(int database, List<byte[]> command);
 
-  /** Runs one that only tells something, while the server loads, too; what it answers in RESP3. */
+  /**
+   * Runs a read-only command that has no keys, also during loading, and returns its reply in RESP3.
+   * Statistics, MONITOR and the slow log do not see it.
+   */
   byte[] answer(List<byte[]> command);
 
   /**

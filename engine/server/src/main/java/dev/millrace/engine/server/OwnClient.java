@@ -4,6 +4,7 @@ import dev.millrace.engine.admin.MigrateCommand;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.ExpiryMode;
@@ -89,9 +90,20 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   public byte[] answer(List<byte[]> command) {
     ReplyWriter reply = dataset.asking.reply();
     reply.protocol(3);
+    // A command that loads a dataset lets other work run in its midst.
+    Call.Moment amidst = dataset.call.current() == null ? null : dataset.call.moment();
     try (RequestBuffer buffer = new RequestBuffer()) {
       buffer.add(commands, command.toArray(byte[][]::new));
-      dispatch(dataset.asking, buffer, 0);
+      buffer.select(0, request);
+      Command called = ((Command) Objects.requireNonNull(request.command())).called(request);
+      dataset.call.begin(dataset.asking, request, called, dataset.clock.getAsLong());
+      Objects.requireNonNull(called.handler()).run(dataset.call);
+    } catch (CommandError e) {
+      reply.error(e.reply());
+    } finally {
+      if (amidst != null) {
+        dataset.call.resume(amidst);
+      }
     }
     ReplyBuffer first = Objects.requireNonNull(reply.take(), "the command produced no reply");
     byte[] answer = first.chainToArray();
