@@ -3,9 +3,12 @@ package dev.millrace.engine.changes;
 import dev.millrace.engine.admin.InfoWriter;
 import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.regex.Pattern;
 
 /** What INFO tells of the groups. Owned by: no thread. */
 final class GroupsShown {
+  private static final Pattern UNSAFE = Pattern.compile("[^!-~]|[%,]");
+
   private final byte[] name;
   private volatile List<Groups.Progress> last = List.of();
   private volatile LongSupplier end = () -> 0;
@@ -48,8 +51,10 @@ final class GroupsShown {
     }
   }
 
-  /** Text of users, which must not look like fields of ours. */
+  /** Percent-encodes a name, so that it cannot break the line and different names stay distinct. */
   private static String plain(String text) {
-    return text.replaceAll("[^!-+\\--~]", "_");
+    return UNSAFE
+        .matcher(text)
+        .replaceAll(unsafe -> "%%%02X".formatted((int) unsafe.group().charAt(0)));
   }
 }

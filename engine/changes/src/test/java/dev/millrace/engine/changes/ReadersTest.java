@@ -8,6 +8,7 @@ import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -139,6 +140,13 @@ class ReadersTest {
         .containsExactly(List.of("SET", "a", "3"));
     assertThat(node.wire("XREAD", "STREAMS", KEY, read.getFirst().id()))
         .startsWith("-ERR the AOF starts at");
+  }
+
+  @Test
+  void infoShouldPercentEncodeTheNameOfAGroup() {
+    node.text("XGROUP", "CREATE", KEY, "größe, 5%".getBytes(StandardCharsets.UTF_8), "$");
+
+    Node.until(() -> node.text("INFO", "changes").contains("name=gr%C3%B6%C3%9Fe%2C%205%25,"));
   }
 
   @Test
