@@ -3,11 +3,9 @@ package dev.millrace.engine.web;
 import dev.millrace.engine.part.OwnCommands;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.replication.LinkStatus;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Decides whether clients should be sent to this server, by asking the guards that would refuse
@@ -25,11 +23,6 @@ final class Readiness {
           "repl_stuck:1",
           "voter_ready:0");
 
-  private static final List<byte[]> INFO =
-      Stream.of("INFO", "persistence", "replication", "voter")
-          .map(word -> word.getBytes(StandardCharsets.US_ASCII))
-          .toList();
-
   /** What the clients will do. */
   enum Purpose {
     READS,
@@ -43,15 +36,18 @@ final class Readiness {
   }
 
   /** Why the server is not ready; empty if it is. */
-  Optional<String> obstacle(Purpose purpose) {
+  Optional<String> obstacle(Purpose purpose, Info info) {
+    if (purpose == Purpose.WRITES && !server.config().mode().keepsData()) {
+      return Optional.of("This is a Sentinel or a voter: it holds no data.");
+    }
     OwnCommands commands = server.commands();
-    String info = Json.textOf(commands.answer(INFO));
     // PING fails with MISCONF. DEL stands for the writes because a server at maxmemory must stay
     // reachable for the clients that would make room.
     List<String> probes =
         purpose == Purpose.READS ? List.of("get", "ping") : List.of("get", "ping", "del");
-    return UNREADY_FIELDS.stream()
-        .filter(field -> info.contains("\r\n" + field + "\r\n"))
+    return info.fields().entrySet().stream()
+        .map(field -> field.getKey() + ":" + field.getValue())
+        .filter(UNREADY_FIELDS::contains)
         .findFirst()
         .or(() -> probes.stream().map(commands::refusal).filter(Objects::nonNull).findFirst())
         .or(() -> asReplica(purpose));

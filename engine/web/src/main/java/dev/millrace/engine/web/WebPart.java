@@ -11,32 +11,37 @@ import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Serves HTTP where {@code http-port} says so; else nothing of it is made. */
+/** Serves HTTP if {@code http-port} is set. */
 public final class WebPart implements ServerPart {
   private static final int PORT_MAX = 65_535;
 
   private @Nullable NumberDirective port;
   private @Nullable TextDirective address;
+  private @Nullable TextDirective password;
   private @Nullable WebServer server;
 
   @Override
   public boolean joins(Mode mode) {
-    return mode.keepsData() || mode == Mode.VOTER;
+    return true;
   }
 
   @Override
   public void declare(Declarations directives) {
     port = directives.integer("http-port", 0, 0, PORT_MAX, Trait.IMMUTABLE);
     address = directives.text("http-bind", "127.0.0.1", Trait.IMMUTABLE);
+    password = directives.text("http-password", "", Trait.SENSITIVE);
   }
 
   @Override
   public void settle(PartContext around) throws IOException {
-    // Whoever starts a server in a program may have declared no directives of parts.
-    int wanted = port == null ? 0 : port.intValue();
-    if (wanted != 0) {
-      Questions questions = new Questions(around);
-      server = new WebServer(Objects.requireNonNull(address).value(), wanted, questions);
+    // A program that starts a server itself may not have declared the directives of plugins.
+    if (port != null && port.intValue() != 0) {
+      server =
+          new WebServer(
+              around,
+              Objects.requireNonNull(address).value(),
+              port.intValue(),
+              Objects.requireNonNull(password)::bytes);
     }
   }
 

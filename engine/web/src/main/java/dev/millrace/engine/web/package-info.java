@@ -1,6 +1,9 @@
 /**
- * What the server tells by HTTP: metrics for Prometheus, whether it is well, and a page for people.
- * A part that joins the server, which does not know it; it asks by commands, as a client would.
+ * The HTTP port: Prometheus metrics, health checks and a status page.
+ *
+ * <p>{@code HttpListener} bounds the connections, {@code Routes} selects the content, and {@code
+ * Inspector} reads the server's state on the executor. Everything else runs on the {@code http}
+ * thread. Without {@code http-port}, only {@code WebPart} is loaded.
  */
 @NullMarked
 package dev.millrace.engine.web;

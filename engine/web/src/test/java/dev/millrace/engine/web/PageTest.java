@@ -10,6 +10,7 @@ import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * config/run-test PageTest -Plong -Dmillrace.pictures=$PWD/docs/pictures
  * </pre>
  */
-@Timeout(120)
+@Timeout(300)
 @Tag("server")
 @Tag("long")
 class PageTest {
@@ -40,16 +41,20 @@ class PageTest {
                 "--http-port", Integer.toString(http), "--aof-segment-size", "1mb");
         ProcessPeer replica = LiveServer.startLean()) {
       leaveAs(master, "10.0.0.7");
-      for (int i = 0; i < KEYS; i++) {
-        master.client().text("SET", "key:" + i, "v".repeat(1000));
-      }
       replica.client().text("REPLICAOF", "127.0.0.1", master.port());
       await().until(() -> replica.client().text("INFO", "replication").contains("link_status:up"));
+      for (int i = 0; i < KEYS; i++) {
+        master.client().text("SET", "key:" + i, "v".repeat(1000));
+        // Spread over half a minute, at a varying rate, so that the charts have something to show.
+        Thread.sleep(Duration.ofMillis(5 + i / 300 % 3 * 5));
+      }
       String address = "http://127.0.0.1:" + http + "/";
 
       assertThat(browse("--dump-dom", address))
-          .contains("a master, port " + master.port(), "<circle", "127.0.0.1:" + replica.port())
+          .contains("master, port " + master.port(), "<circle", "127.0.0.1:" + replica.port())
           .contains("<td>10.0.0.7:6379</td><td>can resume</td>", "<td>aof-retention-size</td>")
+          .contains("<td class=\"number\">3,000</td>", " min ago")
+          .doesNotContain(">no replica is online<", ">no fsyncs<", ">no samples yet<")
           .contains("<dt>keys</dt><dd>3,000</dd>", "<span id=\"trouble\" role=\"status\"></span>");
       for (String colours : List.of("light", "dark")) {
         Path picture = pictures().resolve("page-" + colours + ".png");
@@ -94,7 +99,7 @@ class PageTest {
                 "--disable-component-update",
                 "--disable-sync",
                 "--hide-scrollbars",
-                "--window-size=1000,1100",
+                "--window-size=1000,1300",
                 "--virtual-time-budget=3000",
                 "--user-data-dir=" + profile));
     if (System.getProperty("user.name").equals("root")) {

@@ -14,15 +14,14 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a server tells by HTTP. */
+/** The HTTP port of a server process. */
 @Timeout(60)
 @Tag("server")
 class WebPartTest {
@@ -32,7 +31,15 @@ class WebPartTest {
 
   @BeforeEach
   void start() {
-    server = LiveServer.startLean("--http-port", Integer.toString(port), "--appendonly", "yes");
+    server =
+        LiveServer.startLean(
+            "--http-port",
+            Integer.toString(port),
+            "--appendonly",
+            "yes",
+            "--rename-command",
+            "SLOWLOG",
+            "");
     server.client().text("SET", "secret name", "secret value");
   }
 
@@ -42,23 +49,54 @@ class WebPartTest {
   }
 
   private HttpResponse<String> get(String path) throws IOException, InterruptedException {
-    return browser.send(
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).build(),
-        HttpResponse.BodyHandlers.ofString());
+    return send(request(path));
+  }
+
+  private HttpRequest.Builder request(String path) {
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path));
+  }
+
+  private HttpResponse<String> send(HttpRequest.Builder request)
+      throws IOException, InterruptedException {
+    return browser.send(request.build(), HttpResponse.BodyHandlers.ofString());
   }
 
   @Test
-  void shouldTellHowItIsAndNothingOfKeys() throws Exception {
-    assertThat(get("/metrics").body())
-        .contains("redis_up 1\n", "redis_db_keys{db=\"db0\"} 1\n", "millrace_log_written_offset");
+  void shouldShowItsStateAndNoKey() throws Exception {
+    server.client().text("CONFIG", "SET", "slowlog-log-slower-than", "0");
+    server.client().wire("EVAL", "return redis.error_reply(KEYS[1] .. ' is locked')", 1, "secret");
+
+    String metrics = get("/metrics").body();
+    assertThat(metrics)
+        .contains("redis_up 1.0\n", "redis_db_keys{db=\"db0\"} 1.0\n", "redis_slowlog_last_id")
+        .doesNotContain("secret");
+    assertThat(Files.readAllLines(Path.of("src/test/resources/released-metrics.txt")))
+        .allSatisfy(name -> assertThat(metrics).containsPattern("\n" + name + "[ {]"));
     assertThat(get("/readyz").body()).isEqualTo("ready\n");
     assertThat(get("/healthz").body()).isEqualTo("PONG\n");
     assertThat(get("/state").body())
-        .startsWith("{\"info\":\"# Server")
-        .contains("\"segments\":[{\"from\":0,\"to\":", "\"resyncs\":[]")
-        .doesNotContain("secret");
+        .contains("\"keys\":1,", "\"segments\":[{\"from\":0,\"to\":", "\"resyncs\":[]")
+        .doesNotContain("secret", "executable", "config_file", "run_id", "replid");
     assertThat(get("/").body()).contains("<title>Millrace</title>");
     assertThat(get("/other").statusCode()).isEqualTo(404);
+    assertThat(server.client().text("INFO", "commandstats"))
+        .as("monitoring does not count as commands")
+        .doesNotContain("cmdstat_millrace", "cmdstat_latency");
+  }
+
+  @Test
+  void aPasswordShouldProtectEverythingButTheHealthChecks() throws Exception {
+    server.client().text("CONFIG", "SET", "http-password", "sesame");
+
+    for (String path : List.of("/", "/metrics", "/state")) {
+      HttpResponse<String> refused = get(path);
+      assertThat(refused.statusCode()).isEqualTo(401);
+      assertThat(refused.headers().firstValue("WWW-Authenticate")).isPresent();
+      assertThat(send(request(path).header("Authorization", "Bearer sesame")).statusCode())
+          .isEqualTo(200);
+    }
+    assertThat(get("/healthz").statusCode()).isEqualTo(200);
+    assertThat(get("/readyz").statusCode()).isEqualTo(200);
   }
 
   @Test
@@ -110,27 +148,8 @@ class WebPartTest {
   }
 
   @Test
-  void shouldHaveEveryMetricThatTheDashboardShows() throws Exception {
-    try (ProcessPeer replica = LiveServer.startLean()) {
-      replica.client().text("REPLICAOF", "127.0.0.1", server.port());
-      await().until(() -> replica.client().text("INFO", "replication").contains("link_status:up"));
-      String metrics = get("/metrics").body();
-      String dashboard = Files.readString(Path.of("../../docs/grafana.json"));
-
-      assertThat(Pattern.compile("(redis|millrace)_[a-z_]+").matcher(dashboard).results())
-          .isNotEmpty()
-          .extracting(MatchResult::group)
-          .allSatisfy(name -> assertThat(metrics).containsPattern("\n" + name + "[ {]"));
-    }
-  }
-
-  @Test
   void shouldAnswerNothingButGet() throws Exception {
-    HttpRequest post =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/metrics"))
-            .POST(HttpRequest.BodyPublishers.noBody())
-            .build();
-    assertThat(browser.send(post, HttpResponse.BodyHandlers.discarding()).statusCode())
+    assertThat(send(request("/metrics").POST(HttpRequest.BodyPublishers.noBody())).statusCode())
         .isEqualTo(405);
   }
 }

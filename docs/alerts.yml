@@ -1,0 +1,118 @@
+# Prometheus alerting rules for Millrace. Add this file to rule_files, and name the scrape job "millrace".
+groups:
+  - name: millrace-availability
+    rules:
+      - alert: MillraceDown
+        expr: up{job="millrace"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} does not respond to scrapes.'
+      - alert: MillraceNotReady
+        expr: millrace_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is not ready. Its /readyz gives the reason.'
+      - alert: MillraceMasterRefusesWrites
+        expr: millrace_writable == 0 and on (job, instance) redis_instance_info{role="master"} unless on (job, instance) redis_loading_dump_file == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} refuses writes. Its /readyz?role=master gives the reason.'
+      - alert: MillraceMemoryNearLimit
+        expr: redis_memory_used_bytes / (redis_memory_max_bytes > 0) > 0.9 and on (job, instance) redis_instance_info{maxmemory_policy="noeviction"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} uses over 90 % of maxmemory and will refuse writes at the limit.'
+      - alert: MillraceRejectsConnections
+        expr: increase(redis_rejected_connections_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} rejects connections. Check maxclients.'
+
+  - name: millrace-persistence
+    rules:
+      - alert: MillraceAofWriteFailing
+        expr: redis_aof_last_write_status == 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} cannot write its AOF. Check the disk.'
+      - alert: MillraceSnapshotFailing
+        expr: redis_rdb_last_bgsave_status == 0 or redis_aof_last_bgrewrite_status == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} failed to write its last RDB file or AOF base. See the server log.'
+      - alert: MillraceWritesWaitForDisk
+        expr: rate(millrace_write_stall_total_seconds[5m]) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Writes on {{ $labels.instance }} wait for the disk over 5 % of the time.'
+
+  - name: millrace-replication
+    rules:
+      - alert: MillraceMasterLinkDown
+        expr: redis_master_link_up == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The replica {{ $labels.instance }} has no link to its master.'
+      - alert: MillraceReplicaStuck
+        expr: millrace_repl_stuck == 1
+        labels: {severity: critical}
+        annotations:
+          summary: 'The replica {{ $labels.instance }} has stopped at a command that it cannot execute. See repl_stuck_reason in INFO.'
+      - alert: MillraceReplicaLagging
+        expr: redis_master_repl_offset - on (job, instance) group_right redis_connected_slave_offset_bytes{slave_state="online"} > 256e6
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} is over 256 MB behind {{ $labels.instance }}.'
+      - alert: MillraceAbsentReplicaAtRisk
+        expr: millrace_absent_replica_left_seconds < 900 and millrace_absent_replica_resumable == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The absent replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} will need a full sync within 15 minutes.'
+      - alert: MillraceConsumerGroupLagging
+        expr: millrace_change_stream_behind_bytes > 256e6
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The consumer group {{ $labels.group }} is over 256 MB behind {{ $labels.instance }}.'
+
+  - name: millrace-failover
+    rules:
+      - alert: MillraceClusterDown
+        expr: redis_cluster_state == 0 or redis_cluster_slots_fail > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} sees hash slots without a working master.'
+      - alert: MillraceSentinelMasterDown
+        expr: redis_sentinel_master_status == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The master {{ $labels.master_name }} is down, and no failover has replaced it.'
+      - alert: MillraceSentinelNoQuorum
+        expr: redis_sentinel_master_ckquorum_status == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} reaches too few Sentinels to fail {{ $labels.master_name }} over.'
+      - alert: MillraceNoLeader
+        expr: max by (job, instance) (millrace_consensus_state{state!~"leading|following"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The consensus node {{ $labels.instance }} has no leader.'
+      - alert: MillraceVoterNotReady
+        expr: millrace_voter_ready == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The voter {{ $labels.instance }} cannot vote. See voter_state in INFO.'

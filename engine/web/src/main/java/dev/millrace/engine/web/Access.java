@@ -1,0 +1,66 @@
+package dev.millrace.engine.web;
+
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.util.NetUtil;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Decides who may read the metrics and the status page.
+ *
+ * @param boundHost the value of {@code http-bind}
+ * @param password the present {@code http-password}; empty for none
+ */
+record Access(String boundHost, boolean isLoopback, Supplier<byte[]> password) {
+  /** The response to a request that is not allowed; empty if it is. */
+  Optional<Response> refusal(HttpHeaders headers) {
+    if (isLoopback && !headers.getAll("Host").stream().allMatch(this::isLocal)) {
+      return Optional.of(
+          Response.line(
+              HttpResponseStatus.FORBIDDEN,
+              "http-bind is a loopback address, so Host must be localhost or an IP address"));
+    }
+    byte[] expected = password.get();
+    if (expected.length > 0
+        && !MessageDigest.isEqual(passwordIn(headers.get("Authorization", "")), expected)) {
+      return Optional.of(
+          Response.line(
+              HttpResponseStatus.UNAUTHORIZED,
+              "Send http-password by Basic authentication or as a bearer token"));
+    }
+    return Optional.empty();
+  }
+
+  /** A web site can point its own name at 127.0.0.1 (DNS rebinding), but cannot send these. */
+  private boolean isLocal(String hostAndPort) {
+    String host = hostAndPort.replaceFirst(":\\d*$", "");
+    return host.equalsIgnoreCase("localhost")
+        || host.equalsIgnoreCase(boundHost)
+        || NetUtil.isValidIpV4Address(host)
+        || NetUtil.isValidIpV6Address(host);
+  }
+
+  private static byte[] passwordIn(String authorization) {
+    String[] words = authorization.split(" +", 2);
+    String password = "";
+    if (words.length == 2 && words[0].equalsIgnoreCase("Bearer")) {
+      password = words[1];
+    } else if (words.length == 2 && words[0].equalsIgnoreCase("Basic")) {
+      password = basicPassword(words[1]);
+    }
+    return password.getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  private static String basicPassword(String encoded) {
+    try {
+      String pair = new String(Base64.getDecoder().decode(encoded), StandardCharsets.ISO_8859_1);
+      return pair.substring(pair.indexOf(':') + 1);
+    } catch (IllegalArgumentException notBase64) {
+      return "";
+    }
+  }
+}

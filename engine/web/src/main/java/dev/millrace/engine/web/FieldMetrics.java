@@ -1,0 +1,115 @@
+package dev.millrace.engine.web;
+
+import dev.millrace.engine.web.Exposition.MetricType;
+import io.prometheus.metrics.model.snapshots.Labels;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The INFO fields that have a single value. A number is exported under its redis_exporter name, as
+ * {@code millrace_<field>}, or both, so a new field needs no code here.
+ */
+record FieldMetrics(Info info) implements Metrics.Source {
+  private static final Pattern NUMBER = Pattern.compile("-?\\d+(\\.\\d+)?%?");
+  private static final Pattern SUBSECOND_UNIT =
+      Pattern.compile("_(microseconds|milliseconds|ms)(?=_|$)");
+
+  /** Durations that are exported in their own unit, as well as in seconds. */
+  private static final Set<String> ESTABLISHED_UNITS =
+      Set.of(
+          "expire_cycle_cpu_milliseconds",
+          "last_rollback_milliseconds",
+          "repl_transfer_microseconds",
+          "shutdown_in_milliseconds");
+
+  private static final Set<String> GAUGES_NAMED_TOTAL =
+      Set.of("current_save_keys_total", "migrate_cached_sockets", "used_memory_vm_total");
+
+  /** Fields whose value is one of a few words. */
+  private static final List<String> STATES =
+      List.of(
+          "consensus_role",
+          "consensus_state",
+          "master_failover_state",
+          "repl_apply_state",
+          "voter_state");
+
+  private static final List<String> IDENTITY =
+      List.of(
+          "role",
+          "redis_version",
+          "redis_build_id",
+          "redis_mode",
+          "os",
+          "maxmemory_policy",
+          "tcp_port",
+          "run_id",
+          "process_id",
+          "master_replid",
+          "millrace_version");
+
+  @Override
+  public void addTo(Exposition out) {
+    info.fields()
+        .forEach((field, value) -> {
+          if (NUMBER.matcher(value).matches()) {
+            number(out, field, Double.parseDouble(value.replace("%", "")));
+          } else if (field.endsWith("_status") && (value.equals("ok") || value.equals("err"))) {
+            number(out, field, value.equals("ok") ? 1 : 0);
+          } else if (STATES.contains(field)) {
+            out.gauge("millrace_" + field, help(field), Exposition.labels("state", value), 1);
+          }
+        });
+    String[] identity =
+        IDENTITY.stream()
+            .filter(info::has)
+            .flatMap(field -> Stream.of(field, info.text(field)))
+            .toArray(String[]::new);
+    out.gauge(
+        "redis_instance_info", "The server's role and version.", Exposition.labels(identity), 1);
+    if (info.has("latest_fork_usec")) {
+      out.gauge(
+          "redis_latest_fork_seconds",
+          "How long the start of the last snapshot paused commands.",
+          info.decimal("latest_fork_usec") / 1e6);
+    }
+  }
+
+  private static void number(Exposition out, String field, double value) {
+    String exporterName = ExporterNames.of(field);
+    if (exporterName != null) {
+      add(out, field, "redis_" + exporterName, value);
+    }
+    Matcher unit = SUBSECOND_UNIT.matcher(field);
+    boolean isDuration = unit.find();
+    if (isDuration) {
+      double perSecond = unit.group(1).equals("microseconds") ? 1e6 : 1e3;
+      // -1 stands for "none" in every unit.
+      add(
+          out,
+          field,
+          "millrace_" + unit.replaceFirst("_seconds"),
+          value == -1 ? -1 : value / perSecond);
+    }
+    if (isDuration ? ESTABLISHED_UNITS.contains(field) : !ExporterNames.isOnlyName(field)) {
+      add(out, field, "millrace_" + field, value);
+    }
+  }
+
+  private static void add(Exposition out, String field, String name, double value) {
+    MetricType type = MetricType.GAUGE;
+    if (name.endsWith("_total")) {
+      type = GAUGES_NAMED_TOTAL.contains(field) ? MetricType.UNTYPED : MetricType.COUNTER;
+    } else if (name.endsWith("_count") || name.endsWith("_sum")) {
+      type = MetricType.UNTYPED;
+    }
+    out.add(type, name, help(field), Labels.EMPTY, value);
+  }
+
+  private static String help(String field) {
+    return "From " + field + " of INFO" + (field.endsWith("_status") ? ": 1 ok, 0 failed." : ".");
+  }
+}

@@ -1,0 +1,85 @@
+package dev.millrace.engine.web;
+
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * The fields of INFO, or of CLUSTER INFO, in their order.
+ *
+ * @param fields names and values, with one char per byte
+ */
+record Info(Map<String, String> fields) {
+  static Info parse(String text) {
+    Map<String, String> fields = new LinkedHashMap<>();
+    for (String line : text.split("\r\n")) {
+      // A script chooses its own error codes, which can contain colons.
+      int colon = line.startsWith("errorstat_") ? line.lastIndexOf(':') : line.indexOf(':');
+      if (colon > 0) {
+        fields.put(line.substring(0, colon), line.substring(colon + 1));
+      }
+    }
+    return new Info(fields);
+  }
+
+  boolean has(String field) {
+    return fields.containsKey(field);
+  }
+
+  /** Empty if the field is missing. */
+  String text(String field) {
+    return fields.getOrDefault(field, "");
+  }
+
+  /** The value of a field that is present. */
+  long number(String field) {
+    return Long.parseLong(text(field));
+  }
+
+  double decimal(String field) {
+    return Double.parseDouble(text(field));
+  }
+
+  /** The fields with this prefix and values like {@code a=1,b=2}, by the rest of their names. */
+  Map<String, Info> named(String prefix) {
+    Map<String, Info> found = new LinkedHashMap<>();
+    fields.forEach((field, value) -> {
+      if (field.startsWith(prefix) && value.contains("=")) {
+        found.put(field.substring(prefix.length()), pairs(value));
+      }
+    });
+    return found;
+  }
+
+  /** The values of {@code slave0}, {@code slave1} and so on, for the prefix {@code slave}. */
+  List<Info> numbered(String prefix) {
+    Pattern number = Pattern.compile("\\d+");
+    return named(prefix).entrySet().stream()
+        .filter(entry -> number.matcher(entry.getKey()).matches())
+        .map(Map.Entry::getValue)
+        .toList();
+  }
+
+  /** The consumer groups of the change stream, with their names percent-decoded. */
+  List<Info> groups() {
+    List<Info> groups = numbered("change_stream_group");
+    for (Info group : groups) {
+      String encoded = group.text("name").replace("+", "%2B");
+      group.fields.put("name", URLDecoder.decode(encoded, StandardCharsets.ISO_8859_1));
+    }
+    return groups;
+  }
+
+  private static Info pairs(String value) {
+    Map<String, String> pairs = new LinkedHashMap<>();
+    Arrays.stream(value.split(","))
+        .map(pair -> pair.split("=", 2))
+        .filter(pair -> pair.length == 2)
+        .forEach(pair -> pairs.put(pair[0], pair[1]));
+    return new Info(pairs);
+  }
+}

@@ -1,0 +1,103 @@
+package dev.millrace.engine.web;
+
+import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.web.Readiness.Purpose;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Reads the server's state through its own commands.
+ *
+ * <p>Runs on: executor thread.
+ */
+final class Inspector {
+  private final PartContext server;
+  private final long startedMillis;
+
+  Inspector(PartContext server) {
+    this.server = server;
+    this.startedMillis = server.clock().getAsLong();
+  }
+
+  String ping() {
+    return run("PING").text();
+  }
+
+  /** Why the server is not ready; empty if it is. */
+  Optional<String> obstacle(Purpose purpose) {
+    return obstacle(purpose, Info.parse(run("INFO", "persistence", "replication", "voter").text()));
+  }
+
+  private Optional<String> obstacle(Purpose purpose, Info info) {
+    return new Readiness(server).obstacle(purpose, info);
+  }
+
+  /** What {@link History} needs. */
+  Info activity() {
+    Info info = Info.parse(run("INFO", "stats", "persistence", "replication").text());
+    info.fields().put(History.TIME_MILLIS, Long.toString(server.clock().getAsLong()));
+    return info;
+  }
+
+  Metrics metrics() {
+    Info info = Info.parse(run("INFO", "everything").text());
+    List<Metrics.Source> sources = new ArrayList<>();
+    sources.add(new FieldMetrics(info));
+    sources.add(new ReplicationMetrics(info));
+    sources.add(
+        new HealthMetrics(
+            startedMillis,
+            obstacle(Purpose.READS, info).isEmpty(),
+            obstacle(Purpose.WRITES, info).isEmpty()));
+    if (mode().keepsData()) {
+      sources.add(
+          new CommandMetrics(
+              info,
+              run("LATENCY", "HISTOGRAM"),
+              run("LATENCY", "LATEST"),
+              run("SLOWLOG", "LEN"),
+              run("SLOWLOG", "GET", "1")));
+      sources.add(new ConfigMetrics(info, run(ConfigMetrics.COMMAND.toArray(String[]::new))));
+    }
+    if (info.text("cluster_enabled").equals("1")) {
+      sources.add(new ClusterMetrics(Info.parse(run("CLUSTER", "INFO").text())));
+    }
+    if (mode() == Mode.SENTINEL) {
+      run("SENTINEL", "MASTERS").items().forEach(master -> sources.add(monitored(master)));
+    }
+    return new Metrics(sources);
+  }
+
+  private SentinelMetrics monitored(Reply master) {
+    String name = master.get("name").text();
+    return new SentinelMetrics(
+        master,
+        run("SENTINEL", "REPLICAS", name),
+        run("SENTINEL", "SENTINELS", name),
+        run("SENTINEL", "CKQUORUM", name));
+  }
+
+  PageState pageState() {
+    Info info = Info.parse(run("INFO", "everything").text());
+    return new PageState(
+        info,
+        obstacle(Purpose.READS, info),
+        mode().keepsData() ? run("MILLRACE", "LOG") : Reply.NONE,
+        mode().keepsData() ? run("MILLRACE", "RESYNCS", "8") : Reply.NONE,
+        mode() == Mode.SENTINEL ? run("SENTINEL", "MASTERS") : Reply.NONE);
+  }
+
+  private Mode mode() {
+    return server.config().mode();
+  }
+
+  private Reply run(String... arguments) {
+    List<byte[]> command =
+        Stream.of(arguments).map(each -> each.getBytes(StandardCharsets.ISO_8859_1)).toList();
+    return Reply.parse(server.commands().answer(command));
+  }
+}

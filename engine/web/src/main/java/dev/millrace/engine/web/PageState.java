@@ -1,0 +1,109 @@
+package dev.millrace.engine.web;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+
+/**
+ * The content of {@code /state}: the fields that the status page shows, and no others.
+ *
+ * @param obstacle why the server is not ready
+ * @param log the reply to MILLRACE LOG
+ * @param resyncs the reply to MILLRACE RESYNCS
+ * @param masters the reply to SENTINEL MASTERS
+ */
+record PageState(Info info, Optional<String> obstacle, Reply log, Reply resyncs, Reply masters) {
+  private static final int ROWS_MAX = 100;
+  private static final int COMMANDS_MAX = 10;
+  private static final String SERVER_FIELDS =
+      "role tcp_port uptime_in_seconds master_host master_port master_link_status"
+          + " instantaneous_ops_per_sec connected_clients used_memory aof_enabled"
+          + " voter_state voter_count voter_raft_term voter_lag_entries";
+
+  Response response(History history) {
+    Map<String, Object> state = new LinkedHashMap<>();
+    state.put("server", select(info::text, SERVER_FIELDS));
+    obstacle.ifPresent(reason -> state.put("obstacle", DisplayName.of(reason)));
+    if (!log.entries().isEmpty()) {
+      addData(state);
+      state.put("history", history.points());
+    }
+    if (info.has("sentinel_masters")) {
+      state.put(
+          "masters",
+          replyRows(masters, "name ip port flags num-slaves num-other-sentinels quorum"));
+    }
+    return Response.ok("application/json", Json.of(state).getBytes(StandardCharsets.US_ASCII));
+  }
+
+  private void addData(Map<String, Object> state) {
+    state.put("keys", info.numbered("db").stream().mapToLong(db -> db.number("keys")).sum());
+    state.put("log", offsets(log));
+    state.put("replicas", rows(info.numbered("slave"), "ip port state offset lag source"));
+    state.put(
+        "absent",
+        rows(
+            info.numbered("absent_replica"),
+            "ip port state offset absent_seconds missed_bytes left_bytes left_seconds setting"));
+    state.put("groups", rows(info.groups(), "name last"));
+    state.put(
+        "resyncs", replyRows(resyncs, "time-ms replica outcome rule setting bytes microseconds"));
+    state.put("commands", busiestCommands());
+  }
+
+  private List<Map<String, String>> busiestCommands() {
+    Map<String, Info> percentiles = info.named("latency_percentiles_usec_");
+    Comparator<Info> byCalls = Comparator.comparingLong(command -> command.number("calls"));
+    return info.named("cmdstat_").entrySet().stream()
+        .sorted(Map.Entry.comparingByValue(byCalls.reversed()))
+        .limit(COMMANDS_MAX)
+        .map(command -> {
+          Map<String, String> row = select(command.getValue()::text, "calls usec_per_call");
+          row.put("name", command.getKey());
+          Info measured = percentiles.get(command.getKey());
+          if (measured != null) {
+            row.putAll(select(measured::text, "p50 p99 p99.9"));
+          }
+          return row;
+        })
+        .toList();
+  }
+
+  /** MILLRACE LOG consists of maps, arrays and integers. */
+  private static Object offsets(Reply reply) {
+    if (reply.type() == '%') {
+      Map<String, Object> entries = new LinkedHashMap<>();
+      reply.entries().forEach((name, value) -> entries.put(name, offsets(value)));
+      return entries;
+    }
+    return reply.type() == '*'
+        ? reply.items().stream().map(PageState::offsets).toList()
+        : reply.number();
+  }
+
+  private static List<Map<String, String>> rows(List<Info> rows, String fields) {
+    return rows.stream().limit(ROWS_MAX).map(row -> select(row::text, fields)).toList();
+  }
+
+  private static List<Map<String, String>> replyRows(Reply rows, String fields) {
+    return rows.items().stream()
+        .limit(ROWS_MAX)
+        .map(row -> select(field -> row.get(field).text(), fields))
+        .toList();
+  }
+
+  private static Map<String, String> select(Function<String, String> source, String fields) {
+    Map<String, String> selected = new LinkedHashMap<>();
+    for (String field : fields.split(" ")) {
+      String value = source.apply(field);
+      if (!value.isEmpty()) {
+        selected.put(field, DisplayName.of(value));
+      }
+    }
+    return selected;
+  }
+}

@@ -1,0 +1,131 @@
+package dev.millrace.engine.web;
+
+import static io.netty.handler.codec.http.HttpResponseStatus.BAD_REQUEST;
+import static io.netty.handler.codec.http.HttpResponseStatus.INTERNAL_SERVER_ERROR;
+import static io.netty.handler.codec.http.HttpResponseStatus.METHOD_NOT_ALLOWED;
+import static io.netty.handler.codec.http.HttpResponseStatus.NOT_FOUND;
+import static io.netty.handler.codec.http.HttpResponseStatus.OK;
+import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.web.Readiness.Purpose;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The content of each path. None changes anything or shows a key.
+ *
+ * <p>Owned by: http thread.
+ */
+final class Routes {
+  private static final Logger LOG = LoggerFactory.getLogger(Routes.class);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  private final Access access;
+  private final Executor httpThread;
+  private final Response page;
+  private final History history = new History();
+  private final SharedQuery<String> ping;
+  private final SharedQuery<Optional<String>> readObstacle;
+  private final SharedQuery<Optional<String>> writeObstacle;
+  private final SharedQuery<Metrics> metrics;
+  private final SharedQuery<PageState> state;
+  private final SharedQuery<Info> activity;
+
+  Routes(PartContext server, Access access, Executor httpThread) throws IOException {
+    this.access = access;
+    this.httpThread = httpThread;
+    try (InputStream html = Objects.requireNonNull(Routes.class.getResourceAsStream("page.html"))) {
+      page = Response.ok("text/html; charset=utf-8", html.readAllBytes());
+    }
+    Inspector inspector = new Inspector(server);
+    Executor executor = server.executor();
+    ping = new SharedQuery<>(executor, inspector::ping, TIMEOUT);
+    readObstacle = new SharedQuery<>(executor, () -> inspector.obstacle(Purpose.READS), TIMEOUT);
+    writeObstacle = new SharedQuery<>(executor, () -> inspector.obstacle(Purpose.WRITES), TIMEOUT);
+    metrics = new SharedQuery<>(executor, inspector::metrics, TIMEOUT);
+    state = new SharedQuery<>(executor, inspector::pageState, TIMEOUT);
+    activity = new SharedQuery<>(executor, inspector::activity, TIMEOUT);
+  }
+
+  /** Adds a point to the charts. */
+  void sample() {
+    var _ = activity.get().thenAcceptAsync(info -> history.add(info), httpThread);
+  }
+
+  CompletableFuture<Response> respond(HttpRequest request) {
+    if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
+      return completedFuture(Response.line(METHOD_NOT_ALLOWED, "Use GET or HEAD"));
+    }
+    String path;
+    List<String> roles;
+    try {
+      QueryStringDecoder target = new QueryStringDecoder(URI.create(request.uri()));
+      path = target.path();
+      roles = target.parameters().getOrDefault("role", List.of());
+    } catch (IllegalArgumentException e) {
+      return completedFuture(Response.line(BAD_REQUEST, "Malformed URL"));
+    }
+    return switch (path) {
+      case "/healthz" -> render(ping, pong -> Response.line(OK, pong));
+      case "/readyz" -> ready(roles);
+      case "/metrics" -> guarded(request, () -> render(metrics, Metrics::response));
+      case "/state" -> guarded(request, () -> render(state, now -> now.response(history)));
+      case "/" -> guarded(request, () -> completedFuture(page));
+      default ->
+          completedFuture(Response.line(NOT_FOUND, "Try /, /metrics, /healthz, /readyz or /state"));
+    };
+  }
+
+  private CompletableFuture<Response> guarded(
+      HttpRequest request, Supplier<CompletableFuture<Response>> content) {
+    return access
+        .refusal(request.headers())
+        .map(CompletableFuture::completedFuture)
+        .orElseGet(content);
+  }
+
+  private CompletableFuture<Response> ready(List<String> roles) {
+    if (!roles.stream().allMatch("master"::equals)) {
+      return completedFuture(
+          Response.line(BAD_REQUEST, "Unknown role: use /readyz or /readyz?role=master"));
+    }
+    return render(
+        roles.isEmpty() ? readObstacle : writeObstacle,
+        obstacle ->
+            obstacle
+                .map(reason -> Response.line(SERVICE_UNAVAILABLE, reason))
+                .orElseGet(() -> Response.line(OK, "ready")));
+  }
+
+  private <T> CompletableFuture<Response> render(
+      SharedQuery<T> query, Function<T, Response> format) {
+    return query.get().thenApplyAsync(format, httpThread).exceptionally(Routes::failure);
+  }
+
+  private static Response failure(Throwable wrapped) {
+    if (wrapped.getCause() instanceof TimeoutException) {
+      return Response.line(
+          SERVICE_UNAVAILABLE,
+          "The server has not responded for " + TIMEOUT.toSeconds() + " seconds");
+    }
+    LOG.warn("Cannot respond to an HTTP request", wrapped);
+    return Response.line(INTERNAL_SERVER_ERROR, "Internal error: see the server log");
+  }
+}

@@ -1,0 +1,201 @@
+package dev.millrace.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.engine.testing.Program;
+import dev.millrace.engine.testing.RespClient;
+import dev.millrace.engine.testing.ScriptedMaster;
+import dev.millrace.process.ServerProcess;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The metrics of every kind of server, the alert rules and the dashboard, checked by promtool. The
+ * test is in this module because it is the first that has all plugins on its class path.
+ */
+@Timeout(600)
+@Tag("server")
+@Tag("long")
+class MonitoringTest {
+  private static final Path DOCS = Path.of("../docs").toAbsolutePath();
+
+  /** Names whose units promtool objects to, but which existing dashboards use. */
+  private static final Set<String> ESTABLISHED_UNITS =
+      Set.of(
+          "millrace_aof_current_rewrite_time_sec",
+          "millrace_aof_last_rewrite_time_sec",
+          "millrace_arch_bits",
+          "millrace_expire_cycle_cpu_milliseconds",
+          "millrace_rdb_current_bgsave_time_sec",
+          "millrace_rdb_last_bgsave_time_sec",
+          "millrace_repl_transfer_microseconds",
+          "millrace_uptime_in_days",
+          "redis_aof_current_rewrite_duration_sec",
+          "redis_aof_last_rewrite_duration_sec",
+          "redis_expire_cycle_cpu_time_ms_total",
+          "redis_instantaneous_ops_per_sec",
+          "redis_rdb_current_bgsave_duration_sec",
+          "redis_rdb_last_bgsave_duration_sec",
+          "redis_sentinel_master_setting_down_after_milliseconds");
+
+  @TempDir Path directory;
+
+  private final HttpClient http = HttpClient.newHttpClient();
+  private final List<ServerProcess> processes = new ArrayList<>();
+  private final StringBuilder exported = new StringBuilder();
+
+  private record Node(int port, int httpPort) {
+    Node() {
+      this(ServerProcess.freePort(), ServerProcess.freePort());
+    }
+  }
+
+  @AfterEach
+  void stop() {
+    processes.forEach(ServerProcess::close);
+    http.close();
+  }
+
+  @Test
+  void theAlertRulesShouldBeValidAndFire() {
+    String promtool = Program.require("promtool").toString();
+    Path tests = Path.of("src/test/resources/alerts-test.yml").toAbsolutePath();
+
+    Program.run(DOCS, promtool, "check", "rules", "--lint-fatal", "alerts.yml").outputOfSuccess();
+    Program.run(DOCS, promtool, "test", "rules", tests.toString()).outputOfSuccess();
+  }
+
+  @Test
+  void serversShouldExportValidMetricsAndAllThatTheRulesAndTheDashboardName() throws Exception {
+    Node master = start(new Node(), "appendonly yes\nchange-stream-key changes");
+    replication(master);
+    sentinel(master);
+    cluster();
+    consensus();
+
+    for (String file : List.of("alerts.yml", "grafana.json")) {
+      String text = Files.readString(DOCS.resolve(file));
+      assertThat(Pattern.compile("\\b(redis|millrace)_[a-z_]+").matcher(text).results())
+          .isNotEmpty()
+          .extracting(MatchResult::group)
+          .allMatch(name -> exported.indexOf("\n# TYPE " + name + " ") >= 0);
+    }
+  }
+
+  private void replication(Node master) throws Exception {
+    try (RespClient client = RespClient.connect(master.port());
+        ScriptedMaster newer =
+            ScriptedMaster.start(link -> {
+              link.shakeHands();
+              link.send("+CONTINUE\r\n*1\r\n$6\r\nNOSUCH\r\n");
+              link.stay();
+            })) {
+      client.text("SET", "key", "value", "EX", 1000);
+      for (String group : List.of("größe", "grüße", "a\"\\\n")) {
+        client.text("XGROUP", "CREATE", "changes", group.getBytes(StandardCharsets.UTF_8), "$");
+      }
+      Node replica = start(new Node(), "replicaof 127.0.0.1 " + master.port());
+      check(replica, "redis_master_link_up 1.0", "millrace_ready 1.0", "millrace_writable 0.0");
+      check(master, "slave_state=\"online\"", "{group=\"größe\"}", "{group=\"grüße\"}");
+
+      try (RespClient toReplica = RespClient.connect(replica.port())) {
+        toReplica.text("REPLICAOF", "127.0.0.1", newer.port());
+      }
+      check(replica, "millrace_repl_stuck 1.0", "millrace_ready 0.0");
+      check(master, "\nmillrace_absent_replica_resumable{");
+    }
+  }
+
+  private void sentinel(Node master) throws Exception {
+    String monitor = "sentinel monitor main 127.0.0.1 " + master.port() + " 2";
+    Node sentinel = start(new Node(), monitor, "--sentinel");
+
+    check(
+        sentinel,
+        "master_name=\"main\",master_status=\"ok\"} 1.0",
+        "redis_sentinel_master_ckquorum_status{master_name=\"main\"} 0.0");
+    assertThat(get(sentinel, "/readyz").statusCode()).isEqualTo(200);
+    assertThat(get(sentinel, "/readyz?role=master").statusCode()).isEqualTo(503);
+    assertThat(get(sentinel, "/state").body()).contains("\"masters\":[{\"name\":\"main\"");
+  }
+
+  private void cluster() throws Exception {
+    Node node = start(new Node(), "cluster-enabled yes\ncluster-port " + ServerProcess.freePort());
+    check(node, "redis_cluster_state 0.0", "millrace_ready 0.0");
+
+    try (RespClient client = RespClient.connect(node.port())) {
+      client.text("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
+    }
+    check(node, "redis_cluster_state 1.0", "redis_cluster_slots_ok 16384.0", "millrace_ready 1.0");
+  }
+
+  private void consensus() throws Exception {
+    Node voter = new Node();
+    String voters = "consensus-voters 127.0.0.1:" + voter.port();
+    Node node = start(new Node(), voters);
+    check(node, "millrace_ready 0.0", "millrace_writable 0.0");
+
+    start(voter, voters, "--voter");
+    check(voter, "millrace_voter_state{state=\"leader\"} 1.0", "millrace_voter_ready 1.0");
+    check(node, "millrace_consensus_state{state=\"leading\"} 1.0", "millrace_writable 1.0");
+    assertThat(get(voter, "/state").body()).contains("\"voter_state\":\"leader\"");
+  }
+
+  private Node start(Node node, String directives, String... options) throws Exception {
+    Path home = Files.createDirectory(directory.resolve("node-" + node.port()));
+    String common =
+        "bind 127.0.0.1\nport %d\nhttp-port %d\ndir %s\n"
+            .formatted(node.port(), node.httpPort(), home);
+    List<String> command = new ArrayList<>(LiveServer.program());
+    command.add(
+        Files.writeString(home.resolve("node.conf"), common + directives + "\n").toString());
+    command.addAll(List.of(options));
+    processes.add(
+        new ServerProcess(
+            "millrace", node.port(), new ProcessBuilder(command), home.resolve("log")));
+    processes.getLast().awaitAnswer();
+    return node;
+  }
+
+  /** Waits until the node's metrics contain these texts, then has promtool check them. */
+  private void check(Node node, String... expected) throws Exception {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .pollInterval(Duration.ofMillis(500))
+        .untilAsserted(() -> assertThat(get(node, "/metrics").body()).contains(expected));
+    String metrics = get(node, "/metrics").body();
+    exported.append(metrics);
+    Files.writeString(directory.resolve("metrics.txt"), metrics);
+
+    String command = Program.require("promtool") + " check metrics <metrics.txt";
+    assertThat(Program.run(directory, "sh", "-c", command).output().lines())
+        .filteredOn(
+            line -> !(line.contains("unit") && ESTABLISHED_UNITS.contains(line.split(" ")[0])))
+        .isEmpty();
+  }
+
+  private HttpResponse<String> get(Node node, String path)
+      throws IOException, InterruptedException {
+    URI uri = URI.create("http://127.0.0.1:" + node.httpPort() + path);
+    return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+  }
+}

@@ -1,0 +1,66 @@
+# For promtool test rules.
+rule_files:
+  - ../../../../docs/alerts.yml
+tests:
+  - name: every alert fires for a server that has every fault
+    interval: 1m
+    input_series:
+      - {series: 'up{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'millrace_ready{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'millrace_writable{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'redis_instance_info{job="millrace",instance="a",role="master",maxmemory_policy="noeviction"}', values: 1+0x15}
+      - {series: 'redis_loading_dump_file{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'redis_memory_used_bytes{job="millrace",instance="a"}', values: 95+0x15}
+      - {series: 'redis_memory_max_bytes{job="millrace",instance="a"}', values: 100+0x15}
+      - {series: 'redis_rejected_connections_total{job="millrace",instance="a"}', values: 0+1x15}
+      - {series: 'redis_aof_last_write_status{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'redis_rdb_last_bgsave_status{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'redis_aof_last_bgrewrite_status{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'millrace_write_stall_total_seconds{job="millrace",instance="a"}', values: 0+30x15}
+      - {series: 'redis_master_link_up{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'millrace_repl_stuck{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'redis_master_repl_offset{job="millrace",instance="a"}', values: 300000000+0x15}
+      - {series: 'redis_connected_slave_offset_bytes{job="millrace",instance="a",slave_state="online"}', values: 1+0x15}
+      - {series: 'millrace_absent_replica_left_seconds{job="millrace",instance="a"}', values: 60+0x15}
+      - {series: 'millrace_absent_replica_resumable{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_change_stream_behind_bytes{job="millrace",instance="a"}', values: 300000000+0x15}
+      - {series: 'redis_cluster_state{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'redis_sentinel_master_status{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'redis_sentinel_master_ckquorum_status{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'millrace_consensus_state{job="millrace",instance="a",state="searching"}', values: 1+0x15}
+      - {series: 'millrace_voter_ready{job="millrace",instance="a"}', values: 0+0x15}
+    promql_expr_test:
+      - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
+        eval_time: 10m
+        exp_samples: [{labels: '{}', value: 18}]
+
+  - name: no alert fires for a healthy server
+    interval: 1m
+    input_series:
+      - {series: 'up{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_ready{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_writable{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'redis_instance_info{job="millrace",instance="a",role="master",maxmemory_policy="noeviction"}', values: 1+0x15}
+      - {series: 'redis_loading_dump_file{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'redis_memory_used_bytes{job="millrace",instance="a"}', values: 95+0x15}
+      - {series: 'redis_memory_max_bytes{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'redis_rejected_connections_total{job="millrace",instance="a"}', values: 5+0x15}
+      - {series: 'redis_aof_last_write_status{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'redis_rdb_last_bgsave_status{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'redis_aof_last_bgrewrite_status{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_write_stall_total_seconds{job="millrace",instance="a"}', values: 5+0x15}
+      - {series: 'redis_master_link_up{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'redis_master_repl_offset{job="millrace",instance="a"}', values: 300000000+0x15}
+      - {series: 'redis_connected_slave_offset_bytes{job="millrace",instance="a",slave_state="online"}', values: 299999000+0x15}
+      - {series: 'millrace_absent_replica_left_seconds{job="millrace",instance="a"}', values: 3600+0x15}
+      - {series: 'millrace_absent_replica_resumable{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_change_stream_behind_bytes{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'redis_cluster_state{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'redis_sentinel_master_status{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'redis_sentinel_master_ckquorum_status{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_consensus_state{job="millrace",instance="a",state="leading"}', values: 1+0x15}
+      - {series: 'millrace_voter_ready{job="millrace",instance="a"}', values: 1+0x15}
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 10m
+        exp_samples: []
