@@ -12,33 +12,59 @@
   </parent>
 
   <artifactId>millrace-packages</artifactId>
-  <name>Millrace: what is installed</name>
+  <name>Millrace: the archive, the .deb and the image</name>
 
   <properties>
     <!-- Archives to be installed on machines, and no library for other builds. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- The default tier does not test the packages, so it does not build them; the profiles below do. -->
-    <millrace.packages.skip>true</millrace.packages.skip>
+    <millrace.packages.phase>none</millrace.packages.phase>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>
       <artifactId>millrace-tools</artifactId>
-      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <!-- For writing the SBOM; it is not part of any package. -->
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+      <version>2.14.0</version>
     </dependency>
   </dependencies>
 
   <build>
     <plugins>
       <plugin>
+        <!-- The libraries and their licences, from which BillOfMaterials starts. -->
+        <groupId>org.cyclonedx</groupId>
+        <artifactId>cyclonedx-maven-plugin</artifactId>
+        <version>2.9.1</version>
+        <executions>
+          <execution>
+            <phase>${millrace.packages.phase}</phase>
+            <goals>
+              <goal>makeBom</goal>
+            </goals>
+            <configuration>
+              <outputFormat>json</outputFormat>
+              <outputName>libraries</outputName>
+              <includeLicenseText>true</includeLicenseText>
+              <skipAttach>true</skipAttach>
+              <skipNotDeployed>false</skipNotDeployed>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
             <id>packages</id>
-            <phase>package</phase>
+            <phase>${millrace.packages.phase}</phase>
             <goals>
               <goal>exec</goal>
             </goals>
@@ -48,8 +74,8 @@
                 <argument>build</argument>
                 <argument>${project.version}</argument>
                 <argument>${millrace.build.directory}</argument>
+                <classpath/>
               </arguments>
-              <skip>${millrace.packages.skip}</skip>
             </configuration>
           </execution>
         </executions>
@@ -67,13 +93,13 @@
         </property>
       </activation>
       <properties>
-        <millrace.packages.skip>false</millrace.packages.skip>
+        <millrace.packages.phase>package</millrace.packages.phase>
       </properties>
     </profile>
     <profile>
       <id>long</id>
       <properties>
-        <millrace.packages.skip>false</millrace.packages.skip>
+        <millrace.packages.phase>package</millrace.packages.phase>
       </properties>
     </profile>
     <profile>
@@ -89,11 +115,6 @@
           <groupId>dev.millrace</groupId>
           <artifactId>millrace-engine</artifactId>
           <type>test-jar</type>
-        </dependency>
-        <dependency>
-          <groupId>dev.millrace</groupId>
-          <artifactId>millrace-process</artifactId>
-          <scope>test</scope>
         </dependency>
       </dependencies>
     </profile>

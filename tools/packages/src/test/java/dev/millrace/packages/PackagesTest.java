@@ -2,10 +2,15 @@ package dev.millrace.packages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
 import dev.millrace.engine.testing.BuildDirectory;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
+import dev.millrace.tools.Millrace;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,14 +26,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** What people install, installed and used. */
-@Timeout(120)
+/** Installs the archive, the .deb and the image into throw-away directories, and uses them. */
+@Timeout(400)
 @Tag("server")
 @Tag("long")
 class PackagesTest {
   private static final Pattern FORMER_NAMES = Pattern.compile("slave|ziplist|lua-time-limit");
   private static final Path MADE = BuildDirectory.PATH.toAbsolutePath();
+
+  /** A shell function that waits for the last background job to serve on a port. */
+  private static final String AWAIT =
+      "await() { until redis-cli -p $1 ping 2>&1 | grep -q PONG; do kill -0 $!; sleep 0.2; done; }\n";
 
   @TempDir private Path directory;
   private final int port = ServerProcess.freePort();
@@ -48,8 +59,10 @@ class PackagesTest {
     Path output = directory.resolve("output");
     Process process =
         program(List.of(command)).redirectErrorStream(true).redirectOutput(output.toFile()).start();
-    assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
+    boolean ended = process.waitFor(300, TimeUnit.SECONDS);
+    process.descendants().forEach(ProcessHandle::destroyForcibly);
     String printed = Files.readString(output);
+    assertThat(ended).as(printed).isTrue();
     assertThat(process.exitValue()).as(printed).isZero();
     return printed;
   }
@@ -148,27 +161,213 @@ class PackagesTest {
   }
 
   @Test
-  void imageShouldTakeWhatTheOneOfRedisTakes() throws Exception {
+  void demoShouldNeedNoKillProgram() throws Exception {
+    run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
+    String demo =
+        """
+        mkdir path && ln -s "$(command -v readlink)" path
+        PATH=$PWD/path bin/millrace demo --dataset-mb 3 --missed-mb 6 --segment-mb 1 --calm-seconds 1 --dir .
+        """;
+    assertThat(run("sh", "-ec", demo)).contains("partial resyncs");
+  }
+
+  @Test
+  void everyPackageShouldListWhatItBundlesWithItsLicences() throws Exception {
+    run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
+    run("dpkg-deb", "-x", made(".deb"), "deb");
+    Path image = imageRoot().resolve("usr/share/doc/millrace");
+    for (Path documents :
+        List.of(directory, directory.resolve("deb/usr/share/doc/millrace"), image)) {
+      assertThat(documents.resolve("THIRD-PARTY-NOTICES.txt"))
+          .content()
+          .contains(
+              "Eclipse Public License",
+              "QOS.ch",
+              "PUC-Rio",
+              "BoringSSL",
+              "Google Inc.",
+              "runtime/legal");
+      assertThat(documents.resolve("sbom.cdx.json"))
+          .content()
+          .contains(
+              "pkg:maven/ch.qos.logback/logback-core@",
+              "pkg:maven/io.grpc/grpc-core@",
+              "pkg:generic/openjdk@25")
+          .doesNotContain("junit", "error_prone");
+    }
+    assertThat(directory.resolve("lib/runtime/legal/java.base/LICENSE")).exists();
+    assertThat(image.resolve("sbom.cdx.json"))
+        .content()
+        .contains("/libc6@", "/busybox-static@", "/redis-tools@");
+  }
+
+  @Test
+  void debShouldPassLintian() throws Exception {
+    assertThat(run("lintian", "--allow-root", "--fail-on", "error", made(".deb")))
+        .doesNotContain("E: ");
+  }
+
+  @Test
+  void manPageShouldDescribeEveryCommand() throws Exception {
+    PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
+    String page = Files.readString(Path.of("millrace.1")).replace("\\-", "-");
+    assertThat(Millrace.commandLine(nowhere, nowhere, false).getSubcommands().keySet())
+        .allSatisfy(command -> assertThat(page).contains(".TP\n.B " + command + "\n"));
+  }
+
+  @Test
+  void debShouldLeaveTheAdministratorsFilesAndChoicesAlone() throws Exception {
+    String script =
+        """
+        install_deb; enabled millrace; ! enabled millrace-sentinel || exit 1
+        install -m 600 /dev/null /etc/millrace/ca.key; touch /var/lib/millrace/data
+        install_deb; test "$(stat -c %U /etc/millrace/ca.key)" = root
+        dpkg -r millrace; install_deb; enabled millrace
+        rm /etc/systemd/system/multi-user.target.wants/millrace.service
+        install_deb; ! enabled millrace || exit 1
+        dpkg -P millrace; ! dpkg-statoverride --list '/etc/millrace*' || exit 1
+        echo left: $(ls /etc/millrace) $(ls /var/lib/millrace).
+        """;
+    assertThat(onDebian(script)).contains("left: ca.key data.");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"enable, enabled", "disable, disabled"})
+  void upgradeFromTheFirstReleaseShouldKeepConfigurationDataAndWhetherTheServiceIsEnabled(
+      String choice, String state) throws Exception {
+    String script =
+        """
+        mkdir -p old/DEBIAN old/etc/millrace old/usr/lib/systemd/system
+        cp %s/* old/DEBIAN
+        echo 'dir /var/lib/millrace' >old/etc/millrace/millrace.conf
+        printf '[Install]\\nWantedBy=multi-user.target\\n' >old/usr/lib/systemd/system/millrace.service
+        dpkg-deb --build old old.deb; dpkg -i old.deb; systemctl %s millrace
+        echo 'maxmemory 1gb' >>/etc/millrace/millrace.conf; touch /var/lib/millrace/data
+        install_deb
+        echo kept: $(tail -n 1 /etc/millrace/millrace.conf) $(ls /var/lib/millrace) $(systemctl is-enabled millrace)
+        """
+            .formatted(Path.of("src/test/resources/release-0.1.0").toAbsolutePath(), choice);
+    assertThat(onDebian(script)).contains("kept: maxmemory 1gb data " + state);
+  }
+
+  @Test
+  void everyServiceShouldStartFromItsEditedConfiguration() throws Exception {
+    String script =
+        """
+        install_deb; cd /etc/millrace; units=/usr/lib/systemd/system
+        test -z "$(systemd-analyze verify --man=no $units/millrace*.service 2>&1 | grep millrace)"
+        start() { # UNIT NAME
+          install -d -o millrace /var/lib/$2
+          (cd /var/lib/$2 && exec setpriv --reuid millrace --regid millrace --clear-groups \\
+            $(sed -n 's/%%i/two/; s/^ExecStart=//p' $units/$1.service)) &
+        }
+        install -d -o millrace /srv/volume
+        sed -i 's,^#dir .*,dir /srv/volume,; s/^#bind .*/bind 127.0.0.1 127.0.0.2/; s/^#port .*/port %1$d/' millrace.conf
+        echo 'port %2$d' >millrace@two.conf
+        sed -i 's/^port .*/port %3$d/' millrace-sentinel.conf
+        sed -i 's/^port .*/port %4$d/; s/^#consensus-voters .*/consensus-voters 127.0.0.1:%4$d/' millrace-voter.conf
+        sed -i 's/:6379/:%1$d/' millrace-backup.conf
+        start millrace millrace; await %1$d
+        start millrace@ millrace@two; await %2$d
+        start millrace-sentinel millrace-sentinel; await %3$d
+        start millrace-voter millrace-voter; await %4$d
+        start millrace-backup millrace-backup
+        until find /var/lib/millrace-backup -name '*.manifest' | grep -q .; do sleep 0.2; done
+        echo $(redis-cli -h 127.0.0.2 -p %1$d config get dir), $(redis-cli -p %2$d config get dir), $(redis-cli -p %3$d role)
+        """
+            .formatted(
+                port, ServerProcess.freePort(), ServerProcess.freePort(), ServerProcess.freePort());
+    assertThat(onDebian(script)).contains("dir /srv/volume, dir /var/lib/millrace@two, sentinel");
+  }
+
+  @Test
+  void imageShouldHaveItsFullNameForDockerAndForContainerd() throws Exception {
+    assertThat(run("tar", "-xOf", made(".image.tar"), "./manifest.json"))
+        .contains("\"RepoTags\":[\"millrace:");
+    assertThat(run("tar", "-xOf", made(".image.tar"), "./index.json"))
+        .contains("\"io.containerd.image.name\":\"docker.io/library/millrace:");
+  }
+
+  @Test
+  void imageShouldAcceptTheCommandLinesOfTheOfficialOne() throws Exception {
+    String script =
+        """
+        docker-entrypoint.sh redis-server --version; docker-entrypoint.sh --help; docker-entrypoint.sh bash -c 'id redis'
+        docker-entrypoint.sh --port %1$d & await %1$d
+        echo default: $(redis-cli -p %1$d config get protected-mode) $(redis-cli -p %1$d config get dir)
+        redis-cli -p %1$d shutdown; wait
+        echo 'protected-mode yes' >/etc/safe.conf; echo 'include /etc/safe.conf' >/etc/redis.conf
+        docker-entrypoint.sh /etc/redis.conf --port %1$d & await %1$d
+        echo included: $(redis-cli -p %1$d config get protected-mode)
+        echo 'port %2$d' >sentinel.conf; docker-entrypoint.sh redis-sentinel sentinel.conf & await %2$d
+        docker-entrypoint.sh --port %3$d --consensus-voters 127.0.0.1:%3$d --voter & await %3$d
+        """
+            .formatted(port, ServerProcess.freePort(), ServerProcess.freePort());
+    assertThat(inImage("", script))
+        .contains(
+            "Millrace ",
+            "Usage:",
+            "uid=999",
+            "default: protected-mode no dir /data",
+            "included: protected-mode yes");
+  }
+
+  @Test
+  void imageShouldTakeOverOnlyItsOwnFilesInAVolume() throws Exception {
+    String script =
+        """
+        chown 0:0 .; chmod 755 .
+        millrace server --port %1$d & await %1$d; redis-cli -p %1$d set key kept; redis-cli -p %1$d shutdown; wait
+        mkdir photos; touch notes.txt photos/one.jpg redis.conf old.rdb; ln -s /etc/passwd link.rdb
+        for file in redis.conf old.rdb; do mount -o bind $file $file; mount -o remount,bind,ro $file; done
+        docker-entrypoint.sh redis.conf --port %1$d & await %1$d
+        echo $(redis-cli -p %1$d get key) $(stat -c %%u /proc/$! appendonlydir notes.txt photos photos/one.jpg /etc/passwd)
+        """
+            .formatted(port);
+    assertThat(inImage("", script)).contains("kept 999 999 0 0 0 0");
+  }
+
+  @Test
+  void imageShouldServeWithoutCapabilities() throws Exception {
+    String script =
+        """
+        docker-entrypoint.sh --port %1$d & await %1$d
+        echo $(redis-cli -p %1$d set key value) $(redis-cli -p %1$d save) $(stat -c %%u /proc/$!)
+        """
+            .formatted(port);
+    assertThat(inImage("-all,+sys_chroot", script)).contains("OK OK 0");
+  }
+
+  /** Runs a script on a throw-away copy of this machine's files. */
+  private String onDebian(String script) throws IOException, InterruptedException {
+    String functions =
+        """
+        cd "$(mktemp -d)"; deb=$1
+        install_deb() { dpkg -i --force-confold "$deb"; }
+        enabled() { test -L /etc/systemd/system/multi-user.target.wants/$1.service; }
+        """;
+    return run(
+        apart(Path.of("/"), "sh", "-ec", AWAIT + functions + script, "sh", made(".deb"))
+            .toArray(String[]::new));
+  }
+
+  private String inImage(String capabilities, String script)
+      throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(List.of("env", "CAPABILITIES=" + capabilities));
+    command.addAll(apart(imageRoot(), "sh", "-ec", AWAIT + "cd /data\n" + script));
+    return run(command.toArray(String[]::new));
+  }
+
+  /** Unpacks the image's layers. */
+  private Path imageRoot() throws IOException, InterruptedException {
     Path image = Files.createDirectory(directory.resolve("image"));
     Path root = Files.createDirectory(directory.resolve("root"));
     run("tar", "-xf", made(".image.tar"), "-C", image.toString());
-    Pattern layer = Pattern.compile("blobs/sha256/[0-9a-f]{64}(?=\"[,\\]])");
-    String manifest = Files.readString(image.resolve("manifest.json"));
-    String layers = manifest.substring(manifest.indexOf("Layers"));
-    for (MatchResult one : layer.matcher(layers).results().toList()) {
-      run("tar", "-xzf", image.resolve(one.group()).toString(), "-C", root.toString());
+    JsonObject manifest = Json.objects(Json.read(image.resolve("manifest.json"))).getFirst();
+    for (JsonElement layer : manifest.getAsJsonArray("Layers")) {
+      run("tar", "-xpzf", image.resolve(layer.getAsString()).toString(), "-C", root.toString());
     }
-    String entry = "cd /data && exec docker-entrypoint.sh \"$@\"";
-    List<String> command =
-        apart(root, "sh", "-c", entry, "sh", "--port", Integer.toString(port), "--save", "");
-    try (ServerProcess server = started(command);
-        RespClient client = RespClient.connect(port)) {
-      assertThat(client.text("CONFIG", "GET", "protected-mode")).contains("no");
-      assertThat(client.text("CONFIG", "GET", "dir")).isEqualTo("[dir, /data]");
-      assertThat(server.process().isAlive()).isTrue();
-    }
-    List<String> tool = apart(root, "docker-entrypoint.sh", "redis-cli", "--version");
-    assertThat(run(tool.toArray(String[]::new))).startsWith("redis-cli ");
+    return root;
   }
 
   private List<String> apart(Path root, String... program) throws IOException {
