@@ -70,7 +70,7 @@ public final class VoterConnection implements AutoCloseable {
   }
 
   /** Sends a command whose reply is one line. */
-  String askForLine(String... words) throws IOException {
+  public String askForLine(String... words) throws IOException {
     return connection.ask(words);
   }
 

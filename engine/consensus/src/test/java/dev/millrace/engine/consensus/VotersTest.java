@@ -47,8 +47,12 @@ class VotersTest {
   }
 
   private static String change(VoterProcess at, String how, VoterProcess voter) {
+    return change(at, how, VoterProcess.address(voter.port()));
+  }
+
+  private static String change(VoterProcess at, String how, String address) {
     try (RespClient client = at.connect()) {
-      return RespClient.render(client.call("VOTER", how, VoterProcess.address(voter.port())));
+      return RespClient.render(client.call("VOTER", how, address));
     }
   }
 
@@ -69,6 +73,26 @@ class VotersTest {
       soon(() -> assertThat(change(ours, "ADD", stranger)).contains("has Raft state of its own"));
 
       assertThat(list(ours)).isEqualTo("[" + VoterProcess.address(ours.port()) + "]");
+    }
+  }
+
+  @Test
+  void shouldRefuseChangesThatWouldCostTheQuorum() throws Exception {
+    List<Integer> ports = Stream.generate(ServerProcess::freePort).limit(3).toList();
+    String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
+    String down = VoterProcess.address(ports.get(2));
+    try (VoterProcess a = new VoterProcess(ports.get(0), all);
+        VoterProcess b = new VoterProcess(ports.get(1), all)) {
+      soon(() -> assertThat(lead(a, 1, "a")).startsWith("[granted"));
+
+      assertThat(change(a, "ADD", "localhost:" + b.port())).contains("ERR", "another name");
+      assertThat(change(a, "REMOVE", b)).contains("ERR", "no quorum", down);
+      assertThat(list(a)).contains(all.split(" "));
+
+      soon(() -> assertThat(change(a, "REMOVE", down)).matches("OK|.*is not a voter.*"));
+      soon(() -> assertThat(change(a, "REMOVE", b)).matches("OK|.*is not a voter.*"));
+      soon(() -> assertThat(change(a, "REMOVE", a)).contains("ERR", "no quorum"));
+      soon(() -> assertThat(lead(a, 2, "a")).startsWith("[granted"));
     }
   }
 

@@ -11,6 +11,19 @@ import java.util.Objects;
 final class OtherVoters {
   private OtherVoters() {}
 
+  /** Whether that voter accepts this one's password, and is of a release before VOTER STATUS. */
+  static boolean isOfEarlierRelease(ReplicaOf other, PartContext around) {
+    if (around.config().replication.masterauth.bytes().length == 0) {
+      return false;
+    }
+    try (VoterConnection open = VoterConnection.to(other, around)) {
+      // The extra argument makes a current voter reply at once, with another error.
+      return open.askForLine("VOTER", "STATUS", "?").startsWith("-ERR unknown subcommand");
+    } catch (IOException notThere) {
+      return false;
+    }
+  }
+
   /** The voters that those who answer know; none when nobody does. */
   static List<ReplicaOf> known(List<ReplicaOf> named, ReplicaOf self, PartContext around) {
     for (ReplicaOf other : named) {

@@ -1,5 +1,7 @@
 package dev.millrace.engine.consensus.voter;
 
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -12,6 +14,7 @@ import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.InternalConfigurator;
 import org.apache.ratis.thirdparty.io.grpc.InternalConfiguratorRegistry;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
@@ -21,6 +24,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks every call on the Raft port, in both directions: it must carry a digest of the password,
@@ -46,9 +50,12 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
   private final List<byte[]> digests;
   private final String self;
   private final Predicate<String> mayVoteFor;
+  private final EarlierVoters earlier;
 
   /** Sends the first of the passwords that is not empty, and accepts any of them. */
-  RaftPortGuard(List<byte[]> passwords, String self, Predicate<String> mayVoteFor) {
+  RaftPortGuard(
+      List<byte[]> passwords, String self, Predicate<String> mayVoteFor, EarlierVoters earlier) {
+    this.earlier = earlier;
     this.digests =
         passwords.stream().filter(each -> each.length > 0).map(RaftPortGuard::digest).toList();
     this.self = self;
@@ -89,7 +96,11 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    Status status = check(call.getMethodDescriptor(), headers);
+    Status status =
+        check(
+            call.getMethodDescriptor(),
+            headers,
+            call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
     if (status.isOk()) {
       return next.startCall(call, headers);
     }
@@ -98,14 +109,21 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
   }
 
   /** Whether an incoming call is served. */
-  Status check(MethodDescriptor<?, ?> method, Metadata headers) {
-    byte[] sent = headers.get(PASSWORD);
-    if (requiresPassword() && digests.stream().noneMatch(d -> MessageDigest.isEqual(d, sent))) {
+  Status check(MethodDescriptor<?, ?> method, Metadata headers, @Nullable SocketAddress from) {
+    if (requiresPassword() && !isAuthenticated(headers, from)) {
       return WRONG_PASSWORD;
     }
     return isBarredVote(method, Objects.requireNonNullElse(headers.get(SENDER), ""))
         ? CATCHING_UP
         : Status.OK;
+  }
+
+  private boolean isAuthenticated(Metadata headers, @Nullable SocketAddress from) {
+    if (!headers.containsKey(SENDER)) {
+      return from instanceof InetSocketAddress remote && earlier.isAt(remote.getAddress());
+    }
+    byte[] sent = headers.get(PASSWORD);
+    return digests.stream().anyMatch(digest -> MessageDigest.isEqual(digest, sent));
   }
 
   private boolean isBarredVote(MethodDescriptor<?, ?> method, String candidate) {

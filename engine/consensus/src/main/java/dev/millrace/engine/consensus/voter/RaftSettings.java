@@ -71,6 +71,8 @@ final class RaftSettings {
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, millis(ELECTION_MILLIS_MAX));
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, millis(STEP_DOWN_MILLIS));
+    // Ratis's own backoff grows to 5 s, and a voter that has returned would lag for as long.
+    RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, "1ms,10, 500ms,2000000000");
     // By default Ratis closes itself after a pause of 60 s. Raft is safe after any pause.
     RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(3650, TimeUnit.DAYS));
   }

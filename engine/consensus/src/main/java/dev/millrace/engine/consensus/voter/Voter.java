@@ -43,11 +43,17 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
             .toList();
     ReplicaOf self = address.among(named, ports);
     CatchUp catchUp = new CatchUp(config.persistence.directory());
+    EarlierVoters earlier =
+        new EarlierVoters(
+            named.stream().filter(each -> !each.equals(self)).toList(),
+            other -> OtherVoters.isOfEarlierRelease(other, around),
+            InetAddress::getByName);
     RaftPortGuard guard =
         new RaftPortGuard(
             List.of(config.replication.masterauth.bytes(), config.server.requirepass.bytes()),
             self.text(),
-            catchUp::mayVoteFor);
+            catchUp::mayVoteFor,
+            earlier);
     List<InetAddress> listening = address.listening();
     if (!guard.requiresPassword()
         && !config.tls.replication.value()
@@ -60,7 +66,7 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
     List<ReplicaOf> there = OtherVoters.known(named, self, around);
     RaftVoters raft = new RaftVoters(settings, self, there.isEmpty() ? named : there, machine);
     voters = raft;
-    health = new VoterHealth(raft, new RaftProbe(settings, self), catchUp, this::failed);
+    health = new VoterHealth(raft, new RaftProbe(settings, self), catchUp, earlier, this::failed);
   }
 
   CommandGroup commands() {

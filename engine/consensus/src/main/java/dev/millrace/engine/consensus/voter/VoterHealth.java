@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Tracks whether this voter can vote and whether what it knows is current, and gets it to catch up
  * when it has lost entries.
  *
- * <p>Threads: one samples the local state and one polls the other voters, which can take a timeout.
+ * <p>Threads: one samples the local state and two poll the other voters, which can take a timeout.
  * The executor reads only what they publish in volatile fields.
  */
 final class VoterHealth implements AutoCloseable {
@@ -40,7 +40,7 @@ final class VoterHealth implements AutoCloseable {
   private final Consumer<String> failed;
   private final ScheduledExecutorService threads =
       Executors.newScheduledThreadPool(
-          2, Thread.ofPlatform().daemon().name("voter-health-", 0).factory());
+          3, Thread.ofPlatform().daemon().name("voter-health-", 0).factory());
 
   private volatile VoterReport own;
   private volatile long healthyNanos = System.nanoTime() - CURRENT_NANOS;
@@ -66,7 +66,12 @@ final class VoterHealth implements AutoCloseable {
   /**
    * Starts watching; {@code failed} is called with the reason if the voter can never vote again.
    */
-  VoterHealth(RaftVoters raft, RaftProbe probe, CatchUp catchUp, Consumer<String> failed) {
+  VoterHealth(
+      RaftVoters raft,
+      RaftProbe probe,
+      CatchUp catchUp,
+      EarlierVoters earlier,
+      Consumer<String> failed) {
     this.raft = raft;
     this.probe = probe;
     this.catchUp = catchUp;
@@ -74,6 +79,7 @@ final class VoterHealth implements AutoCloseable {
     own = raft.report();
     repeat(this::sample, SAMPLE_MILLIS);
     repeat(this::poll, POLL_MILLIS);
+    repeat(earlier::refresh, POLL_MILLIS);
   }
 
   private interface Check {

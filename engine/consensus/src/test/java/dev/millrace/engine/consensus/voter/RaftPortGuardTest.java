@@ -2,7 +2,11 @@ package dev.millrace.engine.consensus.voter;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.config.ReplicaOf;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -16,15 +20,24 @@ class RaftPortGuardTest {
   private static final MethodDescriptor<?, ?> APPEND =
       RaftServerProtocolServiceGrpc.getAppendEntriesMethod();
 
-  private static RaftPortGuard guard(boolean mayVote, String... passwords) {
+  private static final InetSocketAddress HERE =
+      new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
+
+  private boolean isOtherVoterEarlier;
+  private final EarlierVoters earlier =
+      new EarlierVoters(
+          List.of(new ReplicaOf("b", 1)), _ -> isOtherVoterEarlier, _ -> HERE.getAddress());
+
+  private RaftPortGuard guard(boolean mayVote, String... passwords) {
     return new RaftPortGuard(
         Stream.of(passwords).map(each -> each.getBytes(StandardCharsets.UTF_8)).toList(),
         "a:1",
-        _ -> mayVote);
+        _ -> mayVote,
+        earlier);
   }
 
   private static Status.Code append(RaftPortGuard from, RaftPortGuard to) {
-    return to.check(APPEND, from.signed(new Metadata())).getCode();
+    return to.check(APPEND, from.signed(new Metadata()), HERE).getCode();
   }
 
   @Test
@@ -37,9 +50,26 @@ class RaftPortGuardTest {
   }
 
   @Test
+  void shouldServeAVoterOfAnEarlierReleaseWithoutThePasswordUntilItIsUpgraded() {
+    RaftPortGuard guarded = guard(true, "secret");
+    InetSocketAddress elsewhere = new InetSocketAddress(InetAddress.ofLiteral("192.0.2.1"), 1);
+    isOtherVoterEarlier = true;
+    assertThat(guarded.check(APPEND, new Metadata(), HERE).isOk()).isFalse();
+
+    earlier.refresh();
+    assertThat(guarded.check(APPEND, new Metadata(), HERE).isOk()).isTrue();
+    assertThat(guarded.check(APPEND, new Metadata(), elsewhere).isOk()).isFalse();
+    assertThat(append(guard(true, "other"), guarded)).isEqualTo(Status.Code.UNAUTHENTICATED);
+
+    isOtherVoterEarlier = false;
+    earlier.refresh();
+    assertThat(guarded.check(APPEND, new Metadata(), HERE).isOk()).isFalse();
+  }
+
+  @Test
   void shouldAcceptEntriesButGrantNoVoteWhileCatchingUp() {
-    assertThat(guard(false).check(APPEND, new Metadata()).isOk()).isTrue();
-    assertThat(guard(false).check(VOTE, new Metadata()).isOk()).isFalse();
-    assertThat(guard(true).check(VOTE, new Metadata()).isOk()).isTrue();
+    assertThat(guard(false).check(APPEND, new Metadata(), HERE).isOk()).isTrue();
+    assertThat(guard(false).check(VOTE, new Metadata(), HERE).isOk()).isFalse();
+    assertThat(guard(true).check(VOTE, new Metadata(), HERE).isOk()).isTrue();
   }
 }
