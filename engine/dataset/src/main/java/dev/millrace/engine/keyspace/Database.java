@@ -93,6 +93,11 @@ public final class Database {
     return tables.expiring().size();
   }
 
+  /** The number of hashes that have a field with an expiry. */
+  public long withExpiringFields() {
+    return tables.withExpiringFields().size();
+  }
+
   /** avg_ttl of INFO keyspace: a running estimate by active expiry, 0 when nothing expires. */
   public long averageTtlMillis() {
     return expiring() == 0 ? 0 : (long) tables.averageTtlMillis();

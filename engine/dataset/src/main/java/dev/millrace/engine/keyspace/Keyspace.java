@@ -332,6 +332,7 @@ public final class Keyspace implements AutoCloseable {
    */
   public int expireSlice(long budgetNanos) {
     long start = clock.nanos();
+    long fieldsBefore = statistics.expiredFields();
     int expired = 0;
     if (expiryMode == ExpiryMode.DELETE) {
       expired = activeExpiry.slice(budgetNanos);
@@ -341,6 +342,8 @@ public final class Keyspace implements AutoCloseable {
       activeExpiry.rest();
     }
     statistics.expiryNanos += clock.nanos() - start;
+    statistics.activelyExpiredKeys += expired;
+    statistics.activelyExpiredFields += statistics.expiredFields() - fieldsBefore;
     return expired;
   }
 

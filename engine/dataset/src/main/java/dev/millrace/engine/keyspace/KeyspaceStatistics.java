@@ -9,6 +9,8 @@ public final class KeyspaceStatistics {
   long hits;
   long misses;
   long expiredKeys;
+  long activelyExpiredKeys;
+  long activelyExpiredFields;
   long evictedKeys;
   long lazyFreedObjects;
   long expireTimeCapReached;
@@ -99,6 +101,8 @@ public final class KeyspaceStatistics {
     hits = 0;
     misses = 0;
     expiredKeys = 0;
+    activelyExpiredKeys = 0;
+    activelyExpiredFields = 0;
     evictedKeys = 0;
     lazyFreedObjects = 0;
     expireTimeCapReached = 0;
@@ -115,6 +119,16 @@ public final class KeyspaceStatistics {
   /** Hash fields deleted because they expired. */
   public long expiredFields() {
     return expiredFields;
+  }
+
+  /** The part of {@link #expiredKeys} that active expiry found, not a command. */
+  public long activelyExpiredKeys() {
+    return activelyExpiredKeys;
+  }
+
+  /** The same part of {@link #expiredFields}. */
+  public long activelyExpiredFields() {
+    return activelyExpiredFields;
   }
 
   public void fieldExpired() {

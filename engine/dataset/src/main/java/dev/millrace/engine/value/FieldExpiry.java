@@ -146,6 +146,7 @@ final class FieldExpiry {
   }
 
   private void report(Database database, long entry, long item) {
+    keyspace.statistics().fieldExpired();
     listener.expired(
         database,
         Entry.keyAddress(entry),
@@ -189,7 +190,6 @@ final class FieldExpiry {
       table.removeItem(item, FieldItem.KEYS.hash(item));
       gone(visitedEntry);
       expired++;
-      keyspace.statistics().fieldExpired();
     } else {
       long passed = Memory.getLong(Entry.inlineAddress(visitedEntry) + PASSED);
       put(visitedEntry, PASSED, Math.min(at, passed));

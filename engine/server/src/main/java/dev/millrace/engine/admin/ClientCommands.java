@@ -64,7 +64,10 @@ public final class ClientCommands implements CommandGroup {
   public void declare(CommandTable table) {
     Command.Builder client =
         ClientDeclarations.client()
-            .subcommand(ClientDeclarations.clientList().handledBy(this::list))
+            .subcommand(
+                ClientDeclarations.clientList()
+                    .arguments(table.laterArguments(ClientDeclarations.laterListFilters()))
+                    .handledBy(this::list))
             .subcommand(ClientDeclarations.clientTracking().handledBy(tracking::tracking))
             .subcommand(ClientDeclarations.clientUnblock().handledBy(this::unblock))
             .subcommand(ClientDeclarations.clientInfo().handledBy(ClientCommands::info))
@@ -73,7 +76,10 @@ public final class ClientCommands implements CommandGroup {
                 ClientDeclarations.clientId()
                     .handledBy(call -> call.reply().integer(call.client().id())))
             .subcommand(ClientDeclarations.clientCaching().handledBy(TrackingCommands::caching))
-            .subcommand(ClientDeclarations.clientKill().handledBy(this::kill))
+            .subcommand(
+                ClientDeclarations.clientKill()
+                    .arguments(table.laterArguments(ClientDeclarations.laterKillFilters()))
+                    .handledBy(this::kill))
             .subcommand(ClientDeclarations.clientPause().handledBy(this::pause))
             .subcommand(ClientDeclarations.clientUnpause().handledBy(this::unpause))
             .subcommand(ClientDeclarations.clientGetredir().handledBy(TrackingCommands::redirect))

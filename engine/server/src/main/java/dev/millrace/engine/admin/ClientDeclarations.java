@@ -8,7 +8,10 @@ import static dev.millrace.engine.command.CommandFlag.STALE;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
 
 /** What COMMAND says of CLIENT and its subcommands. */
 final class ClientDeclarations {
@@ -164,6 +167,35 @@ final class ClientDeclarations {
                         Argument.of("ip:port", "string").after("LADDR").since("6.2.0").optional(),
                         Argument.of("yes/no", "string").after("SKIPME").optional())
                     .multiple()));
+  }
+
+  /** The filters that CLIENT KILL has gained since Redis 7.0. */
+  static Argument[] laterKillFilters() {
+    List<Argument> filters = new ArrayList<>();
+    filters.add(filter("maxage", "integer"));
+    filters.add(filter("idle", "integer"));
+    filters.add(filter("not-id", "integer").multiple());
+    for (String name : List.of("name", "flags", "lib-name", "lib-ver", "db", "capa", "ip")) {
+      String type = name.equals("db") ? "integer" : "string";
+      filters.add(filter(name, type));
+      filters.add(filter("not-" + name, type));
+    }
+    for (String name : List.of("not-type", "not-user", "not-addr", "not-laddr")) {
+      filters.add(filter(name, "string"));
+    }
+    return filters.toArray(Argument[]::new);
+  }
+
+  /** The filters that CLIENT LIST has gained: it now takes all those of CLIENT KILL. */
+  static Argument[] laterListFilters() {
+    return Stream.concat(
+            Stream.of("user", "addr", "laddr", "skipme").map(name -> filter(name, "string")),
+            Stream.of(laterKillFilters()))
+        .toArray(Argument[]::new);
+  }
+
+  private static Argument filter(String name, String type) {
+    return Argument.of(name, type).after(name.toUpperCase(Locale.ROOT)).optional();
   }
 
   static Command.Builder clientPause() {

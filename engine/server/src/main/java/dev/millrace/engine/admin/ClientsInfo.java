@@ -13,6 +13,9 @@ import dev.millrace.engine.tracking.Tracking;
  */
 public record ClientsInfo(
     Config config, ServerStatus server, Clients clients, Tracking tracking, Call call) {
+  /** Redis counts a client as active for this long after a request. */
+  private static final long ACTIVE_MILLIS = 512;
+
   public InfoSection section() {
     return InfoSection.of("Clients", this::write);
   }
@@ -40,6 +43,12 @@ public record ClientsInfo(
   }
 
   private void writeLaterFields(InfoWriter out) {
+    long activeSince = call.serverMillis() - ACTIVE_MILLIS;
+    out.field(
+        "active_clients",
+        clients.all().stream()
+            .filter(client -> client.lastInteractionMillis() > activeSince)
+            .count());
     out.field("pubsub_clients", clients.all().stream().filter(Client::isSubscriber).count());
     out.field(
         "watching_clients",
@@ -54,5 +63,16 @@ public record ClientsInfo(
             ? "none"
             : clients.isPauseForWritesOnly(call.serverMillis()) ? "write" : "all");
     out.field("paused_timeout_milliseconds", pausedMillis);
+    out.field("paused_reason", pauseReason());
+  }
+
+  private String pauseReason() {
+    if (clients.holdsWrites(Clients.Holder.SHUTDOWN)) {
+      return "shutdown_in_progress";
+    }
+    if (clients.holdsWrites()) {
+      return "failover_in_progress";
+    }
+    return clients.isPaused(call.serverMillis()) ? "client_pause" : "none";
   }
 }

@@ -3,6 +3,7 @@ package dev.millrace.engine.admin;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandStatistics;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.SlowCalls;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.pipeline.Statistics;
 import java.math.BigDecimal;
@@ -44,14 +45,27 @@ public record CommandsInfo(
       out.field(
           "cmdstat_" + command.fullName(),
           String.format(
-              Locale.ROOT,
-              "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
-              counted.calls(),
-              (long) micros,
-              counted.calls() == 0 ? 0.0 : micros / counted.calls(),
-              counted.rejectedCalls(),
-              counted.failedCalls()));
+                  Locale.ROOT,
+                  "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
+                  counted.calls(),
+                  (long) micros,
+                  counted.calls() == 0 ? 0.0 : micros / counted.calls(),
+                  counted.rejectedCalls(),
+                  counted.failedCalls())
+              + slowCalls(counted.slowCalls()));
     }
+  }
+
+  private String slowCalls(SlowCalls slow) {
+    if (slow.count() == 0 || config.server.redisVersion.value().isRedis70()) {
+      return "";
+    }
+    return String.format(
+        Locale.ROOT,
+        ",slowlog_count=%d,slowlog_time_ms_sum=%.2f,slowlog_time_ms_max=%.2f",
+        slow.count(),
+        slow.totalMillis(),
+        slow.longestMillis());
   }
 
   private void errorStatistics(InfoWriter out) {

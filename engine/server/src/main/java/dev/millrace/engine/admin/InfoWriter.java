@@ -65,6 +65,12 @@ public final class InfoWriter {
     return String.format(Locale.ROOT, "%.2f%c", amount, units.charAt(unit));
   }
 
+  /** The lines so far. */
+  @Override
+  public String toString() {
+    return text.toString();
+  }
+
   byte[] bytes() {
     return text.toString().getBytes(StandardCharsets.ISO_8859_1);
   }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.admin;
 
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Keyspace;
 
@@ -8,7 +9,7 @@ import dev.millrace.engine.keyspace.Keyspace;
  *
  * <p>Owned by: executor thread.
  */
-public record KeyspaceInfo(Keyspace keyspace) {
+public record KeyspaceInfo(Keyspace keyspace, RedisVersion version) {
   public InfoSection section() {
     return InfoSection.of("Keyspace", this::write);
   }
@@ -25,8 +26,15 @@ public record KeyspaceInfo(Keyspace keyspace) {
                 + ",expires="
                 + database.expiring()
                 + ",avg_ttl="
-                + database.averageTtlMillis());
+                + database.averageTtlMillis()
+                + subexpiry(database));
       }
     }
+  }
+
+  /** Left out when it is 0, for scripts that read {@code avg_ttl} to the end of the line. */
+  private String subexpiry(Database database) {
+    long hashes = database.withExpiringFields();
+    return version.isRedis70() || hashes == 0 ? "" : ",subexpiry=" + hashes;
   }
 }

@@ -1,6 +1,6 @@
 package dev.millrace.engine.admin;
 
-import dev.millrace.engine.config.MemorySettings;
+import dev.millrace.engine.config.Config;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.MachineMemory;
 import java.util.function.LongSupplier;
@@ -13,11 +13,7 @@ import java.util.function.LongSupplier;
  * @param busBytes the memory of the cluster bus
  */
 public record MemoryInfo(
-    MemoryStatus memory,
-    MemoryPeak peak,
-    Keyspace keyspace,
-    MemorySettings settings,
-    LongSupplier busBytes) {
+    MemoryStatus memory, MemoryPeak peak, Keyspace keyspace, Config config, LongSupplier busBytes) {
   public InfoSection section() {
     return InfoSection.of("Memory", this::write);
   }
@@ -33,6 +29,9 @@ public record MemoryInfo(
     out.memory("used_memory", used);
     out.memory("used_memory_rss", resident);
     out.memory("used_memory_peak", peakBytes);
+    if (!config.server.redisVersion.value().isRedis70()) {
+      out.field("used_memory_peak_time", peak.peakMillis() / 1000);
+    }
     out.percent("used_memory_peak_perc", used, peakBytes);
     out.field("used_memory_overhead", overhead);
     out.field("used_memory_startup", memory.streamBytes());
@@ -43,8 +42,8 @@ public record MemoryInfo(
     out.field("allocator_resident", reserved);
     out.memory("total_system_memory", MachineMemory.totalBytes());
     scripts(out, memory.scripts());
-    out.memory("maxmemory", settings.maxmemory.value());
-    out.field("maxmemory_policy", settings.maxmemoryPolicy.text());
+    out.memory("maxmemory", config.memory.maxmemory.value());
+    out.field("maxmemory_policy", config.memory.maxmemoryPolicy.text());
     out.decimal("allocator_frag_ratio", ratio(reserved, allocated));
     out.field("allocator_frag_bytes", reserved - allocated);
     out.decimal("allocator_rss_ratio", 1);

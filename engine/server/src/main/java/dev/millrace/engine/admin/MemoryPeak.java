@@ -1,5 +1,7 @@
 package dev.millrace.engine.admin;
 
+import java.util.function.LongSupplier;
+
 /**
  * The memory the data and its service use, and the most there ever was when somebody looked. Call
  * {@link #look} now and then. The Java heap is not in it: like the code it is the program's, is
@@ -9,10 +11,13 @@ package dev.millrace.engine.admin;
  */
 public final class MemoryPeak {
   private final MemoryStatus memory;
+  private final LongSupplier clockMillis;
   private long peakBytes;
+  private long peakMillis;
 
   /** Watches {@code memory}. */
-  public MemoryPeak(MemoryStatus memory) {
+  public MemoryPeak(MemoryStatus memory, LongSupplier clockMillis) {
+    this.clockMillis = clockMillis;
     this.memory = memory;
   }
 
@@ -28,13 +33,22 @@ public final class MemoryPeak {
 
   /** Notes a new peak. */
   public void look() {
-    peakBytes = Math.max(peakBytes, usedBytes());
+    long used = usedBytes();
+    if (used > peakBytes) {
+      peakBytes = used;
+      peakMillis = clockMillis.getAsLong();
+    }
   }
 
   /** The most seen. */
   public long peakBytes() {
     look();
     return peakBytes;
+  }
+
+  /** When the peak was first seen, in milliseconds since the epoch. */
+  long peakMillis() {
+    return peakMillis;
   }
 
   /** CONFIG RESETSTAT. */

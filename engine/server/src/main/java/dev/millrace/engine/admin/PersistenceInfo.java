@@ -1,5 +1,6 @@
 package dev.millrace.engine.admin;
 
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.keyspace.Keyspace;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -13,7 +14,8 @@ public record PersistenceInfo(
     PersistenceStatus status,
     Supplier<LoadingStatus> load,
     Keyspace keyspace,
-    LongSupplier clockMillis) {
+    LongSupplier clockMillis,
+    RedisVersion version) {
   public InfoSection section() {
     return InfoSection.of("Persistence", this::write);
   }
@@ -41,6 +43,9 @@ public record PersistenceInfo(
         "rdb_current_bgsave_time_sec",
         status.isSaving() ? seconds(nowMillis - status.saveStartedMillis()) : -1);
     out.field("rdb_saves", status.saves());
+    if (!version.isRedis70()) {
+      out.field("rdb_saves_consecutive_failures", status.saveFailuresInARow());
+    }
     out.field("rdb_last_cow_size", 0);
     out.field("rdb_last_load_keys_expired", status.lastLoadKeysExpired());
     out.field("rdb_last_load_keys_loaded", status.lastLoadKeys());
@@ -53,7 +58,7 @@ public record PersistenceInfo(
         status.isTakingBase() ? seconds(nowMillis - status.baseStartedMillis()) : -1);
     out.field("aof_last_bgrewrite_status", status.lastBaseOk() ? "ok" : "err");
     out.field("aof_rewrites", status.bases());
-    out.field("aof_rewrites_consecutive_failures", status.lastBaseOk() ? 0 : 1);
+    out.field("aof_rewrites_consecutive_failures", status.baseFailuresInARow());
     out.field("aof_last_write_status", status.lastLogWriteOk() ? "ok" : "err");
     out.field("aof_last_cow_size", 0);
     out.field("module_fork_in_progress", 0);

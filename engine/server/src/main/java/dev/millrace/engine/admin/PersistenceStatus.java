@@ -13,6 +13,12 @@ public interface PersistenceStatus {
   /** Whether the last save succeeded. */
   boolean lastSaveOk();
 
+  /** Saves that failed since the last that succeeded. */
+  long saveFailuresInARow();
+
+  /** The same for bases. */
+  long baseFailuresInARow();
+
   /** Duration of the last save. */
   long lastSaveDurationMillis();
 

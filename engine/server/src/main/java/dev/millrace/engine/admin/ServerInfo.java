@@ -57,9 +57,26 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
     if (config.server.availabilityZone.isSet()) {
       out.field("availability_zone", config.server.availabilityZone.value());
     }
+    if (!config.server.redisVersion.value().isRedis70()) {
+      writeListeners(out);
+    }
     long shutdownInMillis = server.shutdownInMillis();
     if (shutdownInMillis >= 0) {
       out.field("shutdown_in_milliseconds", shutdownInMillis);
+    }
+  }
+
+  /** The numbers are fixed, as in Redis: 0 is TCP, 1 the Unix socket, 2 TLS. */
+  private void writeListeners(InfoWriter out) {
+    String addresses = ",bind=" + String.join(",bind=", config.network.bind.value());
+    if (config.network.port.value() != 0) {
+      out.field("listener0", "name=tcp" + addresses + ",port=" + config.network.port.value());
+    }
+    if (config.network.unixsocket.isSet()) {
+      out.field("listener1", "name=unix,bind=" + config.network.unixsocket.text());
+    }
+    if (config.tls.port.value() != 0) {
+      out.field("listener2", "name=tls" + addresses + ",port=" + config.tls.port.value());
     }
   }
 }

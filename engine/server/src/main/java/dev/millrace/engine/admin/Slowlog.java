@@ -1,83 +1,98 @@
 package dev.millrace.engine.admin;
 
+import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.Redaction;
+import dev.millrace.engine.command.SlowCalls;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Directive;
+import dev.millrace.engine.config.ServerSettings;
 import dev.millrace.engine.pipeline.CallObserver;
 import dev.millrace.engine.protocol.Request;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps the last commands that took longer than {@code slowlog-log-slower-than}, at most {@code
- * slowlog-max-len} of them, each with a bounded part of its arguments and without secrets (L7).
+ * Enters commands into the slow log and into Valkey's logs of large requests and replies, each with
+ * a bounded part of its arguments and without secrets (L7).
  *
  * <p>Owned by: executor thread.
  */
 public final class Slowlog implements CallObserver {
-
   private static final byte[] REDACTED = "(redacted)".getBytes(StandardCharsets.US_ASCII);
 
-  /**
-   * One slow command.
-   *
-   * @param id counts from 0 and never starts again
-   */
-  record Entry(
-      long id,
-      long unixSeconds,
-      long micros,
-      List<byte[]> arguments,
-      String address,
-      String name) {}
+  final CommandLog slow;
+  final CommandLog largeRequests;
+  final CommandLog largeReplies;
 
   private final Config config;
   private final LongSupplier clockMillis;
-  private final ArrayDeque<Entry> entries = new ArrayDeque<>();
-  private long nextId;
-  private long logged;
-  private long longestNanos;
-  private long totalNanos;
+  private final Call call;
+  private final SlowCalls allSlowCalls = new SlowCalls();
 
-  /** An empty log. */
-  public Slowlog(Config config, LongSupplier clockMillis) {
+  /** Empty logs of the commands that run with {@code call}. */
+  public Slowlog(Config config, LongSupplier clockMillis, Call call) {
     this.config = config;
     this.clockMillis = clockMillis;
+    this.call = call;
+    ServerSettings server = config.server;
+    slow = new CommandLog(server.slowlogLogSlowerThan, server.slowlogMaxLen);
+    largeRequests =
+        new CommandLog(server.commandlogRequestLargerThan, server.commandlogLargeRequestMaxLen);
+    largeReplies =
+        new CommandLog(server.commandlogReplyLargerThan, server.commandlogLargeReplyMaxLen);
   }
 
   @Override
   public void ran(Client client, Request request, Command command, long nanos) {
-    long threshold = config.server.slowlogLogSlowerThan.value();
-    if (threshold < 0 || nanos / 1000 < threshold || command.has(CommandFlag.SKIP_SLOWLOG)) {
-      return;
+    logIfSlow(client, request, command, nanos);
+    long requestBytes = request.wireLength() != 0 ? request.wireLength() : inlineBytes(request);
+    if (largeRequests.takes(requestBytes) && isLogged(command)) {
+      add(largeRequests, requestBytes, client, request, command);
     }
-    logged++;
-    longestNanos = Math.max(longestNanos, nanos);
-    totalNanos += nanos;
-    entries.addFirst(
-        new Entry(
-            nextId++,
-            clockMillis.getAsLong() / 1000,
-            nanos / 1000,
-            arguments(request, command),
-            ClientDescription.address(client),
-            client.name()));
-    long max = config.server.slowlogMaxLen.value();
-    while (entries.size() > max) {
-      entries.removeLast();
+    if (largeReplies.takes(call.replyBytes()) && isLogged(command)) {
+      add(largeReplies, call.replyBytes(), client, request, command);
     }
   }
 
+  /** A script's requests and replies do not cross the network, so their size does not matter. */
   @Override
   public void ranInScript(Client client, Request request, Command command, long nanos) {
-    ran(client, request, command, nanos);
+    logIfSlow(client, request, command, nanos);
+  }
+
+  private void logIfSlow(Client client, Request request, Command command, long nanos) {
+    if (slow.takes(nanos / 1000) && isLogged(command)) {
+      allSlowCalls.add(nanos);
+      command.statistics().slowCalls().add(nanos);
+      add(slow, nanos / 1000, client, request, command);
+    }
+  }
+
+  private static boolean isLogged(Command command) {
+    return !command.has(CommandFlag.SKIP_SLOWLOG);
+  }
+
+  /** The arguments, the spaces between them, and CRLF. */
+  private static long inlineBytes(Request request) {
+    long bytes = request.argc() + 1L;
+    for (int i = 0; i < request.argc(); i++) {
+      bytes += request.length(i);
+    }
+    return bytes;
+  }
+
+  private void add(CommandLog log, long value, Client client, Request request, Command command) {
+    log.add(
+        clockMillis.getAsLong() / 1000,
+        value,
+        arguments(request, command),
+        ClientDescription.address(client),
+        client.name());
   }
 
   private List<byte[]> arguments(Request request, Command command) {
@@ -126,27 +141,12 @@ public final class Slowlog implements CallObserver {
 
   /** Writes the INFO fields about slow commands, including those whose entries are gone. */
   void writeStatistics(InfoWriter out) {
-    out.field("slowlog_commands_count", logged);
-    out.decimal("slowlog_commands_time_ms_max", longestNanos / 1e6);
-    out.decimal("slowlog_commands_time_ms_sum", totalNanos / 1e6);
+    out.field("slowlog_commands_count", allSlowCalls.count());
+    out.decimal("slowlog_commands_time_ms_max", allSlowCalls.longestMillis());
+    out.decimal("slowlog_commands_time_ms_sum", allSlowCalls.totalMillis());
   }
 
   void resetStatistics() {
-    logged = 0;
-    longestNanos = 0;
-    totalNanos = 0;
-  }
-
-  int size() {
-    return entries.size();
-  }
-
-  void clear() {
-    entries.clear();
-  }
-
-  /** The entries, newest first. */
-  Iterator<Entry> newestFirst() {
-    return entries.iterator();
+    allSlowCalls.reset();
   }
 }

@@ -5,7 +5,6 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
-import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.HelpText;
 import dev.millrace.engine.protocol.ReplyWriter;
@@ -13,7 +12,7 @@ import java.util.Iterator;
 import java.util.Locale;
 
 /**
- * SLOWLOG, and Valkey's COMMANDLOG for the same log.
+ * SLOWLOG, and Valkey's COMMANDLOG for the same log and those of large requests and replies.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,19 +21,20 @@ public final class SlowlogCommands implements CommandGroup {
   private static final CommandError BAD_COUNT =
       new CommandError("ERR count should be greater than or equal to -1");
 
-  private final Slowlog log;
+  private final Slowlog logs;
 
-  /** The commands over this log. */
-  public SlowlogCommands(Slowlog log) {
-    this.log = log;
+  /** The commands over these logs. */
+  public SlowlogCommands(Slowlog logs) {
+    this.logs = logs;
   }
 
   @Override
   public void declare(CommandTable table) {
     table.add(
         MonitorDeclarations.slowlog()
-            .subcommand(MonitorDeclarations.slowlogReset().handledBy(this::reset))
-            .subcommand(MonitorDeclarations.slowlogLen().handledBy(this::length))
+            .subcommand(
+                MonitorDeclarations.slowlogReset().handledBy(call -> reset(call, logs.slow)))
+            .subcommand(MonitorDeclarations.slowlogLen().handledBy(call -> length(call, logs.slow)))
             .subcommand(
                 MonitorDeclarations.slowlogHelp()
                     .handledBy(
@@ -54,7 +54,12 @@ public final class SlowlogCommands implements CommandGroup {
   }
 
   private Command.Builder commandLog() {
-    Argument type = Argument.token("slow", "SLOW");
+    Argument type =
+        Argument.oneOf(
+            "type",
+            Argument.token("slow", "SLOW"),
+            Argument.token("large-request", "LARGE-REQUEST"),
+            Argument.token("large-reply", "LARGE-REPLY"));
     return Command.named("commandlog")
         .group("server")
         .since("8.1.0")
@@ -66,55 +71,53 @@ public final class SlowlogCommands implements CommandGroup {
                 .since("8.1.0")
                 .arity(4)
                 .arguments(Argument.of("count", "integer"), type)
-                .handledBy(ofSlowLog(this::entries)))
+                .handledBy(call -> entries(call, count(call), named(call))))
         .subcommand(
             MonitorDeclarations.slowlogLen()
                 .since("8.1.0")
                 .arity(3)
                 .arguments(type)
-                .handledBy(ofSlowLog(this::length)))
+                .handledBy(call -> length(call, named(call))))
         .subcommand(
             MonitorDeclarations.slowlogReset()
                 .since("8.1.0")
                 .arity(3)
                 .arguments(type)
-                .handledBy(ofSlowLog(this::reset)))
+                .handledBy(call -> reset(call, named(call))))
         .subcommand(
             MonitorDeclarations.slowlogHelp()
                 .since("8.1.0")
                 .handledBy(
                     HelpText.of(
                         "COMMANDLOG",
-                        "GET <count> SLOW",
-                        "    The same as SLOWLOG GET.",
-                        "LEN SLOW",
-                        "    The same as SLOWLOG LEN.",
-                        "RESET SLOW",
-                        "    The same as SLOWLOG RESET.")));
+                        "GET <count> <type>",
+                        "    The newest entries, all with -1. They are as in SLOWLOG GET, but",
+                        "    the logs of large requests and replies give bytes, not microseconds.",
+                        "LEN <type>",
+                        "    The number of entries.",
+                        "RESET <type>",
+                        "    Deletes all entries.",
+                        "The type is SLOW, LARGE-REQUEST or LARGE-REPLY.")));
   }
 
-  /** The other two logs would need every request and reply measured. */
-  private static CommandHandler ofSlowLog(CommandHandler handler) {
-    return call -> {
-      String type = call.text(call.argc() - 1).toLowerCase(Locale.ROOT);
-      switch (type) {
-        case "slow" -> handler.run(call);
-        case "large-request", "large-reply" ->
-            throw new CommandError(
-                "ERR Millrace does not support the command log '" + type + "', only 'slow'");
-        default ->
-            throw new CommandError(
-                "ERR type should be one of the following: slow, large-request, large-reply");
-      }
+  /** The log that the last argument names. */
+  private CommandLog named(Call call) {
+    return switch (call.text(call.argc() - 1).toLowerCase(Locale.ROOT)) {
+      case "slow" -> logs.slow;
+      case "large-request" -> logs.largeRequests;
+      case "large-reply" -> logs.largeReplies;
+      default ->
+          throw new CommandError(
+              "ERR type should be one of the following: slow, large-request, large-reply");
     };
   }
 
-  private void reset(Call call) {
+  private static void reset(Call call, CommandLog log) {
     log.clear();
     call.reply().ok();
   }
 
-  private void length(Call call) {
+  private static void length(Call call, CommandLog log) {
     call.reply().integer(log.size());
   }
 
@@ -125,24 +128,28 @@ public final class SlowlogCommands implements CommandGroup {
               + call.text(1)
               + "'. Try SLOWLOG HELP.");
     }
-    entries(call);
+    entries(call, count(call), logs.slow);
   }
 
-  private void entries(Call call) {
+  private static long count(Call call) {
     long wanted = call.argc() == 2 ? ENTRIES_UNLESS_SAID : call.longArgument(2, BAD_COUNT);
     if (wanted < -1) {
       throw BAD_COUNT;
     }
+    return wanted;
+  }
+
+  private static void entries(Call call, long wanted, CommandLog log) {
     long count = wanted == -1 ? log.size() : Math.min(wanted, log.size());
     ReplyWriter reply = call.reply();
     reply.array(count);
-    Iterator<Slowlog.Entry> entries = log.newestFirst();
+    Iterator<CommandLog.Entry> entries = log.newestFirst();
     for (long i = 0; i < count; i++) {
-      Slowlog.Entry entry = entries.next();
+      CommandLog.Entry entry = entries.next();
       reply.array(6);
       reply.integer(entry.id());
       reply.integer(entry.unixSeconds());
-      reply.integer(entry.micros());
+      reply.integer(entry.value());
       reply.array(entry.arguments().size());
       for (byte[] argument : entry.arguments()) {
         reply.bulk(argument);

@@ -4,6 +4,7 @@ import dev.millrace.engine.acl.AccessControl;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.KeyspaceStatistics;
+import dev.millrace.engine.pipeline.RoundStatistics;
 import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.pubsub.Messaging;
 import dev.millrace.engine.tracking.Tracking;
@@ -20,6 +21,8 @@ public final class StatsInfo {
   private static final int OUTPUT = 2;
   private static final int REPLICATION_INPUT = 3;
   private static final int REPLICATION_OUTPUT = 4;
+  private static final int ROUNDS = 5;
+  private static final int ROUND_MICROS = 6;
 
   private final ServerStatus server;
   private final Statistics statistics;
@@ -56,7 +59,9 @@ public final class StatsInfo {
             server::networkInputBytes,
             server::networkOutputBytes,
             server::replicationInputBytes,
-            server::replicationOutputBytes);
+            server::replicationOutputBytes,
+            statistics.rounds()::rounds,
+            statistics.rounds()::micros);
   }
 
   public InfoSection section() {
@@ -135,13 +140,37 @@ public final class StatsInfo {
     out.field("reply_buffer_shrinks", 0);
     out.field("reply_buffer_expands", 0);
     if (!config.server.redisVersion.value().isRedis70()) {
-      // Only SCRIPT FLUSH removes a script.
-      out.field("evicted_scripts", 0);
-      out.field(
-          "client_output_buffer_limit_disconnections",
-          messaging.outbox().closedCount() - closedBeforeReset);
-      access.denials().forEach(out::field);
-      slowlog.writeStatistics(out);
+      writeLaterFields(out, keys);
+      writeRounds(out, statistics.rounds());
     }
+  }
+
+  private void writeRounds(InfoWriter out, RoundStatistics rounds) {
+    long perSecond = rates.perSecond(ROUNDS);
+    out.field("eventloop_cycles", rounds.rounds());
+    out.field("eventloop_duration_sum", rounds.micros());
+    out.field("eventloop_duration_cmd_sum", rounds.commandMicros());
+    out.field("instantaneous_eventloop_cycles_per_sec", perSecond);
+    out.field(
+        "instantaneous_eventloop_duration_usec",
+        rates.perSecond(ROUND_MICROS) / Math.max(1, perSecond));
+    out.field("eventloop_cycles_with_clients_processing", rounds.roundsWithBatches());
+    out.field("total_client_processing_events", rounds.batches());
+    out.field("avg_pipeline_length_sum", rounds.commands());
+    out.field("avg_pipeline_length_cnt", rounds.batches());
+    out.decimal("avg_pipeline_length", (double) rounds.commands() / Math.max(1, rounds.batches()));
+  }
+
+  private void writeLaterFields(InfoWriter out, KeyspaceStatistics keys) {
+    out.field("expired_keys_active", keys.activelyExpiredKeys());
+    out.field("expired_subkeys_active", keys.activelyExpiredFields());
+    out.field("client_query_buffer_limit_disconnections", statistics.queryBufferDisconnections());
+    // Only SCRIPT FLUSH removes a script.
+    out.field("evicted_scripts", 0);
+    out.field(
+        "client_output_buffer_limit_disconnections",
+        messaging.outbox().closedCount() - closedBeforeReset);
+    access.denials().forEach(out::field);
+    slowlog.writeStatistics(out);
   }
 }

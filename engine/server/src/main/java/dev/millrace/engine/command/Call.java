@@ -23,6 +23,7 @@ public final class Call {
   private final RedisVersion version;
 
   private @Nullable KeyEventListener keyEvents;
+  private long replyBytes;
   private TrackedKeys tracked = TrackedKeys.NONE;
   private @Nullable Client current;
   private boolean withoutTouch;
@@ -335,6 +336,22 @@ public final class Call {
     if (listener != null) {
       listener.happened(eventClass, event, database, keyAddress, keyLength);
     }
+  }
+
+  void notify(FieldEvent fields, String event, Database database, long keyAddress, int keyLength) {
+    if (keyEvents != null) {
+      keyEvents.happenedToFields(fields, event, database, keyAddress, keyLength);
+    }
+  }
+
+  /** The size of the reply of the command that ended last. */
+  public long replyBytes() {
+    return replyBytes;
+  }
+
+  /** Sets it; only the dispatcher does. */
+  public void replyBytes(long bytes) {
+    replyBytes = bytes;
   }
 
   /** Whether events of any of these classes are published. */

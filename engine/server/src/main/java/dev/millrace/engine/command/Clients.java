@@ -289,6 +289,11 @@ public final class Clients {
     return !writesHeldBy.isEmpty();
   }
 
+  /** Whether this holder holds writes back. */
+  public boolean holdsWrites(Holder holder) {
+    return writesHeldBy.contains(holder);
+  }
+
   /** Sets who knows of writes that wait for themselves. Only while the server starts. */
   public void heldWrites(HeldWrites some) {
     heldWrites = some;

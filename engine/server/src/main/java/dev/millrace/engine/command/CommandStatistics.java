@@ -6,6 +6,7 @@ package dev.millrace.engine.command;
  * <p>Owned by: executor thread.
  */
 public final class CommandStatistics {
+  private final SlowCalls slowCalls = new SlowCalls();
   private long calls;
   private long nanos;
   private long rejected;
@@ -49,8 +50,13 @@ public final class CommandStatistics {
     return failed;
   }
 
+  public SlowCalls slowCalls() {
+    return slowCalls;
+  }
+
   /** CONFIG RESETSTAT. */
   public void reset() {
+    slowCalls.reset();
     calls = 0;
     nanos = 0;
     rejected = 0;

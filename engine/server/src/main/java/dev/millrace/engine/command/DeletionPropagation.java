@@ -15,6 +15,7 @@ import dev.millrace.engine.value.HashType;
 public final class DeletionPropagation {
   private final Effects effects;
   private final Call call;
+  private final FieldEvent fieldExpired = new FieldEvent();
 
   private DeletionPropagation(Effects effects, Call call) {
     this.effects = effects;
@@ -43,7 +44,10 @@ public final class DeletionPropagation {
         .argument("HDEL")
         .argument(key, length)
         .argument(field, fieldLength);
-    call.notify(KeyspaceEvents.HASH, "hexpired", database, key, length);
+    fieldExpired
+        .begin(call)
+        .add(field, fieldLength)
+        .publish(call, "hexpired", database, key, length);
     call.keyChanged(database, key, length, call.keyspace().hash(key, length));
   }
 }

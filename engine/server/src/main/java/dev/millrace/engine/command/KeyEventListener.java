@@ -13,6 +13,10 @@ public interface KeyEventListener {
    */
   void happened(int eventClass, String event, Database database, long keyAddress, int keyLength);
 
+  /** Follows {@link #happened} for a hash, if it wants {@code KeyspaceEvents.SUBKEYS}. */
+  default void happenedToFields(
+      FieldEvent fields, String event, Database database, long keyAddress, int keyLength) {}
+
   /** Whether it wants any of these classes; asked only for events that cost work to detect. */
   default boolean wants(int eventClasses) {
     return false;

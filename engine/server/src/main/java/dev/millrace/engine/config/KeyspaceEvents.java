@@ -1,6 +1,7 @@
 package dev.millrace.engine.config;
 
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The classes of keyspace notifications, as the letters of {@code notify-keyspace-events}. */
@@ -29,6 +30,22 @@ public final class KeyspaceEvents {
   /** Accepted for the configuration files of Redis 8.8; there are no arrays to send events. */
   private static final int ARRAY = 1 << 17;
 
+  /** Publish the event and the hash fields that it changed to the channel of the key. */
+  public static final int SUBKEYSPACE = 1 << 18;
+
+  /** Publish the key and the fields to the channel of the event. */
+  public static final int SUBKEYEVENT = 1 << 19;
+
+  /** Publish the event to the channel of each field. */
+  public static final int SUBKEYSPACE_ITEM = 1 << 20;
+
+  /** Publish the fields to the channel of the event and the key. */
+  public static final int SUBKEYSPACE_EVENT = 1 << 21;
+
+  /** All channels that name hash fields. */
+  public static final int SUBKEYS =
+      SUBKEYSPACE | SUBKEYEVENT | SUBKEYSPACE_ITEM | SUBKEYSPACE_EVENT;
+
   /** All classes that the letter A stands for. */
   public static final int ALL =
       GENERIC | STRING | LIST | SET | HASH | ZSET | EXPIRED | EVICTED | STREAM | MODULE;
@@ -54,7 +71,11 @@ public final class KeyspaceEvents {
   private KeyspaceEvents() {}
 
   /** Letters to bits and back, in the order Redis writes them. */
-  static final class Format implements ValueDirective.Format<Integer> {
+  record Format(Supplier<RedisVersion> version) implements ValueDirective.Format<Integer> {
+    private static ConfigException invalidClass() {
+      return new ConfigException("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+    }
+
     @Override
     public Integer parse(List<String> words, @Nullable Integer before, Integer now)
         throws ConfigException {
@@ -74,10 +95,15 @@ public final class KeyspaceEvents {
               case 'K' -> KEYSPACE;
               case 'E' -> KEYEVENT;
               case 'm' -> KEY_MISS;
-              default ->
-                  throw new ConfigException(
-                      "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+              case 'S' -> SUBKEYSPACE;
+              case 'T' -> SUBKEYEVENT;
+              case 'I' -> SUBKEYSPACE_ITEM;
+              case 'V' -> SUBKEYSPACE_EVENT;
+              default -> throw invalidClass();
             };
+      }
+      if ((flags & SUBKEYS) != 0 && version.get().isRedis70()) {
+        throw invalidClass();
       }
       return flags;
     }
@@ -100,6 +126,10 @@ public final class KeyspaceEvents {
       append(letters, value, KEYSPACE, 'K');
       append(letters, value, KEYEVENT, 'E');
       append(letters, value, KEY_MISS, 'm');
+      append(letters, value, SUBKEYSPACE, 'S');
+      append(letters, value, SUBKEYEVENT, 'T');
+      append(letters, value, SUBKEYSPACE_ITEM, 'I');
+      append(letters, value, SUBKEYSPACE_EVENT, 'V');
       return letters.toString();
     }
 

@@ -39,6 +39,7 @@ public final class NetworkSettings {
   public final NumberDirective timeout;
   public final TextDirective unixsocket;
   public final NumberDirective unixsocketperm;
+  public final TextDirective unixsocketgroup;
   public final NumberDirective socketMarkId;
   public final NumberDirective maxclients;
   public final NumberDirective maxmemoryClients;
@@ -73,6 +74,7 @@ public final class NetworkSettings {
     unixsocket = declare.text("unixsocket", "", IMMUTABLE);
     unixsocketperm =
         declare.number("unixsocketperm", NumberDirective.Form.OCTAL, 0, 0, 0777, IMMUTABLE);
+    unixsocketgroup = declare.text("unixsocketgroup", "", IMMUTABLE);
     socketMarkId = declare.integer("socket-mark-id", 0, 0, 0xFFFFFFFFL, IMMUTABLE);
     maxclients = declare.integer("maxclients", 10000, 1, 0xFFFFFFFFL);
     maxmemoryClients =

@@ -64,19 +64,18 @@ final class OtherVersions {
               cluster-slot-migration-max-archived-tasks
               cluster-slot-migration-sync-buffer-drain-timeout
               cluster-slot-migration-write-pause-timeout cluster-slot-stats-enabled
-              commandlog-large-reply-max-len commandlog-large-request-max-len
-              commandlog-reply-larger-than commandlog-request-larger-than debug-context
+              debug-context
               enable-debug-assert events-per-io-thread extended-redis-compatibility gopher-enabled
               hash-max-template-entries hash-min-template-entries hash-rdb-load-max-template-entries
               hash-rdb-load-min-template-entries hash-rdb-load-template-disassembly-threshold
               hash-seed hide-user-data-from-log io-threads-always-active key-memory-histograms
-              lazyexpire-nested-arbitrary-keys locale-collate log-format log-timestamp-format
+              lazyexpire-nested-arbitrary-keys locale-collate
               lookahead lua-enable-insecure-api max-new-connections-per-cycle
               max-new-tls-connections-per-cycle min-io-threads-avoid-copy-reply
               min-string-size-avoid-copy-reply min-string-size-avoid-copy-reply-threaded mptcp
               prefetch-batch-max-size rdb-version-check rdma-bind rdma-completion-vector rdma-port
               rdma-rx-size repl-mptcp req-res-logfile slot-migration-max-failover-repl-bytes
-              tls-auto-reload-interval unixsocketgroup vset-force-single-threaded-execution
+              tls-auto-reload-interval vset-force-single-threaded-execution
               """
                   .strip()
                   .split("\\s+"))

@@ -29,6 +29,20 @@ public final class ServerSettings {
     NOTHING
   }
 
+  /** The values of {@code log-format}. */
+  public enum LogFormat {
+    LEGACY,
+    LOGFMT,
+    JSON
+  }
+
+  /** The values of {@code log-timestamp-format}. */
+  public enum LogTimestampFormat {
+    LEGACY,
+    ISO8601,
+    MILLISECONDS
+  }
+
   /** Who starts and watches the process. */
   public enum Supervised {
     UPSTART,
@@ -77,6 +91,8 @@ public final class ServerSettings {
   public final TextDirective pidfile;
   public final TextDirective logfile;
   public final ChoiceDirective<LogLevel> loglevel;
+  public final ChoiceDirective<LogFormat> logFormat;
+  public final ChoiceDirective<LogTimestampFormat> logTimestampFormat;
   public final BooleanDirective syslogEnabled;
   public final TextDirective syslogIdent;
   public final ChoiceDirective<SyslogFacility> syslogFacility;
@@ -94,6 +110,10 @@ public final class ServerSettings {
   public final NumberDirective slowlogMaxLen;
   public final NumberDirective slowlogEntryMaxArgc;
   public final NumberDirective slowlogEntryMaxStringLen;
+  public final NumberDirective commandlogRequestLargerThan;
+  public final NumberDirective commandlogReplyLargerThan;
+  public final NumberDirective commandlogLargeRequestMaxLen;
+  public final NumberDirective commandlogLargeReplyMaxLen;
   public final TextDirective availabilityZone;
   public final NumberDirective latencyMonitorThreshold;
   public final BooleanDirective latencyTracking;
@@ -128,6 +148,8 @@ public final class ServerSettings {
     pidfile = declare.text("pidfile", "", IMMUTABLE);
     logfile = declare.text("logfile", "", IMMUTABLE);
     loglevel = declare.choice("loglevel", LogLevel.NOTICE);
+    logFormat = declare.choice("log-format", LogFormat.LEGACY);
+    logTimestampFormat = declare.choice("log-timestamp-format", LogTimestampFormat.LEGACY);
     syslogEnabled = declare.bool("syslog-enabled", false, IMMUTABLE);
     syslogIdent = declare.text("syslog-ident", "redis", IMMUTABLE);
     syslogFacility = declare.choice("syslog-facility", SyslogFacility.LOCAL0, IMMUTABLE);
@@ -149,6 +171,14 @@ public final class ServerSettings {
     slowlogMaxLen = declare.integer("slowlog-max-len", 128, 0, LONG_MAX);
     slowlogEntryMaxArgc = declare.integer("slowlog-entry-max-argc", 32, 2, INT_MAX);
     slowlogEntryMaxStringLen = declare.memory("slowlog-entry-max-string-len", 128, 1, INT_MAX);
+    commandlogRequestLargerThan =
+        declare.integer("commandlog-request-larger-than", Declarations.MEGA, -1, LONG_MAX);
+    commandlogReplyLargerThan =
+        declare.integer("commandlog-reply-larger-than", Declarations.MEGA, -1, LONG_MAX);
+    commandlogLargeRequestMaxLen =
+        declare.integer("commandlog-large-request-max-len", 128, 0, LONG_MAX);
+    commandlogLargeReplyMaxLen =
+        declare.integer("commandlog-large-reply-max-len", 128, 0, LONG_MAX);
     availabilityZone = declare.text("availability-zone", "", ServerSettings::oneLine);
     latencyMonitorThreshold = declare.integer("latency-monitor-threshold", 0, 0, LONG_MAX);
     latencyTracking = declare.bool("latency-tracking", true);
@@ -158,7 +188,8 @@ public final class ServerSettings {
             new ListFormats.Percentiles(),
             List.of(50.0, 99.0, 99.9),
             MANY_ARGUMENTS);
-    notifyKeyspaceEvents = declare.value("notify-keyspace-events", new KeyspaceEvents.Format(), 0);
+    notifyKeyspaceEvents =
+        declare.value("notify-keyspace-events", new KeyspaceEvents.Format(redisVersion::value), 0);
     oomScoreAdj = declare.choice("oom-score-adj", OomScoreAdj.NO);
     oomScoreAdjValues =
         declare.value(

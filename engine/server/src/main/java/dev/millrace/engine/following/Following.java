@@ -225,7 +225,7 @@ public final class Following implements AutoCloseable {
   public InfoSection infoSection() {
     MasterFacts facts =
         new MasterFacts(
-            core.config().replication,
+            core.config(),
             link,
             queue,
             position,

@@ -1,6 +1,8 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.engine.admin.InfoWriter;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.pipeline.ReplicationStream;
@@ -14,6 +16,7 @@ import java.util.function.LongSupplier;
  */
 final class MasterFacts {
   private final ReplicationSettings settings;
+  private final RedisVersion version;
   private final CurrentLink current;
   private final MasterStreamQueue queue;
   private final ReplicaPosition position;
@@ -23,7 +26,7 @@ final class MasterFacts {
   private final RollbackProgress rollback;
 
   MasterFacts(
-      ReplicationSettings settings,
+      Config config,
       CurrentLink current,
       MasterStreamQueue queue,
       ReplicaPosition position,
@@ -31,7 +34,8 @@ final class MasterFacts {
       ReplicationStream stream,
       LongSupplier clockMillis,
       RollbackProgress rollback) {
-    this.settings = settings;
+    this.settings = config.replication;
+    this.version = config.server.redisVersion.value();
     this.current = current;
     this.queue = queue;
     this.position = position;
@@ -48,6 +52,10 @@ final class MasterFacts {
       return;
     }
     writeLink(out, settings.replicaof.value(), link);
+    if (!version.isRedis70()) {
+      link.history().write(out, clockMillis.getAsLong());
+      out.field("replica_full_sync_buffer_size", link.streamAheadBytes());
+    }
     rollback.write(out);
     UnsupportedCommandException stuckAt = current.stuckAt();
     if (stuckAt != null) {

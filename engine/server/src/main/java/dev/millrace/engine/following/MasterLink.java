@@ -123,7 +123,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private volatile @Nullable StreamAhead ahead;
   private volatile long lastIoNanos;
   private volatile boolean heardOf;
-  private volatile long downSinceMillis;
+  private final LinkHistory history = new LinkHistory();
   private final LinkLoss loss = new LinkLoss();
   private volatile @Nullable LinkEnds ends;
   private volatile long copyBytes = -1;
@@ -197,7 +197,11 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   @Override
   public long downSinceMillis() {
-    return downSinceMillis;
+    return history.lastLossMillis();
+  }
+
+  LinkHistory history() {
+    return history;
   }
 
   /** Length of the dataset that is being received; -1 when the master did not say. */
@@ -314,6 +318,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   public void run() {
     while (!closed) {
       try {
+        history.attempted();
         follow();
       } catch (IOException | RuntimeException e) {
         if (!closed) {
@@ -323,7 +328,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         break;
       } finally {
         if (state == State.CONNECTED) {
-          downSinceMillis = System.currentTimeMillis();
+          history.lost(System.currentTimeMillis());
         }
         state = State.CONNECT;
         breakOff();
@@ -389,6 +394,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private void connected(MasterConnection open) {
     if (state != State.CONNECTED) {
       ends = open.ends();
+      history.up(System.currentTimeMillis());
       state = State.CONNECTED;
       LOG.info("replicating from master {}:{}", master.host(), master.port());
       // A master that sent its dataset without a file waits for this before it sends more.

@@ -82,7 +82,7 @@ public final class Limits {
     memoryFacts =
         new MemoryFacts(
             dataset, core.loading(), clientEviction, scripts, settings.replBacklogSize::value);
-    memoryPeak = new MemoryPeak(memoryFacts);
+    memoryPeak = new MemoryPeak(memoryFacts, dataset.clock);
   }
 
   /** Is asked before each command. */
@@ -145,8 +145,7 @@ public final class Limits {
    * @param busBytes the memory of the cluster bus
    */
   public InfoSection infoSection(LongSupplier busBytes) {
-    return new MemoryInfo(
-            memoryFacts, memoryPeak, core.dataset().keyspace, core.config().memory, busBytes)
+    return new MemoryInfo(memoryFacts, memoryPeak, core.dataset().keyspace, core.config(), busBytes)
         .section();
   }
 

@@ -69,7 +69,7 @@ public final class Bases {
   private boolean apart;
   private boolean givenUp;
   private RdbHeader.@Nullable ReplicationPoint lastPoint;
-  private boolean lastFailed;
+  private long failuresInARow;
   private long startedMillis;
   private long lastDurationMillis = -1;
 
@@ -102,7 +102,12 @@ public final class Bases {
 
   /** True when the last base could not be written. */
   public boolean lastFailed() {
-    return lastFailed;
+    return failuresInARow > 0;
+  }
+
+  /** Bases that failed since the last that was written. */
+  long failuresInARow() {
+    return failuresInARow;
   }
 
   /** Duration of the last one, or -1. */
@@ -215,7 +220,7 @@ public final class Bases {
     lastDurationMillis = outcome.durationNanos() / 1_000_000;
     switch (outcome.result()) {
       case DONE -> {
-        lastFailed = false;
+        failuresInARow = 0;
         LOG.info(
             "wrote an AOF base at offset {}: {} keys, {} bytes, {} ms",
             cutOffset,
@@ -224,7 +229,7 @@ public final class Bases {
             lastDurationMillis);
       }
       case FAILED -> {
-        lastFailed = true;
+        failuresInARow++;
         LOG.error(
             "the AOF base at offset {} was not written: {}",
             cutOffset,

@@ -65,6 +65,16 @@ final class PersistenceFacts implements PersistenceStatus {
   }
 
   @Override
+  public long saveFailuresInARow() {
+    return saves.failuresInARow();
+  }
+
+  @Override
+  public long baseFailuresInARow() {
+    return bases.failuresInARow();
+  }
+
+  @Override
   public long lastSaveDurationMillis() {
     return saves.lastDurationMillis();
   }

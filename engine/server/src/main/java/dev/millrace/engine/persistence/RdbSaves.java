@@ -32,7 +32,7 @@ public final class RdbSaves {
   private final Supplier<RdbHeader> header;
   private final List<Consumer<Boolean>> waiting = new ArrayList<>();
   private boolean saving;
-  private boolean lastOk = true;
+  private long failuresInARow;
   private long lastSaveMillis;
   private long lastDurationMillis = -1;
   private long startedMillis;
@@ -58,7 +58,12 @@ public final class RdbSaves {
   }
 
   public boolean lastOk() {
-    return lastOk;
+    return failuresInARow == 0;
+  }
+
+  /** Saves that failed since the last that succeeded. */
+  long failuresInARow() {
+    return failuresInARow;
   }
 
   /** When the dataset was last saved whole, in milliseconds since the epoch. */
@@ -109,7 +114,9 @@ public final class RdbSaves {
     saving = false;
     boolean saved = outcome.result() == SnapshotOutcome.Result.DONE;
     // One that was given up, for what it was of is deleted, says nothing about the disk.
-    lastOk = saved || (lastOk && outcome.result() == SnapshotOutcome.Result.ABORTED);
+    if (outcome.result() != SnapshotOutcome.Result.ABORTED) {
+      failuresInARow = saved ? 0 : failuresInARow + 1;
+    }
     lastDurationMillis = outcome.durationNanos() / 1_000_000;
     if (saved) {
       lastSaveMillis = startedMillis + lastDurationMillis;

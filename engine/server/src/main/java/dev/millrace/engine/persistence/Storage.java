@@ -286,7 +286,12 @@ public final class Storage implements LogAtShutdown {
             starter,
             diskWatch::status,
             replicasAwaitBase);
-    return new PersistenceInfo(facts, core.loading()::status, core.dataset().keyspace, core.clock())
+    return new PersistenceInfo(
+            facts,
+            core.loading()::status,
+            core.dataset().keyspace,
+            core.clock(),
+            core.config().server.redisVersion.value())
         .section();
   }
 

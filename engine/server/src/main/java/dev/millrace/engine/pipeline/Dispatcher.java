@@ -369,6 +369,7 @@ public final class Dispatcher {
         unsupported = Unsupported.byError(command, refusal.reply());
       }
     }
+    call.replyBytes(client.reply().bytesPending() - replyMark);
     call.end();
     return failed;
   }
@@ -393,6 +394,10 @@ public final class Dispatcher {
   /** Runs the commands that scripts call. */
   public ScriptRunner scripts() {
     return scripts;
+  }
+
+  Statistics statistics() {
+    return statistics;
   }
 
   AccessCheck access() {

@@ -64,6 +64,7 @@ public final class Executor implements Runnable {
   private final BackPressure backPressure;
   private final Runnable network;
   private final LookAhead lookAhead;
+  private final RoundStatistics rounds;
   private final Request request = new Request();
   private final Request busyRequest = new Request();
   private final KeyWaiters.Server server = this::serve;
@@ -99,6 +100,7 @@ public final class Executor implements Runnable {
       BackPressure backPressure) {
     this.ring = ring;
     this.dispatcher = dispatcher;
+    this.rounds = dispatcher.statistics().rounds();
     this.clients = clients;
     this.stream = stream;
     this.gate = replies.gate();
@@ -130,12 +132,13 @@ public final class Executor implements Runnable {
   @Override
   public void run() {
     thread = Thread.currentThread();
-    long nextTick = System.nanoTime() + TICK_NANOS;
+    long ended = System.nanoTime();
+    long nextTick = ended + TICK_NANOS;
     boolean moreWork = false;
     while (!stopped) {
       // Any command may send the journal a control event, such as the note of a resync.
       boolean room = stream.takesControl();
-      ring.await(moreWork ? System.nanoTime() : nextWake(nextTick, room), room);
+      ring.await(moreWork ? ended : nextWake(ended, nextTick, room), room);
       long now = System.nanoTime();
       clock.refresh();
       ring.runControl();
@@ -161,6 +164,8 @@ public final class Executor implements Runnable {
         tick();
       }
       endRound();
+      ended = System.nanoTime();
+      rounds.ended(ended - now);
     }
   }
 
@@ -170,8 +175,7 @@ public final class Executor implements Runnable {
     }
   }
 
-  private long nextWake(long nextTick, boolean room) {
-    long now = System.nanoTime();
+  private long nextWake(long now, long nextTick, boolean room) {
     if (restBeforeSlices >= 0) {
       return now + restBeforeSlices;
     }
@@ -205,7 +209,7 @@ public final class Executor implements Runnable {
   private void takeBatches(long startNanos) {
     pollBatches();
     lookAhead(takenCount);
-    runTaken(startNanos);
+    rounds.ranCommands(runTaken(startNanos) - startNanos);
     ring.release();
   }
 
@@ -221,9 +225,10 @@ public final class Executor implements Runnable {
         break;
       }
     }
+    rounds.took(takenCount, commands);
   }
 
-  private void runTaken(long startNanos) {
+  private long runTaken(long startNanos) {
     long at = startNanos;
     while (takenNext < takenCount) {
       RequestBatch batch = batchTaken(takenNext);
@@ -231,6 +236,7 @@ public final class Executor implements Runnable {
       takenNext++;
       at = runBatch(clientOf(batch), at);
     }
+    return at;
   }
 
   /**
@@ -334,7 +340,8 @@ public final class Executor implements Runnable {
 
   private void resume(Client client) {
     if (client.batch() != null && !client.isBlocked() && !client.isSuspended()) {
-      runBatch(client, System.nanoTime());
+      long start = System.nanoTime();
+      rounds.ranCommands(runBatch(client, start) - start);
     }
   }
 
@@ -393,6 +400,7 @@ public final class Executor implements Runnable {
     }
     ProtocolError error = batch.error();
     if (error != null && !client.isClosing()) {
+      dispatcher.statistics().protocolError(error);
       error.writeTo(client.reply());
       client.closeAfterReply();
     }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.pipeline;
 
+import dev.millrace.engine.protocol.ProtocolError;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,7 +16,9 @@ public final class Statistics {
   private static final int ERROR_CODE_CHARS_MAX = 30;
 
   private final AtomicInteger migrateSockets = new AtomicInteger();
+  private final RoundStatistics rounds = new RoundStatistics();
   private long commands;
+  private long queryBufferDisconnections;
   private long connections;
   private long rejectedConnections;
   private long evictedClients;
@@ -88,8 +91,24 @@ public final class Statistics {
     return Collections.unmodifiableMap(errorsByCode);
   }
 
+  /** A client is disconnected because of this error. */
+  void protocolError(ProtocolError error) {
+    queryBufferDisconnections += error.isBufferLimit() ? 1 : 0;
+  }
+
+  /** Clients disconnected by {@code client-query-buffer-limit}. */
+  public long queryBufferDisconnections() {
+    return queryBufferDisconnections;
+  }
+
+  public RoundStatistics rounds() {
+    return rounds;
+  }
+
   /** CONFIG RESETSTAT. */
   public void reset() {
+    rounds.reset();
+    queryBufferDisconnections = 0;
     commands = 0;
     connections = 0;
     rejectedConnections = 0;

@@ -4,11 +4,14 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.LayoutBase;
+import ch.qos.logback.core.encoder.JsonEscapeUtil;
 import ch.qos.logback.core.util.CachingDateFormatter;
+import dev.millrace.engine.config.ServerSettings.LogFormat;
+import dev.millrace.engine.config.ServerSettings.LogTimestampFormat;
 import java.util.function.Supplier;
 
 /**
- * A line of the log, as redis-server writes it and what reads its log expects:
+ * A line of the server log, as redis-server writes it, or in Valkey's logfmt or JSON format:
  *
  * <pre>
  * ‹process› : ‹M, or S on a replica› ‹time› ‹. debug, * notice, # warning› ‹text›
@@ -17,32 +20,81 @@ import java.util.function.Supplier;
  * <p>Any thread.
  */
 final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
-  private static volatile Supplier<String> role = () -> "M";
+  private static final String LOGFMT = "pid=%s role=%s timestamp=\"%s\" level=%s message=\"%s\"\n";
+  private static final String JSON =
+      "{\"pid\":%s,\"role\":\"%s\",\"timestamp\":\"%s\",\"level\":\"%s\",\"message\":\"%s\"}\n";
 
-  private final CachingDateFormatter time = new CachingDateFormatter("dd MMM yyyy HH:mm:ss.SSS");
+  private static volatile Supplier<String> role = () -> "M";
+  private static volatile LogFormat format = LogFormat.LEGACY;
+  private static volatile LogTimestampFormat timestampFormat = LogTimestampFormat.LEGACY;
+
+  private final CachingDateFormatter legacyTime =
+      new CachingDateFormatter("dd MMM yyyy HH:mm:ss.SSS");
+  private final CachingDateFormatter isoTime =
+      new CachingDateFormatter("yyyy-MM-dd'T'HH:mm:ss.SSSxxx");
   private final long process = ProcessHandle.current().pid();
 
-  /** Sets who tells by a letter what the server is, as far as another thread can see. */
-  static void role(Supplier<String> tells) {
-    role = tells;
+  /** Sets the source of the role's letter, which any thread may call. */
+  static void role(Supplier<String> letter) {
+    role = letter;
+  }
+
+  /** {@code log-format} and {@code log-timestamp-format}. */
+  static void format(LogFormat ofLine, LogTimestampFormat ofTimestamp) {
+    format = ofLine;
+    timestampFormat = ofTimestamp;
   }
 
   @Override
   public String doLayout(ILoggingEvent event) {
-    StringBuilder line = new StringBuilder(128);
-    line.append(process).append(':').append(role.get()).append(' ');
-    line.append(time.format(event.getTimeStamp())).append(sign(event.getLevel()));
-    line.append(event.getFormattedMessage()).append('\n');
+    String time =
+        switch (timestampFormat) {
+          case LEGACY -> legacyTime.format(event.getTimeStamp());
+          case ISO8601 -> isoTime.format(event.getTimeStamp());
+          case MILLISECONDS -> Long.toString(event.getTimeStamp());
+        };
+    String text = event.getFormattedMessage() + "\n";
     if (event.getThrowableProxy() != null) {
-      line.append(ThrowableProxyUtil.asString(event.getThrowableProxy()));
+      text += ThrowableProxyUtil.asString(event.getThrowableProxy());
     }
-    return line.toString();
+    return switch (format) {
+      case LEGACY ->
+          process + ":" + role.get() + " " + time + " " + Severity.of(event).sign + " " + text;
+      case LOGFMT -> structured(LOGFMT, time, Severity.of(event), text);
+      case JSON -> structured(JSON, time, Severity.of(event), text);
+    };
   }
 
-  private static String sign(Level level) {
-    if (level.isGreaterOrEqual(Level.WARN)) {
-      return " # ";
+  /** Always one line: a stack trace is part of the message. */
+  private String structured(String pattern, String time, Severity severity, String text) {
+    String roleName =
+        switch (role.get()) {
+          case "M" -> "primary";
+          case "S" -> "replica";
+          default -> "sentinel";
+        };
+    return pattern.formatted(
+        process, roleName, time, severity.word, JsonEscapeUtil.jsonEscapeString(text.strip()));
+  }
+
+  private enum Severity {
+    DEBUG(".", "debug"),
+    NOTICE("*", "notice"),
+    WARNING("#", "warning");
+
+    final String sign;
+    final String word;
+
+    Severity(String sign, String word) {
+      this.sign = sign;
+      this.word = word;
     }
-    return level.isGreaterOrEqual(Level.INFO) ? " * " : " . ";
+
+    static Severity of(ILoggingEvent event) {
+      if (event.getLevel().isGreaterOrEqual(Level.WARN)) {
+        return WARNING;
+      }
+      return event.getLevel().isGreaterOrEqual(Level.INFO) ? NOTICE : DEBUG;
+    }
   }
 }

@@ -37,6 +37,13 @@ final class ServerLogSettings {
     StandardOutputLog.setLevel(config.server.loglevel.value());
     config.server.loglevel.onChange(
         () -> StandardOutputLog.setLevel(config.server.loglevel.value()));
+    Runnable format =
+        () ->
+            ServerLogLayout.format(
+                config.server.logFormat.value(), config.server.logTimestampFormat.value());
+    format.run();
+    config.server.logFormat.onChange(format::run);
+    config.server.logTimestampFormat.onChange(format::run);
     if (config.server.logfile.isSet()) {
       Path file = config.persistence.directory().resolve(config.server.logfile.value());
       try {

@@ -42,6 +42,11 @@ public final class ProtocolError {
     return says("expected '$', got '" + shown + "'");
   }
 
+  /** Whether the client exceeded {@code client-query-buffer-limit}. */
+  public boolean isBufferLimit() {
+    return this == BUFFER_LIMIT;
+  }
+
   /** For the log. */
   public String reason() {
     return reason;

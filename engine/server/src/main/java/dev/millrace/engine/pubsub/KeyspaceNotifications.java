@@ -1,13 +1,16 @@
 package dev.millrace.engine.pubsub;
 
+import dev.millrace.engine.command.FieldEvent;
 import dev.millrace.engine.command.KeyEventListener;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.memory.Memory;
 import java.util.function.IntSupplier;
 
 /**
  * Publishes what happens to keys, as far as {@code notify-keyspace-events} asks for it: the event
- * to the channel of the key, the key to the channel of the event. Allocates nothing.
+ * to the channel of the key, the key to the channel of the event, and a hash's fields to the subkey
+ * channels. Allocates nothing.
  *
  * <p>Owned by: executor thread.
  */
@@ -35,15 +38,73 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
       return;
     }
     if ((flags & KeyspaceEvents.KEYSPACE) != 0) {
-      channel.beginPart().raw("__keyspace@").digits(database.index()).raw("__:");
-      channel.raw(keyAddress, keyLength);
+      channel("__keyspace@", database).raw(keyAddress, keyLength);
       message.beginPart().raw(event);
-      pubSub.publish(channel.address(), (int) channel.bytes(), message.address(), message.bytes());
+      publish();
     }
     if ((flags & KeyspaceEvents.KEYEVENT) != 0) {
-      channel.beginPart().raw("__keyevent@").digits(database.index()).raw("__:").raw(event);
+      channel("__keyevent@", database).raw(event);
       pubSub.publish(channel.address(), (int) channel.bytes(), keyAddress, keyLength);
     }
+  }
+
+  @Override
+  public void happenedToFields(
+      FieldEvent fields, String event, Database database, long keyAddress, int keyLength) {
+    int flags = wanted.getAsInt();
+    if ((flags & KeyspaceEvents.HASH) == 0) {
+      return;
+    }
+    if ((flags & KeyspaceEvents.SUBKEYSPACE) != 0) {
+      channel("__subkeyspace@", database).raw(keyAddress, keyLength);
+      message.beginPart().raw(event).raw("|");
+      publishWith(fields);
+    }
+    if ((flags & KeyspaceEvents.SUBKEYEVENT) != 0) {
+      channel("__subkeyevent@", database).raw(event);
+      message.beginPart().digits(keyLength).raw(":").raw(keyAddress, keyLength).raw("|");
+      publishWith(fields);
+    }
+    // A line break separates key and field, so Redis sends nothing for a key that has one.
+    if ((flags & KeyspaceEvents.SUBKEYSPACE_ITEM) != 0 && !hasLineBreak(keyAddress, keyLength)) {
+      message.beginPart().raw(event);
+      for (int i = 0; i < fields.count(); i++) {
+        channel("__subkeyspaceitem@", database).raw(keyAddress, keyLength).raw("\n");
+        channel.raw(fields.address(i), fields.length(i));
+        publish();
+      }
+    }
+    if ((flags & KeyspaceEvents.SUBKEYSPACE_EVENT) != 0) {
+      channel("__subkeyspaceevent@", database).raw(event).raw("|").raw(keyAddress, keyLength);
+      message.beginPart();
+      publishWith(fields);
+    }
+  }
+
+  private static boolean hasLineBreak(long address, int length) {
+    for (int i = 0; i < length; i++) {
+      if (Memory.getByte(address + i) == '\n') {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Frame channel(String kind, Database database) {
+    return channel.beginPart().raw(kind).digits(database.index()).raw("__:");
+  }
+
+  /** Ends the message with {@code length:field,length:field…} and publishes it. */
+  private void publishWith(FieldEvent fields) {
+    for (int i = 0; i < fields.count(); i++) {
+      message.raw(i == 0 ? "" : ",").digits(fields.length(i)).raw(":");
+      message.raw(fields.address(i), fields.length(i));
+    }
+    publish();
+  }
+
+  private void publish() {
+    pubSub.publish(channel.address(), (int) channel.bytes(), message.address(), message.bytes());
   }
 
   @Override

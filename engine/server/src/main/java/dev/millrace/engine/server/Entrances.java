@@ -10,6 +10,8 @@ import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RequestLimits;
 import dev.millrace.engine.pubsub.Outbox;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -70,10 +72,26 @@ final class Entrances {
     listen(config.network.port.value(), "TCP", network()::start);
     listen(config.tls.port.value(), "TLS", () -> tls.listen(network()));
     if (config.network.unixsocket.isSet()) {
-      network()
-          .listenUnix(
-              config.persistence.directory().resolve(config.network.unixsocket.value()),
-              config.network.unixsocketperm.intValue());
+      Path socket = config.persistence.directory().resolve(config.network.unixsocket.value());
+      network().listenUnix(socket, config.network.unixsocketperm.intValue());
+      if (config.network.unixsocketgroup.isSet()) {
+        setGroup(socket, config.network.unixsocketgroup.value());
+      }
+    }
+  }
+
+  private static void setGroup(Path socket, String group) throws IOException {
+    try {
+      Files.setAttribute(
+          socket,
+          "posix:group",
+          socket.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(group));
+    } catch (IOException e) {
+      throw new IOException(
+          "Cannot give the Unix socket to unixsocketgroup '"
+              + group
+              + "': the group must exist, and the server's user must be in it",
+          e);
     }
   }
 

@@ -20,7 +20,7 @@ record OwnObservers(Slowlog slowlog, LatencyMonitor latency, Monitors monitors, 
     implements CallObserver {
   OwnObservers(Core core, ClientServices clients) {
     this(
-        new Slowlog(core.config(), core.clock()),
+        new Slowlog(core.config(), core.clock(), core.dataset().call),
         new LatencyMonitor(core.config().server, core.clock()),
         clients.messaging().monitors(),
         clients.tracking());

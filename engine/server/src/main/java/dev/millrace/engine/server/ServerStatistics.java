@@ -63,7 +63,8 @@ final class ServerStatistics {
     sections.addAll(
         new CommandsInfo(config, core.commands(), core.statistics(), server.observers().latency())
             .sections());
-    sections.add(new KeyspaceInfo(core.dataset().keyspace).section());
+    sections.add(
+        new KeyspaceInfo(core.dataset().keyspace, config.server.redisVersion.value()).section());
     own = InfoSections.inOrder(config, sections);
   }
 

@@ -67,10 +67,10 @@ final class AdminFixture implements AutoCloseable {
       throw new AssertionError(e);
     }
     CommandRunner runner = both.runner();
-    slowlog = new Slowlog(config, runner::nowMillis);
+    slowlog = new Slowlog(config, runner::nowMillis, runner.call());
     latency = new LatencyMonitor(config.server, runner::nowMillis);
     FakeStatus status = new FakeStatus();
-    MemoryPeak peak = new MemoryPeak(status);
+    MemoryPeak peak = new MemoryPeak(status, runner::nowMillis);
     messaging = new Messaging(names, clients, config, () -> runner.nowMillis() * 1000);
     tracking =
         new Tracking(
@@ -101,11 +101,17 @@ final class AdminFixture implements AutoCloseable {
         List.of(
             new ServerInfo(config, status, runner::nowMillis).section(),
             new ClientsInfo(config, status, clients, tracking, runner.call()).section(),
-            new MemoryInfo(status, peak, keyspace, config.memory, () -> 0).section(),
-            new PersistenceInfo(status, status::loading, keyspace, runner::nowMillis).section(),
+            new MemoryInfo(status, peak, keyspace, config, () -> 0).section(),
+            new PersistenceInfo(
+                    status,
+                    status::loading,
+                    keyspace,
+                    runner::nowMillis,
+                    config.server.redisVersion.value())
+                .section(),
             stats.section(),
             new ReplicationInfo(status, config.replication).section(),
-            new KeyspaceInfo(keyspace).section()));
+            new KeyspaceInfo(keyspace, config.server.redisVersion.value()).section()));
     runner
         .table()
         .addAll(

@@ -162,6 +162,16 @@ final class FakeStatus implements ServerStatus, MemoryStatus, PersistenceStatus,
   }
 
   @Override
+  public long saveFailuresInARow() {
+    return 0;
+  }
+
+  @Override
+  public long baseFailuresInARow() {
+    return 0;
+  }
+
+  @Override
   public boolean lastSaveOk() {
     return true;
   }

@@ -31,8 +31,8 @@ class SlowlogTest {
   private static final long SLOW_NANOS = 20_000_000;
 
   private final Config config = new Config();
-  private final Slowlog log = new Slowlog(config, () -> 5_000);
   private final CommandRunner runner = new CommandRunner(1);
+  private final Slowlog log = new Slowlog(config, () -> 5_000, runner.call());
   private final ReplyPool pool = new ReplyPool();
   private final Client client = new Client(7, null, new ReplyWriter(pool, new DroppedReplies()), 0);
 
@@ -84,7 +84,7 @@ class SlowlogTest {
 
   private List<String> newest() {
     List<String> words = new ArrayList<>();
-    for (byte[] argument : log.newestFirst().next().arguments()) {
+    for (byte[] argument : log.slow.newestFirst().next().arguments()) {
       words.add(new String(argument, StandardCharsets.ISO_8859_1));
     }
     return words;
@@ -95,7 +95,7 @@ class SlowlogTest {
     ran(9_999_000, "get", "a");
     ran(10_000_000, "get", "b");
 
-    assertThat(log.size()).isEqualTo(1);
+    assertThat(log.slow.size()).isEqualTo(1);
     assertThat(newest()).containsExactly("get", "b");
   }
 
@@ -103,11 +103,11 @@ class SlowlogTest {
   void shouldKeepNothingBelowZeroAndEverythingAtZero() throws Exception {
     config.set(List.of("slowlog-log-slower-than", "-1"), false);
     ran(SLOW_NANOS, "get", "a");
-    assertThat(log.size()).isZero();
+    assertThat(log.slow.size()).isZero();
 
     config.set(List.of("slowlog-log-slower-than", "0"), false);
     ran(0, "get", "a");
-    assertThat(log.size()).isEqualTo(1);
+    assertThat(log.slow.size()).isEqualTo(1);
   }
 
   @Test
@@ -118,7 +118,7 @@ class SlowlogTest {
     }
 
     List<Long> ids = new ArrayList<>();
-    for (Iterator<Slowlog.Entry> each = log.newestFirst(); each.hasNext(); ) {
+    for (Iterator<CommandLog.Entry> each = log.slow.newestFirst(); each.hasNext(); ) {
       ids.add(each.next().id());
     }
     assertThat(ids).containsExactly(9L, 8L, 7L);

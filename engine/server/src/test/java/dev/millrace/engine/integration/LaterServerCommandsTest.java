@@ -1,6 +1,7 @@
 package dev.millrace.engine.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.InProcessServer;
@@ -87,7 +88,7 @@ class LaterServerCommandsTest {
   }
 
   @Test
-  void commandLogShouldShowTheSlowLogAndNameTheOthers() {
+  void commandLogShouldShowTheSlowLog() {
     run("CONFIG SET slowlog-log-slower-than -1");
     run("CONFIG RESETSTAT");
     run("CONFIG SET slowlog-log-slower-than 0");
@@ -97,12 +98,55 @@ class LaterServerCommandsTest {
     assertThat(run("COMMANDLOG GET -1 slow")).contains("marker").isEqualTo(run("SLOWLOG GET -1"));
     assertThat(run("COMMANDLOG RESET slow")).isEqualTo("OK");
     assertThat(run("COMMANDLOG LEN SLOW")).isEqualTo("0");
-    assertThat(run("COMMANDLOG LEN large-reply")).contains("does not support", "large-reply");
+    assertThat(server.infoField("commandstats", "cmdstat_echo")).contains(",slowlog_count=1,");
     assertThat(server.infoNumber("stats", "slowlog_commands_count")).isEqualTo(2);
     run("CONFIG RESETSTAT");
     assertThat(server.info("stats"))
         .containsEntry("slowlog_commands_count", "0")
         .containsEntry("client_output_buffer_limit_disconnections", "0");
+  }
+
+  @Test
+  void commandLogShouldKeepLargeRequestsAndRepliesButNotThoseInsideScripts() {
+    String value = "v".repeat(1000);
+    run("CONFIG SET commandlog-request-larger-than 1029 commandlog-reply-larger-than 1009");
+    run("SET k " + value.substring(1));
+    run("GET k");
+    run("SET k " + value);
+    run("MULTI");
+    run("PING");
+    run("GET k");
+    run("EXEC");
+    client.call("EVAL", "return #redis.call('GET', 'k')", 0);
+    client.sendRaw(("ECHO " + value + value + "\r\n").getBytes(StandardCharsets.US_ASCII));
+    client.read();
+
+    assertThat(logged("large-reply")).containsExactly("2009 ECHO", "1009 GET");
+    assertThat(logged("large-request")).containsExactly("2007 ECHO", "1029 SET");
+    run("CONFIG SET commandlog-large-request-max-len 1");
+    run("AUTH " + value + value);
+    assertThat(run("COMMANDLOG GET -1 large-request")).contains("(redacted)").doesNotContain("vv");
+    run("COMMANDLOG RESET large-request");
+    assertThat(logged("large-request")).isEmpty();
+    assertThat(run("COMMANDLOG LEN large-reply")).isEqualTo("2");
+  }
+
+  /** The size and the command of each entry. */
+  private List<String> logged(String type) {
+    return ((List<?>) Objects.requireNonNull(client.call("COMMANDLOG", "GET", -1, type)))
+        .stream()
+            .map(entry -> (List<?>) entry)
+            .map(entry ->
+                entry.get(2) + " " + RespClient.render(((List<?>) entry.get(3)).getFirst()))
+            .toList();
+  }
+
+  @Test
+  void anUnknownUnixSocketGroupShouldFailTheStart(@TempDir Path directory) {
+    assertThatThrownBy(() ->
+            InProcessServer.start(
+                directory, "--unixsocket", "s", "--unixsocketgroup", "no-such-group"))
+        .hasStackTraceContaining("unixsocketgroup 'no-such-group'");
   }
 
   @Test
@@ -130,6 +174,15 @@ class LaterServerCommandsTest {
     try (InProcessServer old = InProcessServer.start()) {
       RespClient asking = old.client();
       assertThat(asking.text("CLIENT", "INFO")).doesNotContain("watch=", "tot-cmds=");
+      assertThat(asking.text("INFO", "everything"))
+          .doesNotContain(
+              "listener0",
+              "eventloop_",
+              "peak_time",
+              "rdb_saves_consecutive",
+              "expired_keys_active");
+      assertThat(asking.wire("CONFIG", "SET", "notify-keyspace-events", "hS"))
+          .contains("Invalid event class");
       assertThat(asking.wire("BGSAVE", "CANCEL")).contains("syntax error");
       assertThat(asking.wire("SHUTDOWN", "SAFE")).contains("syntax error");
       assertThat(asking.wire("COMMANDLOG", "LEN", "slow")).contains("unknown command");

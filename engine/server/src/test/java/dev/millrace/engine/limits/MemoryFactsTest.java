@@ -39,7 +39,7 @@ class MemoryFactsTest {
           new ClientEviction(fixture.config, fixture.clients, new Statistics()),
           new ScriptFootprint(scripts, libraries),
           () -> streamBytes);
-  private final MemoryPeak peak = new MemoryPeak(facts);
+  private final MemoryPeak peak = new MemoryPeak(facts, () -> 0);
 
   @AfterEach
   void closeWithoutLeaks() {

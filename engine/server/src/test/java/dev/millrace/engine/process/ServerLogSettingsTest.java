@@ -45,6 +45,33 @@ class ServerLogSettingsTest {
   }
 
   @Test
+  void shouldWriteOneLinePerEventInValkeysFormats() {
+    try (LiveServer server =
+        LiveServer.start(
+            "--log-format",
+            "json",
+            "--log-timestamp-format",
+            "iso8601",
+            "--enable-debug-command",
+            "yes")) {
+      server.client().text("DEBUG", "LOG", "a \"quote\"\nand a line");
+      server
+          .client()
+          .text("CONFIG", "SET", "log-format", "logfmt", "log-timestamp-format", "milliseconds");
+      server.client().text("DEBUG", "LOG", "later");
+
+      await()
+          .untilAsserted(() ->
+              assertThat(server.log())
+                  .containsPattern(
+                      "(?m)^\\{\"pid\":\\d+,\"role\":\"primary\",\"timestamp\":\"[-\\d]{10}T[:.\\d]{12}[-+]\\d\\d:\\d\\d\",\"level\":\"warning\",\"message\":")
+                  .contains("a \\\"quote\\\"\\nand a line\"}\n")
+                  .containsPattern(
+                      "(?m)^pid=\\d+ role=primary timestamp=\"\\d{13}\" level=warning message=\".*later\"$"));
+    }
+  }
+
+  @Test
   void shouldBeginWithPortAndProcessWhereScriptsLookForThem() {
     try (LiveServer server = LiveServer.start("--always-show-logo", "yes")) {
       assertThat(server.log())

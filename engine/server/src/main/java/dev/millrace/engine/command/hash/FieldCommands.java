@@ -11,6 +11,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Elements;
+import dev.millrace.engine.command.FieldEvent;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.struct.Element;
@@ -23,6 +24,7 @@ import dev.millrace.engine.value.HashType;
  */
 final class FieldCommands implements CommandGroup {
   private final HashType hashes;
+  private final FieldEvent event = new FieldEvent();
   private final Element value = new Element();
 
   FieldCommands(HashType hashes) {
@@ -146,7 +148,7 @@ final class FieldCommands implements CommandGroup {
     }
     call.changed(call.argc() / 2 - 1);
     call.keyChanged(1);
-    call.notify(KeyspaceEvents.HASH, "hset", 1);
+    event.begin(call).addPairs(call, 2, call.argc()).publish(call, "hset");
     return created;
   }
 
@@ -181,7 +183,7 @@ final class FieldCommands implements CommandGroup {
     set(call, entry, hash, 2);
     call.changed();
     call.keyChanged(1);
-    call.notify(KeyspaceEvents.HASH, "hset", 1);
+    event.begin(call).add(call, 2).publish(call, "hset");
     call.reply().integer(1);
   }
 
@@ -191,9 +193,13 @@ final class FieldCommands implements CommandGroup {
     long entry = HashCommands.findForWrite(call);
     long deleted = 0;
     boolean emptied = false;
+    event.begin(call);
     for (int i = 2; entry != 0 && i < call.argc() && !emptied; i++) {
       entry = hashes.remove(database, entry, hash, call.address(i), call.length(i));
-      deleted += hashes.changed() ? 1 : 0;
+      if (hashes.changed()) {
+        deleted++;
+        event.add(call, i);
+      }
       // Not only then: a field past its expiry is deleted on the way without being counted.
       emptied = hashes.length(entry) == 0;
     }
@@ -203,7 +209,7 @@ final class FieldCommands implements CommandGroup {
     if (deleted > 0) {
       call.changed(deleted);
       call.keyChanged(1);
-      call.notify(KeyspaceEvents.HASH, "hdel", 1);
+      event.publish(call, "hdel");
       if (emptied) {
         call.notify(KeyspaceEvents.GENERIC, "del", 1);
       }

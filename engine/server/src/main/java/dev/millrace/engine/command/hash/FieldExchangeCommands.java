@@ -12,6 +12,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.Elements;
+import dev.millrace.engine.command.FieldEvent;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.value.HashType;
@@ -36,6 +37,7 @@ final class FieldExchangeCommands implements CommandGroup {
   private static final byte[] FIELDS = bytes("FIELDS");
 
   private final HashType hashes;
+  private final FieldEvent event = new FieldEvent();
   private final FieldOptions reading = FieldOptions.ofReading();
   private final FieldOptions writing = FieldOptions.ofWriting();
   private final Element value = new Element();
@@ -117,6 +119,10 @@ final class FieldExchangeCommands implements CommandGroup {
     long entry = HashCommands.findForWrite(call);
     int first = NamedFields.first(call, 2, NamedFields.COUNT_NOT_POSITIVE);
     end = call.argc();
+    replyAndRemove(call, entry, first);
+  }
+
+  private void replyAndRemove(Call call, long entry, int first) {
     if (entry != 0 && !call.repliesAsRedis70()) {
       // A field that is named twice is gone the second time.
       call.reply().array(end - first);
@@ -138,13 +144,13 @@ final class FieldExchangeCommands implements CommandGroup {
     end = reading.end;
     long entry = HashCommands.findForWrite(call);
     int first = reading.first;
-    replyValues(call, entry, first);
     long at = reading.expiry;
-    if (entry == 0 || at == FieldOptions.UNSAID) {
+    if (at >= 0 && call.keyspace().endsAtOnce(at)) {
+      replyAndRemove(call, entry, first);
       return;
     }
-    if (at >= 0 && call.keyspace().endsAtOnce(at)) {
-      remove(call, entry, first, 1);
+    replyValues(call, entry, first);
+    if (entry == 0 || at == FieldOptions.UNSAID) {
       return;
     }
     boolean persist = at == FieldOptions.WORD;
@@ -164,7 +170,7 @@ final class FieldExchangeCommands implements CommandGroup {
         expired(call, at);
       }
       call.keyChanged(1);
-      call.notify(KeyspaceEvents.HASH, persist ? "hpersist" : "hexpire", 1);
+      eventOfDone(call).publish(call, persist ? "hpersist" : "hexpire");
     }
   }
 
@@ -218,9 +224,9 @@ final class FieldExchangeCommands implements CommandGroup {
     }
     call.changed((end - first) / 2);
     call.keyChanged(1);
-    call.notify(KeyspaceEvents.HASH, "hset", 1);
+    event.begin(call).addPairs(call, first, end).publish(call, "hset");
     if (at >= 0) {
-      call.notify(KeyspaceEvents.HASH, "hexpire", 1);
+      event.publish(call, "hexpire");
     }
   }
 
@@ -228,14 +234,14 @@ final class FieldExchangeCommands implements CommandGroup {
   private void setExpired(Call call, long entry, int first) {
     boolean announces = !call.repliesAsRedis70();
     if (announces) {
-      call.notify(KeyspaceEvents.HASH, "hset", 1);
+      event.begin(call).addPairs(call, first, end).publish(call, "hset");
     }
     doneCount = 0;
     if (entry != 0) {
       remove(call, entry, first, 2);
     }
     if (announces && doneCount == 0) {
-      call.notify(KeyspaceEvents.HASH, "hdel", 1);
+      event.publish(call, "hdel");
       if (entry == 0) {
         call.notify(KeyspaceEvents.GENERIC, "del", 1);
       }
@@ -316,11 +322,21 @@ final class FieldExchangeCommands implements CommandGroup {
       call.changed(doneCount);
       fields(named(call, 2 + doneCount, HDEL), call);
       call.keyChanged(1);
-      call.notify(KeyspaceEvents.HASH, "hdel", 1);
+      // A step of 2 is HSETEX, which has announced every field as set.
+      (step == 2 ? event.begin(call).addPairs(call, first, end) : eventOfDone(call))
+          .publish(call, "hdel");
       if (emptied) {
         call.notify(KeyspaceEvents.GENERIC, "del", 1);
       }
     }
+  }
+
+  private FieldEvent eventOfDone(Call call) {
+    event.begin(call);
+    for (int i = 0; i < doneCount; i++) {
+      event.add(call, done[i]);
+    }
+    return event;
   }
 
   private void expired(Call call, long at) {

@@ -11,6 +11,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.FieldEvent;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.value.HashType;
@@ -42,6 +43,7 @@ final class FieldExpiryCommands implements CommandGroup {
       new CommandError("ERR invalid expire time, must be >= 0");
 
   private final HashType hashes;
+  private final FieldEvent event = new FieldEvent();
   private final ExpiryOptions options = new ExpiryOptions();
 
   /** What became of each field of the command that runs. */
@@ -124,6 +126,7 @@ final class FieldExpiryCommands implements CommandGroup {
     int count = options.end - first;
     outcomes = outcomes.length < count ? new byte[count] : outcomes;
     int done = 0;
+    event.begin(call);
     for (int i = 0; i < count; i++) {
       long field = call.address(first + i);
       int length = call.length(first + i);
@@ -138,6 +141,7 @@ final class FieldExpiryCommands implements CommandGroup {
                 ? hashes.remove(database, entry, hash, field, length)
                 : hashes.expire(database, entry, hash, field, length, at);
         done++;
+        event.add(field, length);
       }
       outcomes[i] = (byte) outcome;
     }
@@ -149,7 +153,7 @@ final class FieldExpiryCommands implements CommandGroup {
       call.changed(done);
       propagate(call, first, count, done, past, at);
       call.keyChanged(1);
-      call.notify(KeyspaceEvents.HASH, past ? "hdel" : "hexpire", 1);
+      event.publish(call, past ? "hdel" : "hexpire");
       if (emptied) {
         call.notify(KeyspaceEvents.GENERIC, "del", 1);
       }
@@ -202,6 +206,7 @@ final class FieldExpiryCommands implements CommandGroup {
     Database database = call.database();
     long hash = call.keyHash(1);
     long done = 0;
+    event.begin(call);
     call.reply().array(call.argc() - first);
     for (int i = first; i < call.argc(); i++) {
       long before = hashes.expireAt(entry, call.address(i), call.length(i));
@@ -210,13 +215,14 @@ final class FieldExpiryCommands implements CommandGroup {
             hashes.expire(
                 database, entry, hash, call.address(i), call.length(i), HashType.NO_EXPIRY);
         done++;
+        event.add(call, i);
       }
       call.reply().integer(before >= 0 ? 1 : before);
     }
     if (done > 0) {
       call.changed(done);
       call.keyChanged(1);
-      call.notify(KeyspaceEvents.HASH, "hpersist", 1);
+      event.publish(call, "hpersist");
     }
   }
 }

@@ -10,8 +10,8 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.FieldEvent;
 import dev.millrace.engine.command.string.LongDouble;
-import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
@@ -42,6 +42,7 @@ final class HashCounterCommands implements CommandGroup {
       new CommandError("ERR increment would produce NaN or Infinity");
 
   private final HashType hashes;
+  private final FieldEvent event = new FieldEvent();
   private final Element value = new Element();
 
   HashCounterCommands(HashType hashes) {
@@ -91,7 +92,7 @@ final class HashCounterCommands implements CommandGroup {
     hashes.set(database, entry, hash, call.address(2), call.length(2), after);
     call.changed();
     call.keyChanged(1);
-    call.notify(KeyspaceEvents.HASH, "hincrby", 1);
+    event.begin(call).add(call, 2).publish(call, "hincrby");
     call.reply().integer(after);
   }
 
@@ -132,7 +133,7 @@ final class HashCounterCommands implements CommandGroup {
     hashes.set(database, entry, hash, call.address(2), call.length(2), text);
     call.changed();
     call.keyChanged(1);
-    call.notify(KeyspaceEvents.HASH, "hincrbyfloat", 1);
+    event.begin(call).add(call, 2).publish(call, "hincrbyfloat");
     call.reply().bulk(text);
     call.effect(4)
         .argument(HSET)
