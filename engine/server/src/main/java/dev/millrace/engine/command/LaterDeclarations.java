@@ -44,10 +44,16 @@ final class LaterDeclarations {
       case "acl|deluser",
           "acl|save",
           "acl|setuser",
+          "client|setinfo",
           "client|setname",
           "config|resetstat",
           "config|rewrite" ->
           command.onlyTips(ALL_NODES, "response_policy:all_succeeded");
+      case "cluster|slot-stats" ->
+          command
+              .flags(CommandFlag.LOADING)
+              .onlyTips(NONDETERMINISTIC, "request_policy:all_shards");
+      case "cluster|syncslots" -> command.onlyTips(NONDETERMINISTIC);
       case "latency|reset" -> command.onlyTips(ALL_NODES, "response_policy:agg_sum");
       case "msetnx" -> command.onlyTips();
       case "randomkey" ->

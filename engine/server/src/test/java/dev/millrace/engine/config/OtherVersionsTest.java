@@ -24,14 +24,14 @@ class OtherVersionsTest {
         hide-user-data-from-log yes
         dual-channel-replication-enabled no
         commandlog-execution-slower-than 77
-        commandlog-request-larger-than 1048576
+        commandlog-request-larger-than 4096
         """);
 
     assertThat(config.remarks())
         .containsExactly(
             "Ignoring directives that have no effect in Millrace: locale-collate,"
-                + " hide-user-data-from-log,"
-                + " commandlog-request-larger-than");
+                + " hide-user-data-from-log");
+    assertThat(config.server.commandlogRequestLargerThan.value()).isEqualTo(4096);
     assertThat(config.replication.replRdbChannel.value()).isFalse();
     assertThat(config.server.slowlogLogSlowerThan.value()).isEqualTo(77);
   }

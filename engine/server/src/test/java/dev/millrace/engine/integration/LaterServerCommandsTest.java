@@ -150,6 +150,16 @@ class LaterServerCommandsTest {
   }
 
   @Test
+  void everyCommandWithAKeyCountShouldTellClusterClientsThatItsKeysMove() {
+    assertThat((List<?>) client.call("COMMAND"))
+        .map(RespClient::render)
+        .filteredOn(command -> command.contains("keynum"))
+        .anyMatch(command -> command.startsWith("[msetex,"))
+        .allMatch(command -> command.contains("movablekeys"));
+    assertThat(run("COMMAND DOCS client|kill client|list")).contains("MAXAGE", "NOT-LIB-VER");
+  }
+
+  @Test
   void aCancelledSaveShouldWriteNoFile() {
     assertThat(run("BGSAVE CANCEL")).contains("not in progress or scheduled");
     run("MULTI");

@@ -1,6 +1,7 @@
 package dev.millrace.engine.command.string;
 
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
+import static dev.millrace.engine.command.CommandFlag.MOVABLEKEYS;
 import static dev.millrace.engine.command.CommandFlag.WRITE;
 
 import dev.millrace.engine.command.Argument;
@@ -35,7 +36,7 @@ final class MultiSetExCommand implements CommandGroup {
             .group("string")
             .since("8.4.0")
             .arity(-4)
-            .flags(WRITE, DENYOOM)
+            .flags(WRITE, DENYOOM, MOVABLEKEYS)
             .categories("string")
             .keys(new KeySpec(1, "", 0, KeySpec.Find.KEYNUM, 0, 2, 0, List.of("OW", "update"), ""))
             .tips("request_policy:multi_shard", "response_policy:all_succeeded")
