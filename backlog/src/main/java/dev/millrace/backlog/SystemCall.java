@@ -88,7 +88,34 @@ public record SystemCall(MethodHandle function, boolean returnsInt) {
    */
   public long call(long first, long second, long third, long fourth, long fifth, long sixth) {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment state = arena.allocate(CALL_STATE);
+      return call(arena.allocate(CALL_STATE), first, second, third, fourth, fifth, sixth);
+    }
+  }
+
+  /** Memory for errno, with which one thread at a time can make calls that allocate nothing. */
+  public static MemorySegment newCallState() {
+    return Arena.ofAuto().allocate(CALL_STATE);
+  }
+
+  /** As {@link #call(MemorySegment, long, long, long, long, long, long)}. */
+  public long call(MemorySegment state, long first, long second, long third, long fourth) {
+    return call(state, first, second, third, fourth, 0, 0);
+  }
+
+  /**
+   * As {@link #call(long, long, long, long, long, long)}, without allocating.
+   *
+   * @param state from {@link #newCallState}
+   */
+  public long call(
+      MemorySegment state,
+      long first,
+      long second,
+      long third,
+      long fourth,
+      long fifth,
+      long sixth) {
+    try {
       long raw = (long) function.invokeExact(state, first, second, third, fourth, fifth, sixth);
       long result = returnsInt ? (int) raw : raw;
       return result == -1 ? -(int) ERRNO.get(state, 0L) : result;

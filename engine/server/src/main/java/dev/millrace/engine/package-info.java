@@ -14,8 +14,8 @@
  *       REWRITE. A second {@code background} thread saves the positions of replicas.
  *   <li>{@code lua-start}: creates the Lua state at the first script, or after two seconds.
  *   <li>{@code prepared-pages}: maps memory before the allocator needs it (decision 0012).
- *   <li>{@code network-start}: initializes the classes of the event loops until the port is open.
- *   <li>{@code tls-handshake}: signs and verifies, and returns a task to the event loop.
+ *   <li>{@code accept-*}: accepts the clients of one listening socket.
+ *   <li>{@code tls-handshake}: computes TLS handshakes, one step at a time.
  *   <li>{@code millrace-times}: records when the stream reached its offsets, for recovery by time.
  *   <li>{@code migrate-watchdog}: closes a connection of MIGRATE that is idle or stalled.
  *   <li>{@code http-*}, {@code changes}: the HTTP port and the change stream, each in its plugin.

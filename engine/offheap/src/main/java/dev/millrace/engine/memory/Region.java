@@ -1,6 +1,7 @@
 package dev.millrace.engine.memory;
 
 import java.nio.ByteBuffer;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A block of whole pages for itself: I/O buffers and the like. Zeroed when new, known to the
@@ -9,6 +10,14 @@ import java.nio.ByteBuffer;
  * <p>Owned by: whoever holds it; any thread may create, read, write and close it.
  */
 public final class Region implements AutoCloseable {
+  private static final int LINE_BYTES = 64;
+
+  /** A prime, so that regions that are created in pairs or triples still use every offset. */
+  private static final int OFFSETS = 53;
+
+  private static final AtomicInteger STAGGERED = new AtomicInteger();
+
+  private final int offset;
   private final long address;
   private final long bytes;
   private boolean closed;
@@ -20,14 +29,27 @@ public final class Region implements AutoCloseable {
    * @throws OutOfMemoryError when the system has no more
    */
   public Region(long bytes) {
+    this(bytes, 0);
+  }
+
+  private Region(long bytes, int offset) {
     this.bytes = bytes;
-    this.address = Pages.map(bytes);
+    this.offset = offset;
+    this.address = Pages.map(offset + bytes) + offset;
     if (Memory.CHECKED) {
       CheckedMemory.regionOpened(address, bytes);
     }
   }
 
-  /** Address of the first byte, page-aligned. */
+  /**
+   * A region that begins somewhere within its first page. For many buffers of which only the first
+   * bytes are used: on page boundaries those would all compete for the same few cache sets.
+   */
+  public static Region staggered(long bytes) {
+    return new Region(bytes, LINE_BYTES * Math.floorMod(STAGGERED.getAndIncrement(), OFFSETS));
+  }
+
+  /** Address of the first byte; page-aligned, unless the region is {@link #staggered}. */
   public long address() {
     return address;
   }
@@ -53,7 +75,7 @@ public final class Region implements AutoCloseable {
       if (Memory.CHECKED) {
         CheckedMemory.regionClosed(address, bytes);
       }
-      Pages.unmap(address, bytes);
+      Pages.unmap(address - offset, offset + bytes);
     }
   }
 }

@@ -37,7 +37,7 @@ public record BindName(String text) {
   }
 
   private boolean isWildcard() {
-    return bare().equals("*") || bare().equals("::*");
+    return List.of("*", "::*", "0.0.0.0", "::").contains(bare());
   }
 
   /** Where it is, with a port. */

@@ -1,13 +1,12 @@
 package dev.millrace.engine.net;
 
+import dev.millrace.engine.net.transport.AcceptedSocket;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplySink;
 import dev.millrace.engine.protocol.RequestBuffer;
-import io.netty.channel.Channel;
-import io.netty.channel.unix.UnixChannel;
 import io.netty.util.NetUtil;
+import java.net.Inet6Address;
 import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -46,7 +45,7 @@ public final class Connection implements ReplySink {
 
   Connection(
       long id,
-      Channel channel,
+      AcceptedSocket socket,
       String unixName,
       LoopMailbox mailbox,
       Intake intake,
@@ -55,16 +54,21 @@ public final class Connection implements ReplySink {
     this.mailbox = mailbox;
     this.intake = intake;
     this.restricted = restricted;
-    this.descriptor = channel instanceof UnixChannel socket ? socket.fd().intValue() : -1;
-    this.unix = !(channel.localAddress() instanceof InetSocketAddress);
-    this.remoteAddress = unix ? unixName : text(channel.remoteAddress());
-    this.localAddress = unix ? unixName : text(channel.localAddress());
+    this.descriptor = socket.descriptor();
+    this.unix = socket.local() == null;
+    this.remoteAddress = text(socket.remote(), unixName);
+    this.localAddress = text(socket.local(), unixName);
   }
 
-  private static String text(@Nullable SocketAddress address) {
-    return address instanceof InetSocketAddress inet
-        ? NetUtil.toSocketAddressString(NetUtil.toAddressString(inet.getAddress()), inet.getPort())
-        : "?:0";
+  /** An address as CLIENT LIST prints it. */
+  static String text(@Nullable InetSocketAddress address, String unixName) {
+    if (address == null) {
+      return unixName;
+    }
+    // Netty's class takes long to load, and only IPv6 needs it.
+    return address.getAddress() instanceof Inet6Address ipv6
+        ? "[" + NetUtil.toAddressString(ipv6) + "]:" + address.getPort()
+        : address.getAddress().getHostAddress() + ":" + address.getPort();
   }
 
   /** Number of this connection since the server started, from 1. */
@@ -225,19 +229,20 @@ public final class Connection implements ReplySink {
       runWaiter();
     }
     if (intake.resumesAt(left)) {
-      mailbox.offer((Runnable) intake::advance);
-      mailbox.wake();
+      mailbox.run(intake::advance);
     }
   }
 
   /**
-   * Sends bytes that stay where they are: a direct buffer from its position to its limit, writable
-   * for the sake of the network's own wrapper. {@code released} runs once, on the event loop as a
-   * rule, when they were sent or dropped. Not after {@link #takeSocket}, until that was closed.
+   * Sends bytes that stay where they are: a direct buffer from its position to its limit. {@code
+   * released} runs once, on the event loop as a rule, when they were sent or dropped. Not after
+   * {@link #takeSocket}, until that was closed.
    */
   public void write(ByteBuffer slice, Runnable released) {
     outstanding.addAndGet(slice.remaining());
-    mailbox.offer(new SliceWrite(this, slice, released));
+    ReplyBuffer bytes = ReplyBuffer.of(slice, released);
+    bytes.addressTo(this, null, false);
+    mailbox.offer(bytes);
     mailbox.wake();
   }
 
@@ -248,10 +253,9 @@ public final class Connection implements ReplySink {
    */
   public void park() {
     parked = true;
-    // The loop looks at parked after it has set ended; we look at ended after setting parked.
-    if (intake.hasEnded()) {
-      mailbox.offer((Runnable) intake::advance);
-      mailbox.wake();
+    // The loop reads parked after it has noted the hang-up; here it is the other way round.
+    if (intake.hasHungUp()) {
+      mailbox.run(intake::advance);
     }
   }
 
@@ -265,8 +269,7 @@ public final class Connection implements ReplySink {
    */
   public void close() {
     closing = true;
-    mailbox.offer((Runnable) intake::closeNow);
-    mailbox.wake();
+    mailbox.run(intake::closeNow);
   }
 
   /**
@@ -276,17 +279,12 @@ public final class Connection implements ReplySink {
    */
   public CompletableFuture<TakenSocket> takeSocket() {
     CompletableFuture<TakenSocket> taken = new CompletableFuture<>();
-    mailbox.offer((Runnable) () -> intake.takeSocket(taken));
-    mailbox.wake();
+    mailbox.run(() -> intake.takeSocket(taken));
     return taken;
   }
 
   Intake intake() {
     return intake;
-  }
-
-  LoopMailbox mailbox() {
-    return mailbox;
   }
 
   void countRead(int bytes) {

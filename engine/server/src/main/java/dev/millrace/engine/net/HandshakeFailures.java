@@ -1,7 +1,6 @@
 package dev.millrace.engine.net;
 
-import io.netty.channel.Channel;
-import java.nio.channels.ClosedChannelException;
+import dev.millrace.engine.net.transport.AcceptedSocket;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,14 +21,18 @@ final class HandshakeFailures {
   private long untold;
 
   /** A client was refused, or gave up. */
-  synchronized void report(Channel channel, String reason) {
+  synchronized void report(AcceptedSocket socket, String reason) {
     long now = System.nanoTime();
     if (now - toldNanos < SILENCE_NANOS) {
       untold++;
       return;
     }
     String others = untold == 0 ? "" : " (" + untold + " earlier failures were not logged)";
-    LOG.warn("TLS handshake with {} failed: {}{}", channel.remoteAddress(), reason, others);
+    LOG.warn(
+        "TLS handshake with {} failed: {}{}",
+        Connection.text(socket.remote(), "?"),
+        reason,
+        others);
     toldNanos = now;
     untold = 0;
   }
@@ -40,9 +43,7 @@ final class HandshakeFailures {
     while (innermost.getCause() != null) {
       innermost = innermost.getCause();
     }
-    if (innermost instanceof ClosedChannelException) {
-      return HUNG_UP;
-    }
+
     String message = innermost.getMessage();
     return message == null ? innermost.getClass().getSimpleName() : message;
   }

@@ -1,16 +1,10 @@
 package dev.millrace.engine.net;
 
+import dev.millrace.engine.net.transport.Endpoint;
+import dev.millrace.engine.net.transport.Link;
+import dev.millrace.engine.net.transport.Spans;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.RequestDecoder;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelFutureListener;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.socket.ChannelInputShutdownEvent;
-import io.netty.channel.socket.DuplexChannel;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.util.Objects;
@@ -32,7 +26,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: the connection's event loop.
  */
-final class Intake extends ChannelInboundHandlerAdapter {
+final class Intake implements Endpoint {
   /** A batch takes in no more once it has so many bytes and a whole command. */
   static final int BATCH_BYTES = 64 * 1024;
 
@@ -44,15 +38,15 @@ final class Intake extends ChannelInboundHandlerAdapter {
   private final NetworkServer server;
   private final LoopMailbox mailbox;
   private final RequestDecoder decoder;
-  private final Unsent unsent;
-  private @Nullable ChannelHandlerContext context;
+  private final Link link;
+  private final Unsent unsent = new Unsent();
   private @Nullable Connection connection;
 
   private @Nullable RequestBatch filling;
   private @Nullable RequestBatch away;
   private boolean awayOffered;
   private boolean undecoded;
-  private boolean reading = true;
+
   private boolean refused;
   private boolean connectedTold;
   private boolean disconnectedTold;
@@ -62,68 +56,55 @@ final class Intake extends ChannelInboundHandlerAdapter {
   private long lastRequestNanos;
   private long lastReplyBytes;
 
-  /** Closed by us, in the midst of whatever the client had sent. */
+  /** Closed by the server, whatever the client had sent. */
   private boolean cutOff;
 
-  private boolean socketTaken;
+  private boolean ended;
 
   /** Written by the loop, read by the executor when it parks the batch. */
-  private volatile boolean ended;
+  private volatile boolean hungUp;
 
   /** Written by the loop, read by whoever releases replies. */
   private volatile boolean outputPaused;
 
-  Intake(NetworkServer server, LoopMailbox mailbox, Unsent unsent) {
+  Intake(NetworkServer server, LoopMailbox mailbox, Link link) {
     this.server = server;
     this.mailbox = mailbox;
-    this.unsent = unsent;
+    this.link = link;
     this.decoder = new RequestDecoder(mailbox.lookup(), server.limits());
-  }
-
-  private ChannelHandlerContext context() {
-    return Objects.requireNonNull(context);
   }
 
   private Connection connection() {
     return Objects.requireNonNull(connection);
   }
 
-  @Override
-  public void channelActive(ChannelHandlerContext ctx) {
-    context = ctx;
-    connection = server.newConnection(ctx.channel(), mailbox, this);
+  /** Starts serving the client. */
+  void begin() {
+    connection = server.newConnection(link.socket(), mailbox, this);
+    link.begin(this);
     advance();
   }
 
   @Override
-  public void channelRead(ChannelHandlerContext ctx, Object message) {
-    ByteBuf bytes = (ByteBuf) message;
+  public void received(long address, int bytes) {
+    if (inputDropped || ended) {
+      return;
+    }
+    mailbox.countRead(bytes);
+    connection().countRead(bytes);
     try {
-      if (inputDropped || ended) {
-        return;
-      }
-      int n = bytes.readableBytes();
-      mailbox.countRead(n);
-      connection().countRead(n);
       RequestBatch into = filling;
       if (into == null) {
         into = mailbox.takeBatch(connection());
         filling = into;
       }
-      bytes.readBytes(into.space(n));
-      into.filled(n);
+      into.receive(address, bytes);
       decode();
-      if (isFull(filling)) {
-        advance();
-      }
-    } finally {
-      bytes.release();
+      advance();
+    } catch (RuntimeException | Error e) {
+      LOG.error("Closing {} after an unexpected error", connection, e);
+      closeNow();
     }
-  }
-
-  @Override
-  public void channelReadComplete(ChannelHandlerContext ctx) {
-    advance();
   }
 
   /** Decodes what is there, one command only while the client must authenticate. */
@@ -266,11 +247,10 @@ final class Intake extends ChannelInboundHandlerAdapter {
     boolean full =
         away != null
             && (isFull(next) || (undecoded && next != null && next.filled() >= BATCH_BYTES));
-    boolean wanted = !(refused || full || outputPaused || inputDropped || ended);
-    if (wanted != reading) {
-      reading = wanted;
-      context().channel().config().setAutoRead(wanted);
-    }
+    // The end of a blocked client must be seen, or it would be handed an element that it never
+    // reads. What lies before that end is bounded by the socket's buffer.
+    boolean drains = hungUp && connection().isParked();
+    link.receiving(drains || !(refused || full || outputPaused || inputDropped));
   }
 
   /**
@@ -298,10 +278,8 @@ final class Intake extends ChannelInboundHandlerAdapter {
     boolean closeAfter = first.closeAfter();
     lastReplyBytes = first.chainBytes();
     mailbox.countWritten(lastReplyBytes);
-    ChannelHandlerContext ctx = context();
-    if (ctx.channel().isActive()) {
-      unsent.write(ctx, first);
-      needFlush();
+    if (connection().isOpen() && !closing) {
+      enqueue(first);
     } else {
       first.discardChain();
     }
@@ -313,20 +291,8 @@ final class Intake extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Writes bytes of somebody else. */
-  void write(ByteBuf bytes) {
-    ChannelHandlerContext ctx = context();
-    mailbox.countWritten(bytes.readableBytes());
-    if (ctx.channel().isActive()) {
-      unsent.pour(ctx);
-      ChannelFuture _ = ctx.write(bytes, ctx.voidPromise());
-      needFlush();
-    } else {
-      bytes.release();
-    }
-  }
-
-  private void needFlush() {
+  private void enqueue(ReplyBuffer first) {
+    unsent.add(first);
     if (!flushPending) {
       flushPending = true;
       mailbox.needsFlush(this);
@@ -335,62 +301,64 @@ final class Intake extends ChannelInboundHandlerAdapter {
 
   void flush() {
     flushPending = false;
-    context().flush();
+    // Marks with nothing before them are reached already.
+    unsent.sent(0);
+    link.send();
+  }
+
+  @Override
+  public void unsent(Spans into) {
+    unsent.list(into);
+  }
+
+  @Override
+  public void sent(long bytes) {
+    unsent.sent(bytes);
   }
 
   /** Closes once all replies have left. What else the client sent is not looked at. */
   void closeAfterReplies() {
     inputDropped = true;
     updateReading();
-    if (!closing) {
+    if (!closing && connection().isOpen()) {
       closing = true;
-      unsent.pour(context());
-      ChannelFuture _ =
-          context().writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+      // Through the mailbox, which flushes: this may be called in the middle of a poll.
+      mailbox.run(() -> afterReplies(link::close));
+    }
+  }
+
+  /** Runs an action once everything written so far was sent or dropped. */
+  private void afterReplies(Runnable action) {
+    if (connection().isOpen()) {
+      enqueue(ReplyBuffer.mark(action));
+    } else {
+      action.run();
     }
   }
 
   void closeNow() {
     inputDropped = true;
     cutOff = true;
-    Channel channel = context().channel();
-    if (socketTaken && channel instanceof DuplexChannel duplex && channel.isActive()) {
-      // The descriptor that was lent keeps the socket open; this ends it for both.
-      ChannelFuture _ = duplex.shutdown();
-    }
-    ChannelFuture _ = channel.close();
+    link.close();
+    advance();
   }
 
   void takeSocket(CompletableFuture<TakenSocket> taken) {
-    Channel channel = context().channel();
-    if (!channel.isActive()) {
-      taken.completeExceptionally(new ClosedChannelException());
-      return;
-    }
-    unsent.pour(context());
-    ChannelFuture _ =
-        context()
-            .writeAndFlush(Unpooled.EMPTY_BUFFER)
-            .addListener(flushed -> {
-              try {
-                if (!flushed.isSuccess() || !channel.isActive()) {
-                  throw new ClosedChannelException();
-                }
-                socketTaken = true;
-                taken.complete(TakenSocket.of(connection(), channel));
-              } catch (IOException e) {
-                socketTaken = false;
-                taken.completeExceptionally(e);
-              }
-            });
+    afterReplies(() -> {
+      try {
+        if (!connection().isOpen()) {
+          throw new ClosedChannelException();
+        }
+        taken.complete(new TakenSocket(connection(), link.lendDescriptor()));
+      } catch (IOException e) {
+        taken.completeExceptionally(e);
+      }
+    });
   }
 
-  void socketReturned() {
-    socketTaken = false;
-  }
-
-  boolean hasEnded() {
-    return ended;
+  /** Whether the client has finished sending, though some of its bytes may be unread. */
+  boolean hasHungUp() {
+    return hungUp;
   }
 
   /**
@@ -412,45 +380,28 @@ final class Intake extends ChannelInboundHandlerAdapter {
       mailbox.giveBatch(filling);
       filling = null;
     }
-    if (disconnectedTold && away == null && context().channel().isActive()) {
+    if (disconnectedTold && away == null) {
       // Half-closed: the replies to the last commands still have a reader.
       closeAfterReplies();
     }
   }
 
-  private void inputEnded() {
-    if (!ended) {
-      ended = true;
-      advance();
-    }
-  }
-
   @Override
-  public void channelInactive(ChannelHandlerContext ctx) {
-    unsent.discard();
-    if (connection != null) {
-      connection.gone();
-    }
-    inputEnded();
+  public void hungUp() {
+    hungUp = true;
     advance();
   }
 
   @Override
-  public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (event instanceof ChannelInputShutdownEvent) {
-      inputEnded();
-    }
+  public void inputEnded() {
+    ended = true;
+    hungUp();
   }
 
   @Override
-  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    if (cause instanceof IOException) {
-      LOG.debug("{}: {}", connection, cause.toString());
-    } else {
-      LOG.error("Closing {} after an unexpected error", connection, cause);
-      inputDropped = true;
-      cutOff = true;
-    }
-    ChannelFuture _ = ctx.close();
+  public void closed() {
+    connection().gone();
+    unsent.discard();
+    inputEnded();
   }
 }

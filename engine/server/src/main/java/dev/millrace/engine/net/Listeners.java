@@ -1,12 +1,9 @@
 package dev.millrace.engine.net;
 
-import io.netty.bootstrap.ServerBootstrap;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import java.io.IOException;
 import java.net.BindException;
-import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
@@ -19,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sockets that are listened on: one for each address, and one in the file system.
+ * The listening sockets: one for each TCP address, and a Unix socket.
  *
  * <p>Threads: one at a time.
  */
@@ -27,20 +24,31 @@ final class Listeners {
   private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
   private static final PosixFilePermission[] PERMISSIONS = PosixFilePermission.values();
 
-  private final List<Channel> tcp = new ArrayList<>();
-  private @Nullable Channel unix;
-  private @Nullable Path unixPath;
+  /** Starts accepting clients at an address. */
+  @FunctionalInterface
+  interface Binder {
+    Acceptor bind(SocketAddress address) throws IOException;
+  }
+
+  private final Binder binder;
+  private final List<Acceptor> tcp = new ArrayList<>();
+  private @Nullable Acceptor unix;
+  private volatile @Nullable Path unixPath;
+
+  Listeners(Binder binder) {
+    this.binder = binder;
+  }
 
   /**
    * Listens on every address of a list; see {@link NetworkOptions#addresses}.
    *
    * @throws IOException when one of them cannot be had; then none of them is listened on
    */
-  void listen(ServerBootstrap server, List<String> addresses, int port) throws IOException {
+  void listen(List<String> addresses, int port) throws IOException {
     boolean started = false;
     try {
       for (BindName name : BindName.of(addresses)) {
-        listen(server, name, tcp.isEmpty() ? port : port());
+        listen(name, tcp.isEmpty() ? port : port());
       }
       if (tcp.isEmpty() && !addresses.isEmpty()) {
         throw new BindException(
@@ -54,9 +62,9 @@ final class Listeners {
     }
   }
 
-  private void listen(ServerBootstrap server, BindName name, int port) throws IOException {
+  private void listen(BindName name, int port) throws IOException {
     try {
-      tcp.add(bind(server, name.at(port)));
+      tcp.add(binder.bind(name.at(port)));
     } catch (IOException e) {
       if (!name.isOptional()) {
         throw new IOException(
@@ -72,34 +80,20 @@ final class Listeners {
     }
   }
 
-  private static Channel bind(ServerBootstrap server, SocketAddress address) throws IOException {
-    try {
-      return server.bind(address).sync().channel();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted while binding " + address, e);
-    } catch (Exception e) { // Netty rethrows the I/O error undeclared
-      // Each transport has words of its own before the system's.
-      String why =
-          String.valueOf(e.getMessage()).replaceFirst("^.*failed with error\\(.*\\): ", "");
-      throw new IOException("bind: " + why, e);
-    }
-  }
-
   /**
    * Listens on other addresses than before, or on another port. Another port is bound before the
    * old one is given up; the same one must be free first.
    *
    * @throws IOException when one of them cannot be had; then the old ones may be lost
    */
-  void relisten(ServerBootstrap server, List<String> addresses, int port) throws IOException {
+  void relisten(List<String> addresses, int port) throws IOException {
     if (!tcp.isEmpty() && port == port()) {
       stopTcp();
-      listen(server, addresses, port);
+      listen(addresses, port);
       return;
     }
-    Listeners fresh = new Listeners();
-    fresh.listen(server, port == 0 ? List.of() : addresses, port);
+    Listeners fresh = new Listeners(binder);
+    fresh.listen(port == 0 ? List.of() : addresses, port);
     stopTcp();
     tcp.addAll(fresh.tcp);
   }
@@ -109,15 +103,15 @@ final class Listeners {
    *
    * @param permissions as in {@code chmod}; 0 leaves them as they are
    */
-  void listenUnix(ServerBootstrap server, SocketAddress address, Path path, int permissions)
-      throws IOException {
+  void listenUnix(Path path, int permissions) throws IOException {
     Files.deleteIfExists(path);
+    // Set first, for the clients that are accepted at once.
+    unixPath = path;
     try {
-      unix = bind(server, address);
+      unix = binder.bind(UnixDomainSocketAddress.of(path));
     } catch (IOException e) {
       throw new IOException("Opening Unix socket " + path + ": " + e.getMessage(), e);
     }
-    unixPath = path;
     if (permissions != 0) {
       Set<PosixFilePermission> set = EnumSet.noneOf(PosixFilePermission.class);
       for (int bit = 0; bit < PERMISSIONS.length; bit++) {
@@ -136,13 +130,11 @@ final class Listeners {
 
   /** The TCP port; 0 for none. */
   int port() {
-    return tcp.isEmpty() ? 0 : ((InetSocketAddress) tcp.getFirst().localAddress()).getPort();
+    return tcp.isEmpty() ? 0 : tcp.getFirst().port();
   }
 
   private void stopTcp() {
-    for (Channel channel : tcp) {
-      ChannelFuture _ = channel.close().awaitUninterruptibly();
-    }
+    tcp.forEach(Acceptor::close);
     tcp.clear();
   }
 
@@ -150,7 +142,7 @@ final class Listeners {
   void stop() {
     stopTcp();
     if (unix != null && unixPath != null) {
-      ChannelFuture _ = unix.close().awaitUninterruptibly();
+      unix.close();
       unix = null;
       try {
         Files.deleteIfExists(unixPath);

@@ -1,15 +1,12 @@
 package dev.millrace.engine.net;
 
-import dev.millrace.engine.net.TurningLoop.Look;
+import dev.millrace.engine.net.transport.Driver;
+import dev.millrace.engine.net.transport.Driver.Wait;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RecentCommands;
 import dev.millrace.engine.protocol.ReplyBuffer;
-import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.concurrent.Future;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.varhandle.MpscUnboundedVarHandleArrayQueue;
@@ -25,15 +22,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: its event loop; {@link #offer}, {@link #wake} and the counters any thread.
  */
-final class LoopMailbox implements TurningLoop.Turn {
+final class LoopMailbox {
   private static final int CHUNK = 1024;
 
   /** Messages handled before the loop looks at its sockets again. */
   private static final int BURST = 4096;
 
-  private static final long RETRY_MICROS = 250;
-
-  final EventLoop loop;
+  private final Driver driver;
   private final Offering offering;
   private final BatchPool batches = new BatchPool();
   private final CommandLookup lookup;
@@ -43,11 +38,10 @@ final class LoopMailbox implements TurningLoop.Turn {
   /** Whether the loop will look here without being told: it is awake, or being woken. */
   private final AtomicBoolean attended = new AtomicBoolean();
 
-  private final Runnable wakeUp = () -> {};
   private volatile boolean stopping;
 
   private final ArrayDeque<Intake> refused = new ArrayDeque<>();
-  private boolean retryScheduled;
+
   private @Nullable Intake[] unflushed = new @Nullable Intake[64];
   private int unflushedCount;
 
@@ -57,8 +51,8 @@ final class LoopMailbox implements TurningLoop.Turn {
   private final AtomicLong reads = new AtomicLong();
   private final AtomicLong writes = new AtomicLong();
 
-  LoopMailbox(EventLoop loop, Offering offering, CommandLookup commands) {
-    this.loop = loop;
+  LoopMailbox(Driver driver, Offering offering, CommandLookup commands) {
+    this.driver = driver;
     this.offering = offering;
     this.lookup = new RecentCommands(commands);
   }
@@ -75,29 +69,38 @@ final class LoopMailbox implements TurningLoop.Turn {
 
   /** Makes the loop look, unless it will anyway. Any thread. */
   void wake() {
-    if (!queue.isEmpty() && !attended.get() && attended.compareAndSet(false, true)) {
-      try {
-        loop.execute(wakeUp);
-      } catch (RejectedExecutionException stopped) {
-        drainAfterStop();
-      }
+    if (!queue.isEmpty()
+        && !attended.get()
+        && attended.compareAndSet(false, true)
+        && !driver.wake()) {
+      drainAfterStop();
     }
   }
 
-  @Override
-  public Look take() {
+  /** Runs an action on the loop, unless that has ended. Any thread. */
+  void run(Runnable action) {
+    offer(action);
+    wake();
+  }
+
+  /** Does what is to be done between two polls; returns how long the next one may wait. */
+  Wait take() {
     attended.setRelease(true);
+    retryRefused();
     offering.looked(!queue.isEmpty());
     if (drain()) {
       offering.replied();
-      return Look.GLANCE;
+      return Wait.NEVER;
     }
     if (offering.staysAwake()) {
-      return Look.GLANCE;
+      return Wait.NEVER;
     }
     // Before the last look: whoever offers after that must find it false and wake us.
     attended.set(false);
-    return queue.isEmpty() ? Look.WAIT : Look.GLANCE;
+    if (!queue.isEmpty()) {
+      return Wait.NEVER;
+    }
+    return refused.isEmpty() ? Wait.INDEFINITELY : Wait.BRIEFLY;
   }
 
   /** Handles a burst of messages; false when there was none. */
@@ -158,18 +161,9 @@ final class LoopMailbox implements TurningLoop.Turn {
   /** The sink had no room for what this connection offered: ask again soon, in the same order. */
   void retryLater(Intake intake) {
     refused.addLast(intake);
-    scheduleRetry();
   }
 
-  private void scheduleRetry() {
-    if (!retryScheduled) {
-      retryScheduled = true;
-      Future<?> _ = loop.schedule(this::retry, RETRY_MICROS, TimeUnit.MICROSECONDS);
-    }
-  }
-
-  private void retry() {
-    retryScheduled = false;
+  private void retryRefused() {
     int waiting = refused.size();
     for (int i = 0; i < waiting; i++) {
       Intake first = refused.pollFirst();
@@ -182,9 +176,6 @@ final class LoopMailbox implements TurningLoop.Turn {
         break;
       }
     }
-    if (!refused.isEmpty()) {
-      scheduleRetry();
-    }
   }
 
   /** From now on what the sink refuses is dropped and free batches are unmapped. */
@@ -196,17 +187,14 @@ final class LoopMailbox implements TurningLoop.Turn {
     return stopping;
   }
 
-  /** Does what was asked for so far, and unmaps the free batches. On the loop, before it ends. */
+  /** Unmaps the free batches, and drops what came too late. The loop's last act. */
   void finish() {
-    int bursts = Math.ceilDiv(queue.size(), BURST);
-    while (bursts > 0 && drain()) {
-      bursts--;
-    }
+    drainAfterStop();
     batches.clear();
   }
 
-  /** The loop has ended: whoever offers now clears up himself, one at a time. */
-  synchronized void drainAfterStop() {
+  /** The loop has ended: a thread that offers now cleans up itself, one at a time. */
+  private synchronized void drainAfterStop() {
     attended.set(false);
     Object message;
     while ((message = queue.poll()) != null) {
@@ -218,7 +206,7 @@ final class LoopMailbox implements TurningLoop.Turn {
           replies.discardChain();
         }
         case RequestBatch batch -> giveBatch(batch);
-        case SliceWrite write -> write.drop();
+
         default -> {
           // An action on a socket that is closed.
         }
@@ -226,8 +214,6 @@ final class LoopMailbox implements TurningLoop.Turn {
     }
   }
 
-  @SuppressWarnings(
-      "NonAtomicOperationOnVolatileField") // one writer, the loop; volatile for readers
   void countRead(int bytes) {
     bytesRead.setOpaque(bytesRead.getPlain() + bytes);
     reads.setOpaque(reads.getPlain() + 1);

@@ -1,5 +1,6 @@
 package dev.millrace.engine.net;
 
+import dev.millrace.engine.net.transport.TransportChoice;
 import java.util.List;
 
 /**

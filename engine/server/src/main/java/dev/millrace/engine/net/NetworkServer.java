@@ -1,31 +1,23 @@
 package dev.millrace.engine.net;
 
+import dev.millrace.engine.net.transport.AcceptedSocket;
+import dev.millrace.engine.net.transport.Driver;
+import dev.millrace.engine.net.transport.Link;
+import dev.millrace.engine.net.transport.Listener.KeepAlive;
+import dev.millrace.engine.net.transport.Transport;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RequestLimits;
-import io.netty.bootstrap.ServerBootstrap;
-import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoop;
-import io.netty.channel.FixedRecvByteBufAllocator;
-import io.netty.channel.IoEventLoopGroup;
-import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
@@ -36,62 +28,63 @@ import org.slf4j.LoggerFactory;
  * Listens, accepts, and runs the event loops. Clients for whom the process would have no
  * descriptors left are answered an error and closed, as Redis does by lowering {@code maxclients}:
  * so the log can always roll, and accepting never spins on a lack of descriptors. Should they run
- * out all the same, accepting pauses for a second at a time ({@link AcceptPause}).
+ * out all the same, accepting pauses for a second at a time ({@link Acceptor}).
  *
  * <p>Threads: start and stop by one thread; the rest any.
  */
 public final class NetworkServer {
-  /** Bytes asked of the socket at once; fixed, so that receiving allocates nothing. */
-  private static final int RECEIVE_BYTES = 32 * 1024;
 
   /** Descriptors kept for segments, bases and replicas' transfers. */
   private static final int RESERVED_DESCRIPTORS = 64;
 
-  private static final long STOP_SECONDS = 5;
+  /** Accepted sockets that no event loop has counted yet; they use reserved descriptors. */
+  private static final int UNCOUNTED_MAX = 16;
+
   private static final Logger LOG = LoggerFactory.getLogger(NetworkServer.class);
 
   private final NetworkOptions options;
   private final RequestLimits limits;
   private final RequestSink sink;
   private final Transport transport;
-  private final IoEventLoopGroup group;
-  private final Map<EventLoop, LoopMailbox> mailboxOf = new HashMap<>();
-  private final LoopMailbox[] mailboxes;
-  private final Listeners listeners = new Listeners();
+  private final EventLoop[] loops;
+  private final Listeners listeners = new Listeners(binder(this::admit));
+  private final Semaphore uncounted = new Semaphore(UNCOUNTED_MAX);
+  private final AtomicInteger accepted = new AtomicInteger();
 
   /** Null until TLS is asked for: its classes take time to load. */
   private @Nullable TlsEntrance tls;
 
   private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
   private final AtomicLong lastId = new AtomicLong();
-  private int connectionsMax = Integer.MAX_VALUE;
+  private volatile int connectionsMax = Integer.MAX_VALUE;
   private volatile boolean restrictNew;
   private volatile boolean localOnly;
   private volatile long outputPauseBytes;
   private volatile long pollNanos;
-  private int keepAliveSeconds;
+  private volatile KeepAlive keepAlive;
+  private boolean stopped;
   private volatile Traffic trafficBefore = Traffic.NONE;
 
-  /** Prepares the event loops; nothing listens yet. */
+  /**
+   * Prepares the event loops; nothing listens yet.
+   *
+   * @throws IOException if the transport is not available
+   */
   public NetworkServer(
-      NetworkOptions options, RequestLimits limits, CommandLookup lookup, RequestSink sink) {
+      NetworkOptions options, RequestLimits limits, CommandLookup lookup, RequestSink sink)
+      throws IOException {
     this.options = options;
     this.limits = limits;
     this.sink = sink;
     this.outputPauseBytes = options.outputPauseBytes();
-    this.keepAliveSeconds = options.keepAliveSeconds();
-    NetworkPreparation.await();
-    this.transport = Transport.of(options.transport());
-    this.group = TurningLoop.group("io", options.ioThreads(), transport.handlers());
-    List<LoopMailbox> all = new ArrayList<>();
-    for (EventExecutor executor : group) {
-      TurningLoop loop = (TurningLoop) executor;
-      LoopMailbox mailbox = new LoopMailbox(loop, new Offering(sink, () -> pollNanos), lookup);
-      loop.between(mailbox);
-      mailboxOf.put(mailbox.loop, mailbox);
-      all.add(mailbox);
+    this.keepAlive = new KeepAlive(options.keepAliveSeconds());
+    this.transport = Transport.open(options.transport(), options.ioThreads());
+    this.loops = new EventLoop[options.ioThreads()];
+    for (int i = 0; i < loops.length; i++) {
+      Driver driver = transport.drivers().get(i);
+      LoopMailbox mailbox = new LoopMailbox(driver, new Offering(sink, () -> pollNanos), lookup);
+      loops[i] = new EventLoop("io-" + (i + 1), driver, mailbox);
     }
-    this.mailboxes = all.toArray(new LoopMailbox[0]);
   }
 
   /**
@@ -100,18 +93,21 @@ public final class NetworkServer {
    * @throws IOException when one of them cannot be had; then none is listened on
    */
   public void start() throws IOException {
-    Refusal.prepare();
+    for (EventLoop loop : loops) {
+      loop.start();
+    }
+
     connectionsMax = (int) Math.max(1, Descriptors.spare() - RESERVED_DESCRIPTORS);
     boolean started = false;
     try {
-      listeners.listen(tcp(this::begin), options.addresses(), options.port());
+      listeners.listen(options.addresses(), options.port());
       started = true;
     } finally {
       if (!started) {
         stop();
       }
     }
-    LOG.info("listening on {} port {} by {}", options.addresses(), port(), transport);
+    LOG.info("listening on {} port {} by {}", options.addresses(), port(), transportName());
   }
 
   /**
@@ -120,7 +116,7 @@ public final class NetworkServer {
    * @throws IOException when they cannot be had
    */
   public void relisten(List<String> addresses, int port) throws IOException {
-    listeners.relisten(tcp(this::begin), addresses, port);
+    listeners.relisten(addresses, port);
     LOG.info("listening on {} port {}", addresses, port);
   }
 
@@ -135,15 +131,11 @@ public final class NetworkServer {
       throws IOException {
     if (tls == null && port != 0) {
       tls = new TlsEntrance(this, connectionsMax, engines);
-      connectionsMax -= tls.handshakesMax();
+      int left = connectionsMax - tls.handshakesMax();
+      connectionsMax = left;
     }
     if (tls != null) {
-      ServerBootstrap server =
-          tcp(tls::begin)
-              .childOption(
-                  ChannelOption.RECVBUF_ALLOCATOR,
-                  new FixedRecvByteBufAllocator(TlsEntrance.RECEIVE_BYTES));
-      tls.listeners().relisten(server, addresses, port);
+      tls.listeners().relisten(addresses, port);
       LOG.info("listening on {} port {} for TLS", addresses, port);
     }
   }
@@ -159,59 +151,45 @@ public final class NetworkServer {
    * @param permissions as in {@code chmod}; 0 leaves them as they are
    */
   public void listenUnix(Path path, int permissions) throws IOException {
-    ServerBootstrap server = bootstrap(this::begin).channel(transport.serverDomainChannel);
-    listeners.listenUnix(server, transport.address(path), path, permissions);
+    listeners.listenUnix(path, permissions);
     LOG.info("listening on {}", path);
   }
 
   /** Changes the idle time before TCP asks whether a peer lives, for connections to come. */
   public void keepAliveSeconds(int seconds) {
-    keepAliveSeconds = seconds;
+    keepAlive = new KeepAlive(seconds);
   }
 
-  private ServerBootstrap bootstrap(Consumer<Channel> begin) {
-    return new ServerBootstrap()
-        .group(group)
-        .option(ChannelOption.SO_BACKLOG, options.acceptBacklog())
-        .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-        .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
-        .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(RECEIVE_BYTES))
-        .handler(AcceptPause.onEachListener())
-        .childHandler(
-            new ChannelInitializer<Channel>() {
-              @Override
-              protected void initChannel(Channel channel) {
-                begin.accept(channel);
-              }
-            });
+  /** Listens in such a way that each client is passed to {@code begin}, on its event loop. */
+  Listeners.Binder binder(BiConsumer<Link, LoopMailbox> begin) {
+    return address ->
+        Acceptor.start(
+            transport.listen(address, options.acceptBacklog()),
+            () -> keepAlive,
+            socket -> handOver(socket, begin));
   }
 
-  private ServerBootstrap tcp(Consumer<Channel> begin) {
-    ServerBootstrap server =
-        bootstrap(begin)
-            .channel(transport.serverChannel)
-            .option(ChannelOption.SO_REUSEADDR, true)
-            .childOption(ChannelOption.TCP_NODELAY, true);
-    transport.keepAlive(server, keepAliveSeconds);
-    return server;
+  private void handOver(AcceptedSocket socket, BiConsumer<Link, LoopMailbox> begin) {
+    uncounted.acquireUninterruptibly();
+    EventLoop loop = loops[Math.floorMod(accepted.getAndIncrement(), loops.length)];
+    loop.mailbox.run(() -> {
+      try {
+        begin.accept(loop.driver.link(socket), loop.mailbox);
+      } finally {
+        uncounted.release();
+      }
+    });
   }
 
-  private void begin(Channel channel) {
-    begin(channel, new Unsent());
-  }
-
-  /** Lets a client in, or has it sent away. On its event loop, before the channel is active. */
-  void begin(Channel channel, Unsent unsent) {
+  /** Lets a client in, or refuses it. On its event loop. */
+  void admit(Link link, LoopMailbox mailbox) {
     if (connections.size() >= connectionsMax) {
-      channel.pipeline().addLast(Refusal.TOO_MANY);
-      return;
+      Refusal.refuse(link, Refusal.Reason.TOO_MANY);
+    } else if (localOnly && !isLocal(link.socket())) {
+      Refusal.refuse(link, Refusal.Reason.PROTECTED);
+    } else {
+      new Intake(this, mailbox, link).begin();
     }
-    if (localOnly && !isLocal(channel)) {
-      channel.pipeline().addLast(Refusal.PROTECTED);
-      return;
-    }
-    LoopMailbox mailbox = Objects.requireNonNull(mailboxOf.get(channel.eventLoop()));
-    channel.pipeline().addLast(new Intake(this, mailbox, unsent));
   }
 
   /** The TCP port listened on; 0 for none. */
@@ -221,7 +199,7 @@ public final class NetworkServer {
 
   /** Name of the transport in use: {@code io_uring}, {@code epoll} or {@code nio}. */
   public String transportName() {
-    return transport.name().toLowerCase(Locale.ROOT);
+    return transport.kind().text();
   }
 
   /**
@@ -239,9 +217,9 @@ public final class NetworkServer {
     localOnly = only;
   }
 
-  private static boolean isLocal(Channel channel) {
-    return !(channel.remoteAddress() instanceof InetSocketAddress peer)
-        || peer.getAddress().isLoopbackAddress();
+  private static boolean isLocal(AcceptedSocket socket) {
+    InetSocketAddress peer = socket.remote();
+    return peer == null || peer.getAddress().isLoopbackAddress();
   }
 
   /** For how long after a request threads may wait awake for the next: see {@link Polling}. */
@@ -261,8 +239,8 @@ public final class NetworkServer {
    * of each burst; it costs a look at each loop, and a system call only when that loop sleeps.
    */
   public void wakeLoops() {
-    for (LoopMailbox mailbox : mailboxes) {
-      mailbox.wake();
+    for (EventLoop loop : loops) {
+      loop.mailbox.wake();
     }
   }
 
@@ -283,8 +261,8 @@ public final class NetworkServer {
 
   private Traffic wholeTraffic() {
     Traffic whole = Traffic.NONE;
-    for (LoopMailbox mailbox : mailboxes) {
-      whole = whole.plus(mailbox.traffic());
+    for (EventLoop loop : loops) {
+      whole = whole.plus(loop.mailbox.traffic());
     }
     return whole;
   }
@@ -292,8 +270,8 @@ public final class NetworkServer {
   /** Batches that exist, free or in use; 0 after {@link #stop} once the executor gave all back. */
   public int batchesMapped() {
     int sum = 0;
-    for (LoopMailbox mailbox : mailboxes) {
-      sum += mailbox.batchesMapped();
+    for (EventLoop loop : loops) {
+      sum += loop.mailbox.batchesMapped();
     }
     return sum;
   }
@@ -316,36 +294,32 @@ public final class NetworkServer {
    * when that is done, as after a {@link #start} that failed.
    */
   public void stop() {
-    if (group.isShuttingDown()) {
+    if (stopped) {
       return;
     }
+    stopped = true;
     stopListening();
-    for (LoopMailbox mailbox : mailboxes) {
-      mailbox.stopping();
+    if (tls != null) {
+      tls.stopHandshakes();
+    }
+    for (EventLoop loop : loops) {
+      loop.mailbox.stopping();
     }
     for (Connection connection : connections) {
       connection.close();
     }
-    if (tls != null) {
-      tls.dropHandshakes();
+    for (EventLoop loop : loops) {
+      loop.stop();
     }
-    for (LoopMailbox mailbox : mailboxes) {
-      mailbox.loop.execute(mailbox::finish);
-    }
-    Future<?> _ =
-        group.shutdownGracefully(0, STOP_SECONDS, TimeUnit.SECONDS).awaitUninterruptibly();
     if (tls != null) {
       tls.close();
     }
-    for (LoopMailbox mailbox : mailboxes) {
-      mailbox.drainAfterStop();
-    }
   }
 
-  Connection newConnection(Channel channel, LoopMailbox mailbox, Intake intake) {
+  Connection newConnection(AcceptedSocket socket, LoopMailbox mailbox, Intake intake) {
     Connection connection =
         new Connection(
-            lastId.incrementAndGet(), channel, listeners.unixName(), mailbox, intake, restrictNew);
+            lastId.incrementAndGet(), socket, listeners.unixName(), mailbox, intake, restrictNew);
     connections.add(connection);
     return connection;
   }

@@ -1,59 +1,67 @@
 package dev.millrace.engine.net;
 
-import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelFutureListener;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.util.ReferenceCountUtil;
-import java.nio.charset.StandardCharsets;
+import dev.millrace.engine.net.transport.Endpoint;
+import dev.millrace.engine.net.transport.Link;
+import dev.millrace.engine.net.transport.Spans;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 
 /**
- * A connection that may not stay, for it is one too many or comes from elsewhere: an error, and the
- * end.
+ * A client that may not stay: it gets an error, which always fits a new socket, and is closed.
  *
  * <p>Owned by: the connection's event loop.
  */
-final class Refusal extends ChannelInboundHandlerAdapter {
-  /** One too many, in Redis's words. */
-  static final Refusal TOO_MANY = new Refusal("-ERR max number of clients reached\r\n");
+final class Refusal implements Endpoint {
+  /** Why, with the reply. */
+  @SuppressWarnings("ImmutableEnumChecker") // nothing writes to the segment
+  enum Reason {
+    TOO_MANY("-ERR max number of clients reached\r\n"),
+    PROTECTED(
+        "-DENIED protected mode: the default user has no password, so only local clients"
+            + " are accepted. Set requirepass (or set a password with ACL SETUSER default), or"
+            + " run CONFIG SET protected-mode no if the network is trusted.\r\n"),
+    /** Before its handshake a TLS client could not read a reply. */
+    NO_HANDSHAKE("");
 
-  /** From another machine, in protected mode. */
-  static final Refusal PROTECTED =
-      new Refusal(
-          "-DENIED protected mode: the default user has no password, so only local clients"
-              + " are accepted. Set requirepass (or set a password with ACL SETUSER default), or"
-              + " run CONFIG SET protected-mode no if the network is trusted.\r\n");
+    private final MemorySegment reply;
 
-  private final byte[] answer;
+    Reason(String reply) {
+      this.reply = Arena.ofAuto().allocateFrom(reply).asSlice(0, reply.length());
+    }
+  }
 
-  private Refusal(String answer) {
-    this.answer = answer.getBytes(StandardCharsets.US_ASCII);
+  private final MemorySegment reply;
+  private long sentBytes;
+
+  private Refusal(Reason reason) {
+    this.reply = reason.reply;
+  }
+
+  static void refuse(Link link, Reason reason) {
+    link.begin(new Refusal(reason));
+    link.send();
+    link.close();
   }
 
   @Override
-  public boolean isSharable() {
-    return true; // it keeps nothing of a connection
-  }
-
-  /** Loads what a refusal needs, for when descriptors have run out no class can be loaded. */
-  static void prepare() {
-    Unpooled.wrappedBuffer(TOO_MANY.answer).release();
+  public void unsent(Spans into) {
+    into.add(reply.address() + sentBytes, (int) (reply.byteSize() - sentBytes));
   }
 
   @Override
-  public void channelActive(ChannelHandlerContext ctx) {
-    ChannelFuture _ =
-        ctx.writeAndFlush(Unpooled.wrappedBuffer(answer)).addListener(ChannelFutureListener.CLOSE);
+  public void sent(long bytes) {
+    sentBytes += bytes;
   }
 
   @Override
-  public void channelRead(ChannelHandlerContext ctx, Object message) {
-    ReferenceCountUtil.release(message);
-  }
+  public void received(long address, int bytes) {}
 
   @Override
-  public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    ChannelFuture _ = ctx.close();
-  }
+  public void hungUp() {}
+
+  @Override
+  public void inputEnded() {}
+
+  @Override
+  public void closed() {}
 }

@@ -1,60 +1,37 @@
 package dev.millrace.engine.net;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.DefaultFileRegion;
-import io.netty.channel.unix.UnixChannel;
+import dev.millrace.backlog.SystemCall;
+import dev.millrace.engine.memory.Region;
 import java.io.EOFException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The sending side of a connection's socket, lent to a transfer thread. It has a descriptor of its
- * own for {@code sendfile}, but on NIO and where TLS is spoken; {@link #writeFile} works always.
+ * own for {@code sendfile}, except with NIO or TLS. {@link #writeFile} always works.
  *
  * <p>Owned by: the transfer thread.
  */
 public final class TakenSocket implements AutoCloseable {
-  private static final int NO_DESCRIPTOR = -1;
+  /** The most that one write sends. */
+  public static final int COPY_BYTES = 128 * 1024;
 
-  /** Bytes of a file in memory at once, where they have to pass through it. */
-  private static final int COPY_BYTES = 128 * 1024;
+  private static final SystemCall CLOSE = SystemCall.returningInt("close");
 
   private final Connection connection;
-  private final Channel channel;
-  private final int descriptor;
-  private final boolean wasBlocking;
-  private final boolean encrypted;
+  private final OptionalInt descriptor;
+  private @Nullable Region copy;
+  private CompletableFuture<Long> lastWrite = CompletableFuture.completedFuture(0L);
   private boolean closed;
 
-  private TakenSocket(
-      Connection connection,
-      Channel channel,
-      int descriptor,
-      boolean wasBlocking,
-      boolean encrypted) {
+  TakenSocket(Connection connection, OptionalInt descriptor) {
     this.connection = connection;
-    this.channel = channel;
     this.descriptor = descriptor;
-    this.wasBlocking = wasBlocking;
-    this.encrypted = encrypted;
-  }
-
-  static TakenSocket of(Connection connection, Channel channel) throws IOException {
-    boolean encrypted = channel.pipeline().context(TlsFlow.NAME) != null;
-    if (encrypted || !(channel instanceof UnixChannel unix)) {
-      return new TakenSocket(connection, channel, NO_DESCRIPTOR, false, encrypted);
-    }
-    int own = Descriptors.duplicate(unix.fd().intValue());
-    // io_uring's sockets block, for the kernel does the waiting; a transfer must not wait in a
-    // call.
-    boolean blocking = Descriptors.isBlocking(own);
-    if (blocking) {
-      Descriptors.blocking(own, false);
-    }
-    return new TakenSocket(connection, channel, own, blocking, false);
   }
 
   /** Whose socket it is. */
@@ -64,106 +41,74 @@ public final class TakenSocket implements AutoCloseable {
 
   /** Whether there is a descriptor to send to. */
   public boolean hasDescriptor() {
-    return descriptor != NO_DESCRIPTOR;
+    return descriptor.isPresent();
   }
 
-  /** The descriptor: non-blocking, open until {@link #close} even when the client is gone. */
+  /** The descriptor: non-blocking, and open until {@link #close} even if the client is gone. */
   public int descriptor() {
-    if (descriptor == NO_DESCRIPTOR) {
-      throw new IllegalStateException("nothing may be sent past this transport");
-    }
-    return descriptor;
+    return descriptor.orElseThrow();
   }
 
   /**
-   * Sends a part of a file by way of the event loop. Completes when the socket has taken it; fails
-   * when the connection ends or the file is shorter. The channel stays open.
+   * Reads a part of a file on the calling thread, and sends it through the event loop. The previous
+   * write must have completed.
    *
-   * @return how much of the part that is: all, but where it has to be read and encrypted
+   * @return how many bytes that was, once the socket has taken them; fails if the connection ends
+   * @throws EOFException if the file ends within those bytes
    */
   public CompletableFuture<Long> writeFile(FileChannel file, long position, long bytes)
       throws IOException {
-    if (encrypted) {
-      ByteBuf copy = copy(file, position, (int) Math.min(bytes, COPY_BYTES));
-      return write(copy, copy.readableBytes());
-    }
-    return write(new Part(file, position, bytes), bytes);
-  }
-
-  /** Sends a copy of some bytes by way of the event loop; completes like {@link #writeFile}. */
-  public CompletableFuture<Long> writeBytes(byte[] bytes, int offset, int length) {
-    return write(
-        channel.alloc().directBuffer(length, length).writeBytes(bytes, offset, length), length);
-  }
-
-  private ByteBuf copy(FileChannel file, long position, int bytes) throws IOException {
-    ByteBuf copy = channel.alloc().directBuffer(bytes, bytes);
-    try {
-      while (copy.isWritable()) {
-        if (copy.writeBytes(file, position + copy.readableBytes(), copy.writableBytes()) < 0) {
-          throw new EOFException("the file is shorter than " + (position + bytes) + " bytes");
-        }
+    ByteBuffer buffer = buffer().limit((int) Math.min(bytes, COPY_BYTES));
+    while (buffer.hasRemaining()) {
+      if (file.read(buffer, position + buffer.position()) < 0) {
+        throw new EOFException("the file is shorter than " + (position + bytes) + " bytes");
       }
-      return copy.retain();
-    } finally {
-      copy.release();
     }
+    return write(buffer.flip());
   }
 
-  private CompletableFuture<Long> write(Object message, long bytes) {
+  /** Sends a copy of some bytes, in the manner of {@link #writeFile}. */
+  public CompletableFuture<Long> writeBytes(byte[] bytes, int offset, int length) {
+    return write(buffer().put(bytes, offset, Math.min(length, COPY_BYTES)).flip());
+  }
+
+  private ByteBuffer buffer() {
+    if (!lastWrite.isDone()) {
+      throw new IllegalStateException("the previous write has not completed");
+    }
+    if (copy == null) {
+      copy = new Region(COPY_BYTES);
+    }
+    return copy.view();
+  }
+
+  private CompletableFuture<Long> write(ByteBuffer buffer) {
     CompletableFuture<Long> done = new CompletableFuture<>();
-    ChannelFuture _ =
-        channel
-            .writeAndFlush(message)
-            .addListener(sent -> {
-              if (sent.isSuccess()) {
-                done.complete(bytes);
-              } else {
-                // A part of it may have left, and what follows would be taken for the rest.
-                connection.close();
-                done.completeExceptionally(sent.cause());
-              }
-            });
+    long bytes = buffer.remaining();
+    lastWrite = done;
+    connection.write(
+        buffer,
+        () -> {
+          if (connection.isOpen()) {
+            done.complete(bytes);
+          } else {
+            done.completeExceptionally(new ClosedChannelException());
+          }
+        });
     return done;
   }
 
-  /**
-   * Gives the sending side back; the connection may be written to again. A second call does
-   * nothing.
-   */
+  /** Gives the sending side back to the connection. A second call does nothing. */
   @Override
   public void close() {
-    if (!closed) {
-      closed = true;
-      if (descriptor != NO_DESCRIPTOR) {
-        giveBack();
-      }
-      LoopMailbox mailbox = connection.mailbox();
-      mailbox.offer((Runnable) connection.intake()::socketReturned);
-      mailbox.wake();
+    if (closed) {
+      return;
     }
-  }
-
-  private void giveBack() {
-    try {
-      if (wasBlocking) {
-        Descriptors.blocking(descriptor, true);
-      }
-    } catch (IOException e) {
-      // The socket is in a state nobody foresaw: the connection is not worth keeping.
-      connection.close();
-    } finally {
-      Descriptors.close(descriptor);
+    closed = true;
+    descriptor.ifPresent(CLOSE::call);
+    Region used = copy;
+    if (used != null) {
+      var _ = lastWrite.whenComplete((_, _) -> used.close());
     }
-  }
-
-  /** A file region that leaves the file open. */
-  private static final class Part extends DefaultFileRegion {
-    Part(FileChannel file, long position, long bytes) {
-      super(file, position, bytes);
-    }
-
-    @Override
-    protected void deallocate() {}
   }
 }

@@ -1,100 +1,68 @@
 package dev.millrace.engine.net;
 
+import dev.millrace.engine.net.transport.Spans;
 import dev.millrace.engine.protocol.ReplyBuffer;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundBuffer;
-import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Replies of one connection whose socket takes no more for now. Each reply comes in a buffer of its
- * own; here, where they pile up, small ones are put together, so that what waits for a client that
- * does not read takes little more memory than it has bytes (L7).
+ * The replies of one connection that its socket has not taken yet, as one chain of buffers. Small
+ * replies that pile up are merged, so that a client that does not read holds little more memory
+ * than its replies have bytes (L7).
  *
  * <p>Owned by: the connection's event loop.
  */
-class Unsent {
-  /** Buffers the channel may hold before further ones wait here. */
-  static final int WRITES_MAX = 16;
+final class Unsent {
+  private @Nullable ReplyBuffer head;
+  private @Nullable ReplyBuffer tail;
+  private long sentOfHead;
 
-  private final ArrayDeque<ReplyBuffer> waiting = new ArrayDeque<>(0);
-  private boolean watching;
-
-  /** Writes a chain, or keeps it until what was written before has left. */
-  final void write(ChannelHandlerContext ctx, ReplyBuffer first) {
-    if (waiting.isEmpty() && !isCongested(ctx.channel())) {
-      writeChain(ctx, first);
-      return;
-    }
-    ReplyBuffer b = first;
-    while (b != null) {
-      ReplyBuffer following = b.detach();
-      ReplyBuffer last = waiting.peekLast();
-      if (last == null || !last.absorb(b)) {
-        waiting.add(b);
+  /** Appends a chain. */
+  void add(ReplyBuffer first) {
+    ReplyBuffer buffer = first;
+    while (buffer != null) {
+      ReplyBuffer following = buffer.detach();
+      if (tail == null) {
+        head = buffer;
+        tail = buffer;
+      } else if (!tail.absorb(buffer)) {
+        tail.link(buffer);
+        tail = buffer;
       }
-      b = following;
-    }
-    watch(ctx);
-  }
-
-  private static void writeChain(ChannelHandlerContext ctx, ReplyBuffer first) {
-    ReplyBuffer b = first;
-    while (b != null) {
-      ReplyBuffer following = b.next();
-      ChannelFuture _ = ctx.write(b.wire(), ctx.voidPromise());
-      b = following;
+      buffer = following;
     }
   }
 
-  /** Whether the channel holds enough. */
-  boolean isCongested(Channel channel) {
-    ChannelOutboundBuffer written = channel.unsafe().outboundBuffer();
-    return written != null && written.size() >= WRITES_MAX;
-  }
-
-  /** Has the rest written once the channel has sent what it holds. */
-  private void watch(ChannelHandlerContext ctx) {
-    if (watching) {
-      return;
-    }
-    watching = true;
-    ChannelFuture _ =
-        ctx.writeAndFlush(Unpooled.EMPTY_BUFFER)
-            .addListener(sent -> {
-              watching = false;
-              if (sent.isSuccess()) {
-                proceed(ctx);
-              } else {
-                discard();
-              }
-            });
-  }
-
-  private void proceed(ChannelHandlerContext ctx) {
-    for (int i = 0; i < WRITES_MAX && !waiting.isEmpty(); i++) {
-      ChannelFuture _ = ctx.write(waiting.remove().wire(), ctx.voidPromise());
-    }
-    if (waiting.isEmpty()) {
-      ctx.flush();
-    } else {
-      watch(ctx);
+  /** Lists the next bytes. */
+  void list(Spans into) {
+    int skip = (int) sentOfHead;
+    for (ReplyBuffer b = head; b != null && into.add(b.address() + skip, b.length() - skip); ) {
+      b = b.next();
+      skip = 0;
     }
   }
 
-  /** Hands all that waits to the channel: something else is to be written after it. */
-  final void pour(ChannelHandlerContext ctx) {
-    while (!waiting.isEmpty()) {
-      ChannelFuture _ = ctx.write(waiting.remove().wire(), ctx.voidPromise());
+  /** Gives back the buffers that are complete after that many more bytes, and empty ones. */
+  void sent(long bytes) {
+    sentOfHead += bytes;
+    ReplyBuffer first;
+    while ((first = head) != null && first.length() <= sentOfHead) {
+      sentOfHead -= first.length();
+      head = first.detach();
+      if (head == null) {
+        tail = null;
+      }
+      first.discardChain();
     }
   }
 
-  /** Gives back what waits: the socket is closed. */
-  final void discard() {
-    while (!waiting.isEmpty()) {
-      waiting.remove().discardChain();
+  /** Gives back everything: the socket is closed. */
+  void discard() {
+    ReplyBuffer first = head;
+    head = null;
+    tail = null;
+    sentOfHead = 0;
+    if (first != null) {
+      first.discardChain();
     }
   }
 }

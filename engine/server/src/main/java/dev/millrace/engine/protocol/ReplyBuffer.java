@@ -3,17 +3,14 @@ package dev.millrace.engine.protocol;
 import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.UnpooledByteBufAllocator;
-import io.netty.buffer.UnpooledDirectByteBuf;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A piece of reply on its way from the executor to a socket, and the message that carries it there.
- * Its bytes lie off-heap; the network reads them through one buffer made with it and used for ever.
- * When the network releases that buffer, sent or not, this goes back by itself to where it came
+ * Its bytes lie off-heap. When the network discards it, sent or not, it returns to where it came
  * from.
  *
  * <p>Owned by: the executor while it is filled; the event loop from {@link ReplySink#send} on.
@@ -21,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 public abstract sealed class ReplyBuffer {
   private final long address;
   private final int capacity;
-  private final Wire wire;
 
   int length;
   @Nullable ReplyBuffer next;
@@ -32,7 +28,20 @@ public abstract sealed class ReplyBuffer {
   private ReplyBuffer(long address, int capacity) {
     this.address = address;
     this.capacity = capacity;
-    this.wire = new Wire(this, Memory.view(address, capacity));
+  }
+
+  /**
+   * Wraps bytes that belong to the caller, from the position to the limit of a direct buffer.
+   *
+   * @param released runs once, when they were sent or dropped
+   */
+  public static ReplyBuffer of(ByteBuffer bytes, Runnable released) {
+    return new Foreign(MemorySegment.ofBuffer(bytes).address(), bytes.remaining(), released);
+  }
+
+  /** A buffer without bytes, which runs an action when all before it was sent or dropped. */
+  public static ReplyBuffer mark(Runnable reached) {
+    return new Foreign(0, 0, reached);
   }
 
   /** Address of the first byte. */
@@ -60,6 +69,11 @@ public abstract sealed class ReplyBuffer {
     ReplyBuffer following = next;
     next = null;
     return following;
+  }
+
+  /** Continues the chain, which ends here, with another buffer. */
+  public void link(ReplyBuffer following) {
+    next = following;
   }
 
   /** Makes this, the first of a chain, the message that carries the rest. */
@@ -106,11 +120,12 @@ public abstract sealed class ReplyBuffer {
   }
 
   /**
-   * Takes over the bytes of another buffer, which is given back, when there is room for them. Only
-   * while the network does not read this one yet.
+   * Takes over the bytes of another buffer, which is given back, when there is room for them. The
+   * bytes that this one holds stay in place.
    */
   public boolean absorb(ReplyBuffer other) {
-    if (this instanceof Lent || other instanceof Lent || length + other.length > capacity()) {
+    if (!(this instanceof Pooled && other instanceof Pooled)
+        || length + other.length > capacity()) {
       return false;
     }
     Memory.copy(other.address(), address() + length, other.length);
@@ -119,16 +134,7 @@ public abstract sealed class ReplyBuffer {
     return true;
   }
 
-  /**
-   * The bytes as the network reads them, to be written exactly once: its release gives this buffer
-   * back. The message and the chain must be read before.
-   */
-  public ByteBuf wire() {
-    wire.setIndex(0, length);
-    return wire;
-  }
-
-  /** Gives back this buffer and all that follow it, unsent. */
+  /** Gives back this buffer and all that follow it. */
   public void discardChain() {
     ReplyBuffer b = this;
     while (b != null) {
@@ -204,21 +210,19 @@ public abstract sealed class ReplyBuffer {
     }
   }
 
-  /**
-   * The network's view. Never dies: when released it is made new and the reply buffer goes home.
-   */
-  private static final class Wire extends UnpooledDirectByteBuf {
-    private final ReplyBuffer owner;
+  /** Bytes of another owner, such as a block of the replication stream. */
+  private static final class Foreign extends ReplyBuffer {
+    private final Runnable released;
 
-    Wire(ReplyBuffer owner, ByteBuffer bytes) {
-      super(UnpooledByteBufAllocator.DEFAULT, bytes, bytes.capacity());
-      this.owner = owner;
+    Foreign(long address, int bytes, Runnable released) {
+      super(address, bytes);
+      this.released = released;
+      length = bytes;
     }
 
     @Override
-    protected void deallocate() {
-      resetRefCnt();
-      owner.release();
+    void goHome() {
+      released.run();
     }
   }
 }

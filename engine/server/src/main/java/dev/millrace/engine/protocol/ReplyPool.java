@@ -55,7 +55,7 @@ public final class ReplyPool implements AutoCloseable {
     boolean fits = bytes <= SMALL_BYTES;
     Pooled free = (fits ? small : large).take();
     if (free == null) {
-      free = new Pooled(this, new Region(fits ? SMALL_BYTES : LARGE_BYTES));
+      free = new Pooled(this, Region.staggered(fits ? SMALL_BYTES : LARGE_BYTES));
       mapped.incrementAndGet();
     }
     return free;

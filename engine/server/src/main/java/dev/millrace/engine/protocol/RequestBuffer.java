@@ -53,7 +53,7 @@ public class RequestBuffer implements AutoCloseable {
 
   private int argumentsMost;
 
-  private Region argumentRegion = new Region(8L * INITIAL_ARGUMENTS);
+  private Region argumentRegion = Region.staggered(8L * INITIAL_ARGUMENTS);
   private long arguments = argumentRegion.address();
   private int argumentCapacity = INITIAL_ARGUMENTS;
   private int argumentCount;
@@ -83,7 +83,7 @@ public class RequestBuffer implements AutoCloseable {
 
   private RequestBuffer(int initialBytes, @Nullable SpareRegions spares) {
     this.spares = spares;
-    initial = new Region(initialBytes);
+    initial = Region.staggered(initialBytes);
     initialView = initial.view();
     region = initial;
     view = initialView;
@@ -173,12 +173,22 @@ public class RequestBuffer implements AutoCloseable {
    * The same object every time.
    */
   public final ByteBuffer space(int bytes) {
+    growEarly();
+    ensureRoom(bytes);
+    return view.limit(filled + bytes).position(filled);
+  }
+
+  /** Appends bytes that have arrived from a client. */
+  public final void receive(long address, int bytes) {
+    growEarly();
+    append(address, bytes);
+  }
+
+  private void growEarly() {
     if (expected > capacity && expected <= GROWS_AT_ONCE_BYTES && filled >= INITIAL_BYTES / 4) {
       // It will have to grow, and now there is less to move.
       ensureRoom(expected - filled);
     }
-    ensureRoom(bytes);
-    return view.limit(filled + bytes).position(filled);
   }
 
   /** Says that {@code bytes} more bytes were filled in. */

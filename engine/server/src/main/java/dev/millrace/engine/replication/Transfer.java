@@ -124,8 +124,12 @@ final class Transfer implements Runnable {
   }
 
   private void sendFromMemory(byte[] bytes, int offset, int length) throws IOException {
-    if (await(socket.writeBytes(bytes, offset, length)) < 0) {
-      throw new IOException("the replica has disconnected");
+    for (int sent = 0; sent < length; ) {
+      long n = await(socket.writeBytes(bytes, offset + sent, length - sent));
+      if (n < 0) {
+        throw new IOException("the replica has disconnected");
+      }
+      sent += (int) n;
     }
     counters.sentFromBase(length);
     keepPace(length);

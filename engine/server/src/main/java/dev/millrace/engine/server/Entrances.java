@@ -42,11 +42,8 @@ final class Entrances {
     this.directories = directories;
   }
 
-  /**
-   * Creates the event loops. This comes as late as possible, because it waits for the thread that
-   * initializes their classes while the AOF is checked.
-   */
-  void createLoops(CommandLookup commands, RequestSink sink) {
+  /** Creates the event loops. */
+  void createLoops(CommandLookup commands, RequestSink sink) throws IOException {
     network = new NetworkServer(NetworkDirectives.options(config.network), limits, commands, sink);
   }
 
@@ -137,8 +134,8 @@ final class Entrances {
   }
 
   /**
-   * Binding is a matter of a few system calls, which the event loops make: the executor waits for
-   * it, as it is asked to by hand and rarely, and the answer says whether it worked.
+   * Binding is a matter of a few system calls, which the executor makes itself: an operator asks
+   * for it rarely, and the reply says whether it worked.
    */
   private void relisten(String failure) throws ConfigException {
     try {

@@ -9,7 +9,6 @@ import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.following.CurrentLink;
-import dev.millrace.engine.net.NetworkPreparation;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.process.OwnProcess;
 import java.io.IOException;
@@ -80,7 +79,6 @@ public final class MillraceServer {
   }
 
   private static int serve(Config config, ServerParts parts) throws InterruptedException {
-    NetworkPreparation.begin(NetworkDirectives.transport(config.network));
 
     Server server;
 

@@ -3,7 +3,7 @@ package dev.millrace.engine.server;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.config.NetworkSettings;
 import dev.millrace.engine.net.NetworkOptions;
-import dev.millrace.engine.net.TransportChoice;
+import dev.millrace.engine.net.transport.TransportChoice;
 import dev.millrace.engine.protocol.RequestLimits;
 import dev.millrace.engine.pubsub.Outbox;
 import java.util.List;
@@ -42,7 +42,7 @@ final class NetworkDirectives {
   }
 
   /** How sockets are driven. */
-  static TransportChoice transport(NetworkSettings settings) {
+  private static TransportChoice transport(NetworkSettings settings) {
     return switch (settings.ioTransport.value()) {
       case AUTO -> TransportChoice.AUTO;
       case IO_URING -> TransportChoice.IO_URING;

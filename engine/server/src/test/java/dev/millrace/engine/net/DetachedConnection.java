@@ -1,17 +1,16 @@
 package dev.millrace.engine.net;
 
-import io.netty.channel.Channel;
-import io.netty.channel.embedded.EmbeddedChannel;
+import dev.millrace.engine.net.transport.AcceptedSocket;
 
 /** Makes connections that belong to no event loop, for tests that send no bytes over them. */
 public final class DetachedConnection {
-  private static final Channel CHANNEL = new EmbeddedChannel();
 
   private DetachedConnection() {}
 
   /** A connection on which any attempt to reach the event loop fails. */
   @SuppressWarnings("NullAway") // The mailbox and the intake are the event loop's side.
   public static Connection create() {
-    return new Connection(0, CHANNEL, "detached", null, null, false);
+    return new Connection(
+        0, new AcceptedSocket.Native(-1, null, null), "detached", null, null, false);
   }
 }

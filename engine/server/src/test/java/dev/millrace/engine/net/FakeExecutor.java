@@ -1,6 +1,7 @@
 package dev.millrace.engine.net;
 
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.net.transport.TransportChoice;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplyWriter;

@@ -2,6 +2,7 @@ package dev.millrace.engine.net;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.millrace.engine.net.transport.TransportChoice;
 import java.io.IOException;
 import java.util.List;
 import org.slf4j.LoggerFactory;

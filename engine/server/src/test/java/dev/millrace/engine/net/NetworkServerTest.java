@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.net.transport.TransportChoice;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -21,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
@@ -345,19 +346,19 @@ class NetworkServerTest {
           int octal = Integer.parseInt(flags.replaceAll("(?s).*flags:\\s*(\\d+).*", "$1"), 8);
           assertThat(octal & 0x800).as("non-blocking: %s", flags).isEqualTo(0x800);
         }
-        taken.writeFile(file, 5, 500_000).get(10, TimeUnit.SECONDS);
+        for (long sent = 0; sent < 500_000; ) {
+          sent += taken.writeFile(file, 5 + sent, 500_000 - sent).get(10, TimeUnit.SECONDS);
+        }
         assertThat(file.isOpen()).isTrue();
       }
       reader.join();
       assertThat(client.send(PING).read(7)).isEqualTo("+PONG\r\n");
-      // A file that is shorter than it should be is an error at once, no spinning, and the end.
+      // A file that is shorter than it should be is an error at once, and nothing of it is sent.
       try (TakenSocket taken = connection.takeSocket().get(10, TimeUnit.SECONDS)) {
-        assertThat(taken.writeFile(file, 999_990, 100))
-            .failsWithin(Duration.ofSeconds(10))
-            .withThrowableOfType(ExecutionException.class)
-            .withCauseInstanceOf(IOException.class);
-        untilGone(server, 1);
+        assertThat(catchThrowable(() -> taken.writeFile(file, 999_990, 100).join()))
+            .isInstanceOf(EOFException.class);
       }
+      assertThat(client.send(PING).read(7)).isEqualTo("+PONG\r\n");
     }
   }
 
@@ -437,6 +438,37 @@ class NetworkServerTest {
       socket.setSoTimeout(RawClient.PATIENCE_MILLIS);
       socket.getOutputStream().write(RawClient.bytes(PING));
       return new String(socket.getInputStream().readNBytes(7), StandardCharsets.US_ASCII);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"IO_URING", "EPOLL"})
+  void shouldReportTheEndOfABlockedClientWhoseRequestsAreNotRead(TransportChoice transport)
+      throws Exception {
+    try (FakeExecutor server = FakeExecutor.on(transport)) {
+      try (RawClient client = new RawClient(server.server.port())) {
+        client.send("PARK\r\n");
+        await().until(() -> server.commands.get() == 1);
+        client.send(PING.repeat(2 * Intake.BATCH_COMMANDS));
+        await().until(() -> only(server).bytesRead() > Intake.BATCH_COMMANDS * 14L);
+        client.send(PING.repeat(5 * Intake.BATCH_COMMANDS));
+      }
+      untilGone(server, 1);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(TransportChoice.class)
+  void shouldListenOnTheSamePortAgainAndKeepItsClients(TransportChoice transport) throws Exception {
+    try (FakeExecutor server = FakeExecutor.on(transport);
+        RawClient before = new RawClient(server.server.port())) {
+      int port = server.server.port();
+      assertThat(before.send(PING).read(7)).isEqualTo("+PONG\r\n");
+      server.server.relisten(List.of("0.0.0.0", "::"), port);
+      assertThat(answer(InetAddress.getLoopbackAddress(), port)).isEqualTo("+PONG\r\n");
+      server.server.relisten(List.of("127.0.0.1"), 0);
+      assertThat(catchThrowable(() -> new RawClient(port))).isInstanceOf(IOException.class);
+      assertThat(before.send(PING).read(7)).isEqualTo("+PONG\r\n");
     }
   }
 

@@ -2,6 +2,7 @@ package dev.millrace.engine.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.net.transport.TransportChoice;
 import dev.millrace.engine.protocol.DoubleText;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyPool;

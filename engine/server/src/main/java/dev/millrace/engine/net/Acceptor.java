@@ -1,0 +1,98 @@
+package dev.millrace.engine.net;
+
+import dev.millrace.engine.net.transport.AcceptedSocket;
+import dev.millrace.engine.net.transport.Listener;
+import dev.millrace.engine.net.transport.Listener.KeepAlive;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The thread that accepts the clients of one listening socket, which keeps those system calls off
+ * the event loops. After a failure, such as a lack of file descriptors, it pauses for a second:
+ * connected clients are served as before, and nothing spins (L7).
+ *
+ * <p>Threads: whichever starts and stops listening.
+ */
+final class Acceptor {
+  private static final Logger LOG = LoggerFactory.getLogger(Acceptor.class);
+  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(60);
+  private static final long STOP_SECONDS = 5;
+
+  private final Listener listener;
+  private final Supplier<KeepAlive> keepAlive;
+  private final Consumer<AcceptedSocket> handOver;
+  private final Thread thread;
+  private volatile boolean closed;
+  private long loggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
+
+  private Acceptor(
+      Listener listener, Supplier<KeepAlive> keepAlive, Consumer<AcceptedSocket> handOver) {
+    this.listener = listener;
+    this.keepAlive = keepAlive;
+    this.handOver = handOver;
+    this.thread = Thread.ofPlatform().daemon().name("accept-" + port()).unstarted(this::run);
+  }
+
+  static Acceptor start(
+      Listener listener, Supplier<KeepAlive> keepAlive, Consumer<AcceptedSocket> handOver) {
+    Acceptor acceptor = new Acceptor(listener, keepAlive, handOver);
+    acceptor.thread.start();
+    return acceptor;
+  }
+
+  int port() {
+    return listener.port();
+  }
+
+  private void run() {
+    try {
+      while (!closed) {
+        acceptOne();
+      }
+    } finally {
+      closeListener();
+    }
+  }
+
+  private void acceptOne() {
+    try {
+      handOver.accept(listener.accept(keepAlive));
+    } catch (IOException e) {
+      if (closed) {
+        return;
+      }
+      long now = System.nanoTime();
+      if (now - loggedNanos >= LOG_INTERVAL_NANOS) {
+        loggedNanos = now;
+        LOG.warn("Error accepting client connections, pausing briefly: {}", e.getMessage());
+      }
+      LockSupport.parkNanos(PAUSE_NANOS);
+    }
+  }
+
+  /** The lock keeps {@link #close} from interrupting a descriptor that was closed and reused. */
+  private synchronized void closeListener() {
+    closed = true;
+    listener.close();
+  }
+
+  /** Stops listening. Afterwards the address is free, and no further client is handed over. */
+  void close() {
+    synchronized (this) {
+      if (!closed) {
+        closed = true;
+        listener.interrupt();
+      }
+    }
+    LockSupport.unpark(thread);
+    if (!Threads.join(thread, STOP_SECONDS)) {
+      LOG.warn("Thread {} did not end within {} s", thread.getName(), STOP_SECONDS);
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package dev.millrace.engine.net;
+
+import dev.millrace.engine.net.transport.Driver;
+import dev.millrace.engine.net.transport.Driver.Wait;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An I/O thread: it takes turns between its mailbox and its sockets.
+ *
+ * <p>Threads: {@link #start} and {@link #stop} whichever runs the network.
+ */
+final class EventLoop {
+  private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
+  private static final long STOP_SECONDS = 5;
+
+  /** Keeps an error that repeats itself from flooding the server log. */
+  private static final long PAUSE_AFTER_ERROR_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  final Driver driver;
+  final LoopMailbox mailbox;
+  private final Thread thread;
+  private boolean finishing;
+
+  EventLoop(String name, Driver driver, LoopMailbox mailbox) {
+    this.driver = driver;
+    this.mailbox = mailbox;
+    this.thread = Thread.ofPlatform().daemon().name(name).unstarted(this::run);
+  }
+
+  void start() {
+    if (thread.getState() == Thread.State.NEW) {
+      thread.start();
+    }
+  }
+
+  /** Closes the sockets, after what is in the mailbox, and waits for the thread to end. */
+  void stop() {
+    // Also if the network never started, because the thread frees the driver.
+    start();
+    mailbox.run(() -> {
+      finishing = true;
+      driver.closeLinks();
+    });
+    if (!Threads.join(thread, STOP_SECONDS)) {
+      LOG.warn("Thread {} did not end within {} s", thread.getName(), STOP_SECONDS);
+    }
+  }
+
+  private void run() {
+    driver.start();
+    boolean running = true;
+    while (running) {
+      try {
+        running = turn();
+      } catch (RuntimeException | Error e) {
+        // The next turn continues with what this one left, for the sake of the other clients.
+        LOG.error("Unexpected error in the event loop", e);
+        LockSupport.parkNanos(PAUSE_AFTER_ERROR_NANOS);
+      }
+    }
+    driver.close();
+    mailbox.finish();
+  }
+
+  private boolean turn() {
+    Wait wait = mailbox.take();
+    if (finishing && wait == Wait.INDEFINITELY && !driver.hasLinks()) {
+      return false;
+    }
+    driver.poll(wait);
+    return true;
+  }
+}

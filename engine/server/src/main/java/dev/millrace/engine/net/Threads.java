@@ -1,0 +1,28 @@
+package dev.millrace.engine.net;
+
+import java.util.concurrent.TimeUnit;
+
+/** Waits for the network's threads. */
+final class Threads {
+  private Threads() {}
+
+  /**
+   * Returns whether the thread ended in time. An interrupt is kept for the caller and does not end
+   * the wait, because what follows frees memory and descriptors that the thread uses.
+   */
+  static boolean join(Thread thread, long seconds) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    boolean interrupted = false;
+    while (thread.isAlive() && deadline - System.nanoTime() > 0) {
+      try {
+        TimeUnit.NANOSECONDS.timedJoin(thread, deadline - System.nanoTime());
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return !thread.isAlive();
+  }
+}

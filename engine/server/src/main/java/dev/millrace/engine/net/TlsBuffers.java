@@ -1,0 +1,76 @@
+package dev.millrace.engine.net;
+
+import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.net.transport.Driver;
+import dev.millrace.engine.net.transport.Spans;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+
+/**
+ * The memory in which one event loop encrypts and decrypts. A connection holds a buffer only while
+ * it has an incomplete record or unsent ones.
+ *
+ * <p>Owned by: its event loop.
+ */
+final class TlsBuffers implements AutoCloseable {
+  /** More than the longest record. With so many bytes waiting, a handshake stops receiving. */
+  static final int RECORD_BYTES_MAX = 32 * 1024;
+
+  private static final int FREE_MAX = 256;
+
+  final Buffer decrypted = new Buffer();
+  final Buffer toEncrypt = new Buffer();
+  final Spans unencrypted = new Spans();
+  private final ArrayDeque<Buffer> free = new ArrayDeque<>();
+
+  /** The bytes {@code [start, end)} of a region, whose pages are touched only as they are used. */
+  static final class Buffer implements AutoCloseable {
+    static final int BYTES = RECORD_BYTES_MAX + Driver.RECEIVE_BYTES + Driver.OVERRUN_BYTES;
+
+    private final Region region = Region.staggered(BYTES);
+    private final ByteBuffer view = region.view();
+    int start;
+    int end;
+
+    long address() {
+      return region.address();
+    }
+
+    int length() {
+      return end - start;
+    }
+
+    /** The same object every time. */
+    ByteBuffer view(int from, int to) {
+      return view.limit(to).position(from);
+    }
+
+    @Override
+    public void close() {
+      region.close();
+    }
+  }
+
+  Buffer take() {
+    Buffer buffer = free.pollLast();
+    return buffer == null ? new Buffer() : buffer;
+  }
+
+  void give(Buffer buffer) {
+    if (free.size() == FREE_MAX) {
+      buffer.close();
+    } else {
+      buffer.start = 0;
+      buffer.end = 0;
+      free.addLast(buffer);
+    }
+  }
+
+  @Override
+  public void close() {
+    decrypted.close();
+    toEncrypt.close();
+    free.forEach(Buffer::close);
+    free.clear();
+  }
+}

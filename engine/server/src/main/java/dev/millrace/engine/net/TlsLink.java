@@ -1,0 +1,262 @@
+package dev.millrace.engine.net;
+
+import dev.millrace.engine.net.transport.AcceptedSocket;
+import dev.millrace.engine.net.transport.Endpoint;
+import dev.millrace.engine.net.transport.Link;
+import dev.millrace.engine.net.transport.Spans;
+import java.util.Objects;
+import java.util.OptionalInt;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * TLS over any transport: the endpoint of a socket's link, and after the handshake the link of a
+ * client. Plaintext counts as sent only when the socket has taken its records.
+ *
+ * <p>Owned by: the connection's event loop; {@link #expire} any thread.
+ */
+final class TlsLink implements Link, Endpoint {
+  private static final Logger LOG = LoggerFactory.getLogger(TlsLink.class);
+
+  private enum State {
+    HANDSHAKE,
+    OPEN,
+    CLOSING,
+    CLOSED
+  }
+
+  final long acceptedNanos = System.nanoTime();
+  private final TlsEntrance entrance;
+  private final Link socket;
+  private final LoopMailbox mailbox;
+  private final TlsRecords records;
+  private @Nullable Endpoint client;
+  private State state = State.HANDSHAKE;
+
+  /** Whether the handshake thread has the records. */
+  private boolean stepRuns;
+
+  private boolean inputForStep;
+  private boolean hungUp;
+  private boolean inputEnded;
+  private int plaintextInFlight;
+
+  TlsLink(TlsEntrance entrance, Link socket, LoopMailbox mailbox, TlsRecords records) {
+    this.entrance = entrance;
+    this.socket = socket;
+    this.mailbox = mailbox;
+    this.records = records;
+  }
+
+  /** Ends a handshake that has taken too long. */
+  void expire() {
+    mailbox.run(() -> {
+      if (state == State.HANDSHAKE) {
+        fail("the handshake timed out");
+      }
+    });
+  }
+
+  private void continueHandshake() {
+    if (state != State.HANDSHAKE) {
+      return;
+    }
+    socket.receiving(records.inputBytes() < TlsBuffers.RECORD_BYTES_MAX);
+    if (stepRuns || records.hasOutput()) {
+      return;
+    }
+    if (inputForStep) {
+      inputForStep = false;
+      stepRuns = true;
+      records.beginStep();
+      if (!entrance.runStep(this::step)) {
+        stepEnded(this::close);
+      }
+    } else if (inputEnded) {
+      fail(HandshakeFailures.HUNG_UP);
+    }
+  }
+
+  /** Handshake thread. */
+  private void step(TlsBuffers.Buffer scratch) {
+    Runnable next;
+    try {
+      next = records.step(scratch) ? this::open : this::continueHandshake;
+    } catch (SSLException | RuntimeException e) {
+      next = () -> fail(HandshakeFailures.reason(e));
+    }
+    Runnable outcome = next;
+    mailbox.run(() -> stepEnded(outcome));
+  }
+
+  private void stepEnded(Runnable outcome) {
+    stepRuns = false;
+    if (state == State.CLOSED) {
+      records.release();
+    } else if (state == State.HANDSHAKE) {
+      records.endStep();
+      outcome.run();
+      socket.send();
+    }
+  }
+
+  private void open() {
+    state = State.OPEN;
+    socket.receiving(true);
+    entrance.completed(this, mailbox);
+    decrypt();
+    if (inputEnded) {
+      inputEnded();
+    } else if (hungUp) {
+      hungUp();
+    }
+  }
+
+  private void decrypt() {
+    try {
+      if (state == State.OPEN && !records.decrypt(client())) {
+        // After close_notify nothing more comes, even if the socket stays open.
+        socket.receiving(false);
+        inputEnded();
+      }
+    } catch (SSLException | RuntimeException e) {
+      fail(HandshakeFailures.reason(e));
+    }
+  }
+
+  private Endpoint client() {
+    return Objects.requireNonNull(client);
+  }
+
+  private void fail(String reason) {
+    entrance.failures.report(socket(), reason);
+    close();
+  }
+
+  // As the endpoint of the socket.
+
+  @Override
+  public void received(long address, int bytes) {
+    if (state == State.CLOSING || inputEnded) {
+      return;
+    }
+    try {
+      records.append(address, bytes);
+    } catch (SSLException | RuntimeException | Error e) {
+      fail(HandshakeFailures.reason(e));
+      return;
+    }
+    if (state == State.HANDSHAKE) {
+      inputForStep = true;
+      continueHandshake();
+    } else {
+      decrypt();
+      if (records.hasOutput()) {
+        socket.send();
+      }
+    }
+  }
+
+  @Override
+  public void hungUp() {
+    hungUp = true;
+    if (client != null) {
+      client.hungUp();
+    }
+  }
+
+  @Override
+  public void inputEnded() {
+    inputEnded = true;
+    if (client != null) {
+      client.inputEnded();
+    }
+    continueHandshake();
+  }
+
+  @Override
+  public void unsent(Spans into) {
+    if (stepRuns) {
+      return;
+    }
+    if (state == State.OPEN && !records.hasOutput()) {
+      try {
+        plaintextInFlight = records.encrypt(client());
+      } catch (SSLException | RuntimeException | Error e) {
+        LOG.debug("Closing the connection of {}: {}", socket().remote(), e.toString());
+        state = State.CLOSING;
+        socket.close();
+        return;
+      }
+    }
+    records.listOutput(into);
+  }
+
+  @Override
+  public void sent(long bytes) {
+    records.sent((int) bytes);
+    if (records.hasOutput()) {
+      return;
+    }
+    int plaintext = plaintextInFlight;
+    plaintextInFlight = 0;
+    if (plaintext > 0) {
+      client().sent(plaintext);
+    }
+    continueHandshake();
+  }
+
+  @Override
+  public void closed() {
+    state = State.CLOSED;
+    if (!stepRuns) {
+      records.release();
+    }
+    if (client == null) {
+      entrance.abandoned(this);
+    } else {
+      client.closed();
+    }
+  }
+
+  // As the link of the client.
+
+  @Override
+  public AcceptedSocket socket() {
+    return socket.socket();
+  }
+
+  @Override
+  public void begin(Endpoint endpoint) {
+    client = endpoint;
+  }
+
+  @Override
+  public void receiving(boolean wanted) {
+    socket.receiving(wanted && !inputEnded);
+  }
+
+  @Override
+  public void send() {
+    socket.send();
+  }
+
+  @Override
+  public OptionalInt lendDescriptor() {
+    return OptionalInt.empty();
+  }
+
+  @Override
+  public void close() {
+    if (state == State.HANDSHAKE || state == State.OPEN) {
+      state = State.CLOSING;
+      if (!stepRuns) {
+        records.sayGoodbye();
+        socket.send();
+      }
+      socket.close();
+    }
+  }
+}

@@ -1,0 +1,234 @@
+package dev.millrace.engine.net;
+
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.net.TlsBuffers.Buffer;
+import dev.millrace.engine.net.transport.Endpoint;
+import dev.millrace.engine.net.transport.Spans;
+import io.netty.util.ReferenceCountUtil;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLEngineResult.Status;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One connection's {@link SSLEngine}, with the records that it has yet to decrypt and those that
+ * the socket has yet to take.
+ *
+ * <p>Owned by: the event loop. Between {@link #beginStep} and {@link #endStep} the handshake thread
+ * has it, and the loop may only call {@link #append} and {@link #inputBytes}.
+ */
+final class TlsRecords {
+  /** Encrypted at once. What a client leaves unread stays in replies, which limits count (L7). */
+  private static final int WINDOW_BYTES = 64 * 1024;
+
+  private static final int PLAINTEXT_BYTES_MAX = 16 * 1024;
+
+  private final SSLEngine engine;
+  private final TlsBuffers buffers;
+  private final ByteBuffer nothing = ByteBuffer.allocate(0);
+  private @Nullable Buffer input;
+  private @Nullable Buffer output;
+
+  /** The end of the input that the handshake thread may read. */
+  private int stepEnd;
+
+  TlsRecords(SSLEngine engine, TlsBuffers buffers) {
+    this.engine = engine;
+    this.buffers = buffers;
+  }
+
+  /** Keeps bytes from the socket. */
+  void append(long address, int bytes) throws SSLException {
+    if (input == null) {
+      input = buffers.take();
+    }
+    if (bytes > Buffer.BYTES - input.end) {
+      throw new SSLException("the peer sent too much during the handshake");
+    }
+    Memory.copy(address, input.address() + input.end, bytes);
+    input.end += bytes;
+  }
+
+  /** The received bytes that are held. */
+  int inputBytes() {
+    return input == null ? 0 : input.end;
+  }
+
+  /** Prepares {@link #step}. Input must be waiting, and no output. */
+  void beginStep() {
+    stepEnd = inputBytes();
+    output = buffers.take();
+  }
+
+  /**
+   * Takes the handshake as far as the input allows. Handshake thread.
+   *
+   * @param scratch the engine wants room for plaintext, although there is none yet
+   * @return whether the handshake is complete
+   */
+  boolean step(Buffer scratch) throws SSLException {
+    boolean responded = false;
+    while (true) {
+      // After a task the engine first gets no input. Otherwise BoringSSL would finish the
+      // handshake and decrypt the client's first request in one call.
+      SSLEngineResult result = unwrap(responded ? 0 : stepEnd, scratch);
+      if (result.getStatus() == Status.CLOSED) {
+        throw new SSLException(HandshakeFailures.HUNG_UP);
+      }
+      if (result.bytesProduced() > 0) {
+        throw new SSLException("the peer sent data before the end of the handshake");
+      }
+      HandshakeStatus before = result.getHandshakeStatus();
+      HandshakeStatus after = respond(before);
+      if (after == HandshakeStatus.FINISHED) {
+        return true;
+      }
+      if (!responded && result.bytesConsumed() == 0 && after == before) { return false; }
+ responded = after != before;
+    }
+  }
+
+  /** Takes the records back from the handshake thread. */
+  void endStep() {
+    compactInput();
+    sent(0);
+  }
+
+  /** Passes on the plaintext of all complete records; returns false after the peer's last. */
+  boolean decrypt(Endpoint to) throws SSLException {
+    Buffer plaintext = buffers.decrypted;
+    boolean open = true;
+    boolean progress = true;
+    while (open && progress && input != null && input.length() > 0) {
+      SSLEngineResult result = unwrap(input.end, plaintext);
+      open = result.getStatus() != Status.CLOSED;
+      // A key update or a renegotiation has to be answered.
+      HandshakeStatus status = result.getHandshakeStatus();
+      progress = (open && respond(status) != status) || result.bytesConsumed() > 0;
+      if (result.bytesProduced() > 0) {
+        to.received(plaintext.address(), result.bytesProduced());
+      }
+    }
+    compactInput();
+    return open;
+  }
+
+  private SSLEngineResult unwrap(int end, Buffer plaintext) throws SSLException {
+    Buffer from = Objects.requireNonNull(input);
+    SSLEngineResult result =
+        engine.unwrap(from.view(from.start, Math.max(from.start, end)), plaintext.view(0, Buffer.BYTES));
+    from.start += result.bytesConsumed();
+    return result;
+  }
+
+  private void compactInput() {
+    if (input != null && input.length() == 0) {
+      buffers.give(input);
+      input = null;
+    } else if (input != null && input.start > 0) {
+      Memory.copy(input.address() + input.start, input.address(), input.length());
+      input.end = input.length();
+      input.start = 0;
+    }
+  }
+
+  /** Does what the engine asks for, until it needs input or nothing; returns that status. */
+  private HandshakeStatus respond(HandshakeStatus asked) throws SSLException {
+    HandshakeStatus status = asked;
+    while (status == HandshakeStatus.NEED_TASK || status == HandshakeStatus.NEED_WRAP) {
+      if (status == HandshakeStatus.NEED_TASK) {
+        Runnable task = engine.getDelegatedTask();
+        if (task != null) {
+          task.run();
+        }
+        status = engine.getHandshakeStatus();
+      } else {
+        SSLEngineResult result = wrap(nothing);
+        if (result.getStatus() != Status.OK) {
+          throw new SSLException("cannot answer the peer's TLS message: " + result.getStatus());
+        }
+        status = result.getHandshakeStatus();
+      }
+    }
+    return status;
+  }
+
+  private SSLEngineResult wrap(ByteBuffer plaintext) throws SSLException {
+    if (output == null) {
+      output = buffers.take();
+    }
+    SSLEngineResult result = engine.wrap(plaintext, output.view(output.end, Buffer.BYTES));
+    output.end += result.bytesProduced();
+    return result;
+  }
+
+  /** Encrypts a window of the endpoint's unsent bytes; returns how many. */
+  int encrypt(Endpoint from) throws SSLException {
+    Spans spans = buffers.unencrypted;
+    spans.clear();
+    from.unsent(spans);
+    Buffer plaintext = buffers.toEncrypt;
+    int done = 0;
+    while (done < Math.min(spans.bytes(), WINDOW_BYTES)) {
+      int bytes = spans.copy(done, plaintext.address(), PLAINTEXT_BYTES_MAX);
+      SSLEngineResult result = wrap(plaintext.view(0, bytes));
+      if (result.getStatus() == Status.CLOSED) {
+        throw new SSLException("the TLS session is closed");
+      }
+      if (result.bytesConsumed() == 0) {
+        // The engine has a message of its own to send first, or waits for the peer's.
+        break;
+      }
+      done += result.bytesConsumed();
+    }
+    return done;
+  }
+
+  /** Adds the alert that ends the session: the reason of a failure, or close_notify. */
+  void sayGoodbye() {
+    engine.closeOutbound();
+    try {
+      wrap(nothing);
+    } catch (SSLException e) {
+      // The peer learns of the end from the socket.
+    }
+  }
+
+  boolean hasOutput() {
+    return output != null && output.length() > 0;
+  }
+
+  void listOutput(Spans into) {
+    if (output != null) {
+      into.add(output.address() + output.start, output.length());
+    }
+  }
+
+  /** The socket has taken that much of the output. */
+  void sent(int bytes) {
+    if (output != null) {
+      output.start += bytes;
+      if (output.length() == 0) {
+        buffers.give(output);
+        output = null;
+      }
+    }
+  }
+
+  /** Frees the buffers and the engine's native memory. */
+  void release() {
+    if (input != null) {
+      buffers.give(input);
+      input = null;
+    }
+    if (output != null) {
+      buffers.give(output);
+      output = null;
+    }
+    ReferenceCountUtil.release(engine);
+  }
+}

@@ -1,0 +1,95 @@
+package dev.millrace.engine.net.transport;
+
+import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The sockets of one event loop: waits for them, and makes their links receive and send.
+ *
+ * <p>Owned by: the event loop, from {@link #start} on; {@link #wake} any thread.
+ */
+public abstract sealed class Driver permits NativeDriver, NioDriver {
+  /** The most that one {@link Endpoint#received} delivers. */
+  public static final int RECEIVE_BYTES = 64 * 1024;
+
+  /** The most that a link delivers after it was paused. */
+  public static final int OVERRUN_BYTES = 96 * 1024;
+
+  /** A poll serves this many sockets, so that replies and the CPU cache get their turn. */
+  static final int RECEIVES_PER_POLL = 64;
+
+  /** How long a poll waits if no socket is ready. */
+  public enum Wait {
+    NEVER,
+    /** For a millisecond. */
+    BRIEFLY,
+    /** Until {@link #wake}. */
+    INDEFINITELY
+  }
+
+  final Spans spans = new Spans();
+  private final Set<SocketLink> links = new HashSet<>();
+  private final ArrayDeque<SocketLink> released = new ArrayDeque<>();
+  private boolean closed;
+
+  /** Binds the driver to the calling thread. */
+  public void start() {}
+
+  /** The link of a socket that was accepted by this driver's transport. */
+  public abstract Link link(AcceptedSocket socket);
+
+  /** Submits what links have asked for, and reports to their endpoints what has happened. */
+  public final void poll(Wait wait) {
+    pollSockets(released.isEmpty() ? wait : Wait.NEVER);
+    for (SocketLink link = released.poll(); link != null; link = released.poll()) {
+      links.remove(link);
+      link.endpoint().closed();
+    }
+  }
+
+  /**
+   * Ends the current or the next wait. The lock keeps a late caller from writing to a descriptor
+   * that was closed and reused.
+   *
+   * @return false once the driver is closed
+   */
+  public final synchronized boolean wake() {
+    if (!closed) {
+      signal();
+    }
+    return !closed;
+  }
+
+  /** Closes every link. */
+  public final void closeLinks() {
+    List.copyOf(links).forEach(Link::close);
+  }
+
+  /** Whether an endpoint has yet to hear that its link is closed. */
+  public final boolean hasLinks() {
+    return !links.isEmpty();
+  }
+
+  /** Frees the driver, once it has no links. */
+  public final synchronized void close() {
+    closed = true;
+    free();
+  }
+
+  final void begun(SocketLink link) {
+    links.add(link);
+  }
+
+  /** The link's socket is closed, and the kernel no longer reads its endpoint's memory. */
+  final void released(SocketLink link) {
+    released.add(link);
+  }
+
+  abstract void pollSockets(Wait wait);
+
+  abstract void signal();
+
+  abstract void free();
+}

@@ -1,0 +1,169 @@
+package dev.millrace.engine.net.transport;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a link does on every transport: it tracks what the endpoint wants and what the socket is
+ * ready for. A subclass makes the system calls, and reports their results here.
+ *
+ * <p>Owned by: its event loop.
+ */
+abstract class SocketLink implements Link {
+  private static final Logger LOG = LoggerFactory.getLogger(SocketLink.class);
+
+  /** Sends in a row, before the other sockets get their turn. */
+  private static final int SENDS_AT_ONCE = 4;
+
+  private enum Input {
+    WANTED,
+    PAUSED,
+    ENDED
+  }
+
+  private enum Output {
+    IDLE,
+    /** The result of {@link #transmit} is outstanding. */
+    SENDING,
+    /** Waits for room in the socket. */
+    BLOCKED
+  }
+
+  private final Driver driver;
+  private final AcceptedSocket socket;
+  private @Nullable Endpoint endpoint;
+  private Input input = Input.WANTED;
+  private Output output = Output.IDLE;
+  private int bytesOffered;
+  private boolean hungUp;
+  private boolean closing;
+
+  SocketLink(Driver driver, AcceptedSocket socket) {
+    this.driver = driver;
+    this.socket = socket;
+  }
+
+  /** Asks the system for the events that the {@code awaits…} methods name. */
+  abstract void watch();
+
+  /**
+   * Sends without waiting for room, and calls {@link #transmitted} or {@link #fail}, maybe later.
+   */
+  abstract void transmit(Spans spans);
+
+  /** Closes the socket and calls {@link Driver#released}, maybe later. */
+  abstract void release();
+
+  @Override
+  public final AcceptedSocket socket() {
+    return socket;
+  }
+
+  @Override
+  public final void begin(Endpoint user) {
+    endpoint = user;
+    driver.begun(this);
+    watch();
+  }
+
+  @Override
+  public final void receiving(boolean wanted) {
+    Input next = wanted ? Input.WANTED : Input.PAUSED;
+    if (input != Input.ENDED && input != next) {
+      input = next;
+      watchIfOpen();
+    }
+  }
+
+  @Override
+  public final void send() {
+    Spans spans = driver.spans;
+    for (int sends = 0; output == Output.IDLE && !closing; sends++) {
+      spans.clear();
+      endpoint().unsent(spans);
+      if (spans.bytes() == 0 || closing) {
+        return;
+      }
+      if (sends == SENDS_AT_ONCE) {
+        output = Output.BLOCKED;
+        watch();
+        return;
+      }
+      output = Output.SENDING;
+      bytesOffered = spans.bytes();
+      transmit(spans);
+    }
+  }
+
+  @Override
+  public final void close() {
+    if (!closing) {
+      closing = true;
+      release();
+    }
+  }
+
+  final Endpoint endpoint() {
+    return Objects.requireNonNull(endpoint);
+  }
+
+  final boolean isClosing() {
+    return closing;
+  }
+
+  final boolean awaitsInput() {
+    return input == Input.WANTED && !closing;
+  }
+
+  /** While input is paused, only a hang-up shows that the peer is gone. */
+  final boolean awaitsHangUp() {
+    return input == Input.PAUSED && !hungUp && !closing;
+  }
+
+  final boolean awaitsRoom() {
+    return output == Output.BLOCKED && !closing;
+  }
+
+  final void watchIfOpen() {
+    if (!closing) {
+      watch();
+    }
+  }
+
+  /** The socket took that many bytes, maybe none. */
+  final void transmitted(long bytes) {
+    output = bytes < bytesOffered ? Output.BLOCKED : Output.IDLE;
+    if (output == Output.BLOCKED) {
+      watchIfOpen();
+    }
+    if (bytes > 0) {
+      endpoint().sent(bytes);
+    }
+  }
+
+  final void roomAppeared() {
+    output = Output.IDLE;
+    send();
+    watchIfOpen();
+  }
+
+  final void peerHungUp() {
+    hungUp = true;
+    endpoint().hungUp();
+    watchIfOpen();
+  }
+
+  final void endOfInput() {
+    input = Input.ENDED;
+    endpoint().inputEnded();
+    watchIfOpen();
+  }
+
+  /** The connection is broken, as a rule because the peer reset it. */
+  final void fail(String reason) {
+    LOG.debug("Closing the connection of {}: {}", socket.remote(), reason);
+    close();
+  }
+}

@@ -1,0 +1,82 @@
+package dev.millrace.engine.net.transport;
+
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The chosen way to drive sockets, with a driver for each event loop.
+ *
+ * @param kind never {@link TransportChoice#AUTO}
+ * @param drivers each to be started, and closed at the end, by a thread of its own
+ */
+public record Transport(TransportChoice kind, List<Driver> drivers) {
+  private static final Logger LOG = LoggerFactory.getLogger(Transport.class);
+
+  /**
+   * Opens the transport.
+   *
+   * @throws IOException if it was chosen by name and is not available
+   */
+  public static Transport open(TransportChoice choice, int loops) throws IOException {
+    if (choice == TransportChoice.AUTO) {
+      return firstThatWorks(loops);
+    }
+    try {
+      return openExactly(choice, loops);
+    } catch (IOException e) {
+      if (choice == TransportChoice.IO_URING
+          && e instanceof Linux.CallFailedException call
+          && call.errno() == Linux.EINVAL) {
+        // Configurations name io_uring on kernels that have it without the features we need.
+        LOG.warn("io-transport io_uring needs Linux 6.1 or later; using epoll");
+        return openExactly(TransportChoice.EPOLL, loops);
+      }
+      throw new IOException(
+          "the configured io-transport is not available (" + e.getMessage() + "); set it to auto",
+          e);
+    }
+  }
+
+  private static Transport firstThatWorks(int loops) throws IOException {
+    for (TransportChoice kind : List.of(TransportChoice.IO_URING, TransportChoice.EPOLL)) {
+      try {
+        return openExactly(kind, loops);
+      } catch (IOException e) {
+        LOG.info("{} is not available: {}", kind.text(), e.getMessage());
+      }
+    }
+    return openExactly(TransportChoice.NIO, loops);
+  }
+
+  private static Transport openExactly(TransportChoice kind, int loops) throws IOException {
+    if (kind != TransportChoice.NIO && !Linux.isThisSystem()) {
+      throw new IOException("it needs Linux on x86-64 or arm64");
+    }
+    List<Driver> drivers = new ArrayList<>();
+    try {
+      while (drivers.size() < loops) {
+        drivers.add(
+            switch (kind) {
+              case IO_URING -> new UringDriver(UringDriver.Receives.MULTISHOT);
+              case EPOLL -> new EpollDriver();
+              case NIO, AUTO -> new NioDriver();
+            });
+      }
+    } catch (IOException e) {
+      drivers.forEach(Driver::close);
+      throw e;
+    }
+    return new Transport(kind, List.copyOf(drivers));
+  }
+
+  /** Binds a TCP or Unix address and listens on it. */
+  public Listener listen(SocketAddress address, int backlog) throws IOException {
+    return kind == TransportChoice.NIO
+        ? new NioListener(address, backlog)
+        : new NativeListener(address, backlog);
+  }
+}

@@ -1,0 +1,201 @@
+package dev.millrace.engine.net.transport;
+
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Region;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
+import java.util.Objects;
+
+/**
+ * io_uring: one system call submits the sends of many sockets and collects their next requests.
+ * {@link UringLink} has the requests of one socket.
+ *
+ * <p>Owned by: its event loop.
+ */
+final class UringDriver extends NativeDriver<UringLink> {
+  static final int CQE_F_MORE = 1 << 1;
+
+  private static final int OP_POLL_ADD = 6;
+  private static final int OP_TIMEOUT = 11;
+  private static final int POLL_ADD_MULTI = 1;
+  private static final int CQE_F_BUFFER = 1;
+  private static final int CQE_BUFFER_SHIFT = 16;
+  private static final int TIMESPEC_BYTES = 16;
+  private static final long MILLISECOND_NANOS = 1_000_000;
+  private static final Request[] REQUESTS = Request.values();
+
+  /** What a completion is for. A socket has at most one request of each kind in the kernel. */
+  enum Request {
+    RECEIVE,
+    SEND,
+    ROOM,
+    HANG_UP,
+    WAKE_UP,
+    TIMER;
+
+    @SuppressWarnings("EnumOrdinal") // it never leaves the process
+    int number() {
+      return ordinal();
+    }
+  }
+
+  /** How long a receive stays in the kernel. */
+  enum Receives {
+    /**
+     * For {@link UringLink#RECEIVE_QUOTA_BYTES}. Linux 6.17 added that limit; without it a
+     * multishot receive could not hold a client back (L7).
+     */
+    MULTISHOT,
+    SINGLE
+  }
+
+  private final ProvidedBuffers buffers = new ProvidedBuffers();
+  private final Region millisecond = new Region(TIMESPEC_BYTES);
+  private final Ring ring;
+
+  /** Links that found no free buffer, in the order in which they may try again. */
+  private final ArrayDeque<UringLink> starved = new ArrayDeque<>();
+
+  private Receives receives;
+  private boolean timerRuns;
+
+  UringDriver(Receives receives) throws IOException {
+    this.receives = receives;
+    Memory.putLong(millisecond.address() + Long.BYTES, MILLISECOND_NANOS);
+    try {
+      ring = new Ring();
+    } catch (IOException e) {
+      freeAllButRing();
+      throw e;
+    }
+    try {
+      buffers.registerWith(ring);
+    } catch (IOException e) {
+      free();
+      throw e;
+    }
+  }
+
+  @Override
+  public void start() {
+    try {
+      ring.enable();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    watchWakeUp();
+  }
+
+  private void watchWakeUp() {
+    Memory.putInt(submitPoll(Request.WAKE_UP, wakeUp, Linux.IN) + Ring.SQE_LEN, POLL_ADD_MULTI);
+  }
+
+  @Override
+  UringLink newLink(AcceptedSocket socket) {
+    return new UringLink(this, socket);
+  }
+
+  @Override
+  void pollSockets(Wait wait) {
+    if (ring.hasCompletion()) {
+      // Receive nothing more before what has arrived is served.
+      ring.submit();
+    } else {
+      enter(wait);
+    }
+    int receivesLeft = RECEIVES_PER_POLL;
+    while (receivesLeft > 0 && ring.hasCompletion()) {
+      long completion = ring.takeCompletion();
+      long userData = Memory.getLong(completion + Ring.CQE_USER_DATA);
+      int flags = Memory.getInt(completion + Ring.CQE_FLAGS);
+      receivesLeft -= flags & CQE_F_BUFFER;
+      complete(
+          REQUESTS[(int) (userData >>> 32)],
+          (int) userData,
+          Memory.getInt(completion + Ring.CQE_RESULT),
+          flags);
+    }
+  }
+
+  private void enter(Wait wait) {
+    // Every buffer is free again.
+    for (int i = 0; i < RECEIVES_PER_POLL && !starved.isEmpty(); i++) {
+      starved.remove().feed();
+    }
+    if (wait == Wait.BRIEFLY && !timerRuns) {
+      timerRuns = true;
+      submitTimer(Request.TIMER, -1);
+    }
+    ring.submitAndWait(wait == Wait.NEVER || !starved.isEmpty() ? 0 : 1);
+  }
+
+  private void complete(Request request, int descriptor, int result, int flags) {
+    if ((flags & CQE_F_BUFFER) != 0) {
+      int id = flags >>> CQE_BUFFER_SHIFT;
+      try {
+        link(descriptor).received(buffers.address(id), result, flags);
+      } finally {
+        buffers.provide(id);
+      }
+    } else if (request == Request.RECEIVE) {
+      link(descriptor).received(0, result, flags);
+    } else if (request == Request.WAKE_UP) {
+      if ((flags & CQE_F_MORE) == 0) {
+        watchWakeUp();
+      }
+    } else if (request == Request.TIMER) {
+      timerRuns = false;
+    } else {
+      link(descriptor).completed(request, result);
+    }
+  }
+
+  /** A link keeps its descriptor until its last request has completed. */
+  private UringLink link(int descriptor) {
+    return Objects.requireNonNull(linkOf(descriptor));
+  }
+
+  /** Queues a request; returns its address, for the caller to fill in the rest. */
+  long submit(Request request, int opcode, int descriptor) {
+    long userData = (long) request.number() << 32 | Integer.toUnsignedLong(descriptor);
+    return ring.submission(opcode, descriptor, userData);
+  }
+
+  long submitPoll(Request request, int descriptor, int events) {
+    long entry = submit(request, OP_POLL_ADD, descriptor);
+    Memory.putInt(entry + Ring.SQE_OP_FLAGS, events);
+    return entry;
+  }
+
+  /** Queues a request that completes after a millisecond. */
+  void submitTimer(Request request, int descriptor) {
+    long entry = submit(request, OP_TIMEOUT, descriptor);
+    Memory.putLong(entry + Ring.SQE_ADDR, millisecond.address());
+    Memory.putInt(entry + Ring.SQE_LEN, 1);
+  }
+
+  Receives receives() {
+    return receives;
+  }
+
+  void multishotRefused() {
+    receives = Receives.SINGLE;
+  }
+
+  void starving(UringLink link) {
+    starved.add(link);
+  }
+
+  @Override
+  void free() {
+    ring.close();
+    freeAllButRing();
+  }
+
+  private void freeAllButRing() {
+    buffers.close();
+    millisecond.close();
+    super.free();
+  }
+}

@@ -1,0 +1,161 @@
+package dev.millrace.engine.net.transport;
+
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.net.transport.UringDriver.Receives;
+import dev.millrace.engine.net.transport.UringDriver.Request;
+
+/**
+ * The io_uring requests of one socket. A send never waits in the kernel, so the endpoint's memory
+ * is read only during the submitting call. A pause cancels nothing: the receive is not renewed.
+ *
+ * <p>Owned by: its event loop.
+ */
+final class UringLink extends NativeLink {
+  /** A multishot receive ends with the buffer that reaches this many bytes. */
+  static final int RECEIVE_QUOTA_BYTES = Driver.OVERRUN_BYTES - ProvidedBuffers.BYTES;
+
+  private static final int OP_SEND = 26;
+  private static final int OP_RECV = 27;
+  private static final byte SQE_BUFFER_SELECT = 1 << 5;
+  private static final short RECV_POLL_FIRST = 1;
+  private static final short RECV_MULTISHOT = 2;
+  private static final int ENOBUFS = 105;
+
+  private final UringDriver driver;
+
+  /** One bit for each request in the kernel. */
+  private int inFlight;
+
+  private Receives lastReceive = Receives.SINGLE;
+  private boolean hangUpWatched;
+  private boolean starved;
+
+  UringLink(UringDriver driver, AcceptedSocket socket) {
+    super(driver, socket);
+    this.driver = driver;
+  }
+
+  private static int bit(Request request) {
+    return 1 << request.number();
+  }
+
+  private boolean isInFlight(Request request) {
+    return (inFlight & bit(request)) != 0;
+  }
+
+  @Override
+  void watch() {
+    if (awaitsInput() && !starved && !isInFlight(Request.RECEIVE)) {
+      submitReceive();
+    }
+    if (awaitsRoom() && !isInFlight(Request.ROOM)) {
+      inFlight |= bit(Request.ROOM);
+      driver.submitPoll(Request.ROOM, descriptor, Linux.OUT);
+    }
+    if (!hangUpWatched) {
+      hangUpWatched = true;
+      inFlight |= bit(Request.HANG_UP);
+      driver.submitPoll(Request.HANG_UP, descriptor, Linux.RDHUP);
+    }
+  }
+
+  private void submitReceive() {
+    inFlight |= bit(Request.RECEIVE);
+    lastReceive = driver.receives();
+    long entry = driver.submit(Request.RECEIVE, OP_RECV, descriptor);
+    Memory.putByte(entry + Ring.SQE_FLAGS, SQE_BUFFER_SELECT);
+    if (lastReceive == Receives.MULTISHOT) {
+      Memory.putShort(entry + Ring.SQE_IOPRIO, RECV_MULTISHOT);
+      Memory.putInt(entry + Ring.SQE_OPTLEN, RECEIVE_QUOTA_BYTES);
+    } else {
+      Memory.putShort(entry + Ring.SQE_IOPRIO, RECV_POLL_FIRST);
+    }
+  }
+
+  @Override
+  void transmit(Spans ranges) {
+    if (ranges.count() > 1) {
+      // Copying so much costs far more than a system call of its own.
+      sendReturned(driver.sendNow(descriptor, ranges));
+      return;
+    }
+    inFlight |= bit(Request.SEND);
+    long entry = driver.submit(Request.SEND, OP_SEND, descriptor);
+    Memory.putLong(entry + Ring.SQE_ADDR, ranges.address(0));
+    Memory.putInt(entry + Ring.SQE_LEN, ranges.length(0));
+    Memory.putInt(entry + Ring.SQE_OP_FLAGS, Linux.MSG_DONTWAIT | Linux.MSG_NOSIGNAL);
+  }
+
+  /** A completion of the receive; more follow if its flags say so. */
+  void received(long address, int result, int flags) {
+    if (result == -ENOBUFS) {
+      starved = true;
+      driver.starving(this);
+    } else if (result == -Linux.EINVAL && lastReceive == Receives.MULTISHOT) {
+      driver.multishotRefused();
+    } else if (result > 0 || !isClosing()) {
+      receiveReturned(address, result);
+    }
+    // Only now, so that a pause or a close by the endpoint is seen before the receive is renewed.
+    if ((flags & UringDriver.CQE_F_MORE) == 0) {
+      retire(Request.RECEIVE);
+    } else if (isClosing()) {
+      release();
+    }
+  }
+
+  /** Buffers are free again. */
+  void feed() {
+    starved = false;
+    watchIfOpen();
+  }
+
+  /** The completion of a request other than the receive. */
+  void completed(Request request, int result) {
+    if (isClosing()) {
+      retire(request);
+    } else if (request == Request.ROOM && result == Linux.RDHUP) {
+      // io_uring reports a half-closed peer to every poll, so another one would spin.
+      driver.submitTimer(Request.ROOM, descriptor);
+    } else {
+      inFlight &= ~bit(request);
+      switch (request) {
+        case SEND -> {
+          sendReturned(result);
+          send();
+        }
+        case ROOM -> roomAppeared();
+        default -> hangUpCompleted();
+      }
+    }
+  }
+
+  private void hangUpCompleted() {
+    if (isInFlight(Request.RECEIVE)) {
+      // Some kernels leave a multishot receive waiting if the last bytes and the end of the
+      // connection woke it together. This wakes it again.
+      shutdown(Linux.SHUT_RD);
+    }
+    peerHungUp();
+  }
+
+  private void retire(Request request) {
+    inFlight &= ~bit(request);
+    if (isClosing()) {
+      release();
+    } else {
+      watch();
+    }
+  }
+
+  /** Runs at the close, and again after each request that was still in flight. */
+  @Override
+  void release() {
+    if (inFlight == 0) {
+      closeDescriptor();
+    } else if (!isInFlight(Request.SEND)) {
+      // Completes the receive and the polls.
+      shutdown(Linux.SHUT_RDWR);
+    }
+  }
+}
