@@ -71,11 +71,11 @@ final class TlsRecords {
    * @return whether the handshake is complete
    */
   boolean step(Buffer scratch) throws SSLException {
-    boolean responded = false;
+    boolean progressed = false;
     while (true) {
-      // After a task the engine first gets no input. Otherwise BoringSSL would finish the
-      // handshake and decrypt the client's first request in one call.
-      SSLEngineResult result = unwrap(responded ? 0 : stepEnd, scratch);
+      // After any progress the engine is first asked without input. BoringSSL reports the end of
+      // the handshake one call late, and would decrypt the client's first request in that call.
+      SSLEngineResult result = unwrap(progressed ? 0 : stepEnd, scratch);
       if (result.getStatus() == Status.CLOSED) {
         throw new SSLException(HandshakeFailures.HUNG_UP);
       }
@@ -87,8 +87,11 @@ final class TlsRecords {
       if (after == HandshakeStatus.FINISHED) {
         return true;
       }
-      if (!responded && result.bytesConsumed() == 0 && after == before) { return false; }
- responded = after != before;
+      boolean idle = result.bytesConsumed() == 0 && after == before;
+      if (idle && !progressed) {
+        return false;
+      }
+      progressed = !idle;
     }
   }
 
@@ -120,7 +123,8 @@ final class TlsRecords {
   private SSLEngineResult unwrap(int end, Buffer plaintext) throws SSLException {
     Buffer from = Objects.requireNonNull(input);
     SSLEngineResult result =
-        engine.unwrap(from.view(from.start, Math.max(from.start, end)), plaintext.view(0, Buffer.BYTES));
+        engine.unwrap(
+            from.view(from.start, Math.max(from.start, end)), plaintext.view(0, Buffer.BYTES));
     from.start += result.bytesConsumed();
     return result;
   }

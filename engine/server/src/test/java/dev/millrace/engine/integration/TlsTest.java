@@ -16,7 +16,6 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslOptions;
 import io.lettuce.core.SslVerifyMode;
 import io.lettuce.core.api.StatefulRedisConnection;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -32,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -43,6 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients that come by TLS: who gets in, who does not, and what is held for whom. */
@@ -101,6 +102,41 @@ class TlsTest {
                   .outputOfSuccess())
           .contains("GET: ")
           .doesNotContain("rror");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "auto, auto, TLSv1.3",
+    "auto, java, TLSv1.2",
+    "epoll, auto, TLSv1.2",
+    "nio, java, TLSv1.3"
+  })
+  void valuesOfEverySizeShouldComeBackUnchangedAcrossKeyUpdates(
+      String transport, String engine, String protocol) throws Exception {
+    SplittableRandom random = new SplittableRandom(39);
+    try (InProcessServer _ =
+            serve(
+                "--io-transport", transport, "--tls-engine", engine, "--tls-protocols", protocol);
+        SSLSocket socket = certificates.connect(port, client);
+        RespClient echo = RespClient.over(socket)) {
+      for (int round = 0; round < 3; round++) {
+        List<byte[]> values = new ArrayList<>();
+        for (int bits = 1; bits <= 21; bits++) {
+          byte[] value = new byte[random.nextInt(1 << bits)];
+          random.nextBytes(value);
+          values.add(value);
+          echo.send("ECHO", value);
+        }
+        for (byte[] value : values) {
+          assertThat(Arrays.equals((byte[]) echo.read(), value)).isTrue();
+        }
+        if (protocol.equals("TLSv1.3")) {
+          socket.startHandshake();
+        }
+      }
+      assertThat(echo.text("QUIT")).isEqualTo("OK");
+      assertThat(socket.getInputStream().read()).isEqualTo(-1);
     }
   }
 
@@ -352,10 +388,10 @@ class TlsTest {
     }
   }
 
+  /** On the heap; the buffers outside it have a fixed size, and an incomplete record fills one. */
   private static long heldBytes() {
     System.gc();
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed()
-        + PooledByteBufAllocator.DEFAULT.pinnedDirectMemory();
+    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
   /** Nearly two whole records of a greeting of 32 KB. */
