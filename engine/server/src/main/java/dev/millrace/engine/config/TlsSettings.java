@@ -17,8 +17,10 @@ public final class TlsSettings {
 
   /** Which implementation serves the TLS port. */
   public enum Engine {
-    /** BoringSSL if it loads and supports the configuration, otherwise Java's engine. */
+    /** As {@link #BORINGSSL}, but Java's engine if clients are asked for certificates. */
     AUTO,
+    /** BoringSSL if it loads and supports the configuration, otherwise Java's engine. */
+    BORINGSSL,
     JAVA
   }
 

@@ -27,8 +27,7 @@ import org.jspecify.annotations.Nullable;
  * Creates BoringSSL's server engines. The native context is freed when this is closed and the last
  * of its engines is released.
  *
- * <p>The key is parsed once. Netty's callback that selects it is kept on purpose: it makes signing
- * a delegated task, which keeps that work off the event loops.
+ * <p>The key is parsed once.
  *
  * <p>Threads: any.
  */

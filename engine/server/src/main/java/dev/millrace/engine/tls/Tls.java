@@ -104,16 +104,21 @@ public final class Tls implements SocketLayer, AutoCloseable {
     if (terms.settings().port.value() == 0) {
       return new EngineChoice(null, "tls-port is 0");
     }
+    if (terms.asksForClientCertificates()
+        && terms.settings().engine.value() == TlsSettings.Engine.AUTO) {
+      // A client's key type is unknown until it connects, and an upgrade must not lock it out.
+      return new EngineChoice(
+          null,
+          "client certificates may have any key type; if all are RSA, P-256 or P-384, set"
+              + " tls-engine boringssl, which is faster");
+    }
     Optional<String> obstacle = BoringSslLimits.obstacle(terms);
     if (obstacle.isPresent()) {
       return new EngineChoice(null, obstacle.get());
     }
-    String reason = "it supports this configuration";
-    if (terms.asksForClientCertificates()) {
-      reason += "; client certificates with Ed25519, P-521 or RSA-PSS keys need tls-engine java";
-    }
+
     try {
-      return new EngineChoice(BoringSsl.open(terms, nanoClock), reason);
+      return new EngineChoice(BoringSsl.open(terms, nanoClock), "it supports this configuration");
     } catch (SSLException e) {
       return new EngineChoice(null, "BoringSSL rejects this configuration: " + e.getMessage());
     }

@@ -79,7 +79,8 @@ class TlsTest {
   @ValueSource(strings = {"auto", "epoll", "nio"})
   @Tag("long")
   void shouldServeStockClientsAsOverTcp(String transport) throws Exception {
-    try (InProcessServer server = serve("--port", "0", "--io-transport", transport)) {
+    try (InProcessServer server =
+        serve("--port", "0", "--io-transport", transport, "--tls-engine", "boringssl")) {
       assertThat(server.port()).isEqualTo(port);
       certificates.write("client", client);
       String[] identity = {
@@ -107,9 +108,9 @@ class TlsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "auto, auto, TLSv1.3",
+    "auto, boringssl, TLSv1.3",
     "auto, java, TLSv1.2",
-    "epoll, auto, TLSv1.2",
+    "epoll, boringssl, TLSv1.2",
     "nio, java, TLSv1.3"
   })
   void valuesOfEverySizeShouldComeBackUnchangedAcrossKeyUpdates(
@@ -254,11 +255,12 @@ class TlsTest {
     }
   }
 
-  @Test
-  void shouldLetNobodyInWithoutAGoodCertificateUnlessToldTo() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"boringssl", "java"})
+  void shouldLetNobodyInWithoutAGoodCertificateUnlessToldTo(String engine) throws Exception {
     X509Bundle expired = certificates.issue("client", -1);
     X509Bundle foreign = new Certificates(directory.resolve("others")).issue("client", 10);
-    try (InProcessServer server = serve()) {
+    try (InProcessServer server = serve("--tls-engine", engine)) {
       assertThatThrownBy(() -> ping(null)).isInstanceOf(IOException.class);
       assertThatThrownBy(() -> ping(expired)).isInstanceOf(IOException.class);
       assertThatThrownBy(() -> ping(foreign)).isInstanceOf(IOException.class);
@@ -323,7 +325,7 @@ class TlsTest {
 
   @Test
   void shouldReportItsEngineAndChangeItWithoutClosingConnections() throws Exception {
-    try (InProcessServer server = serve();
+    try (InProcessServer server = serve("--tls-engine", "boringssl");
         RespClient before = connect()) {
       assertThat(before.text("INFO", "server")).contains("tls_engine:boringssl\r\n");
       assertThat(server.client().text("CONFIG", "SET", "tls-engine", "java")).isEqualTo("OK");

@@ -37,8 +37,8 @@ class ServerEngineTest {
   private static final String CHACHA = "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256";
 
   enum Variant {
-    BORINGSSL_12("auto", "boringssl", "TLSv1.2"),
-    BORINGSSL_13("auto", "boringssl", "TLSv1.3"),
+    BORINGSSL_12("boringssl", "boringssl", "TLSv1.2"),
+    BORINGSSL_13("boringssl", "boringssl", "TLSv1.3"),
     JAVA_12("java", "java", "TLSv1.2"),
     JAVA_13("java", "java", "TLSv1.3");
 
@@ -75,6 +75,7 @@ class ServerEngineTest {
     Config config = new Config();
     config.set(List.of("tls-port", "6380", "tls-ca-cert-file", "authority.pem"), true);
     config.set(List.of("tls-cert-file", "server.pem", "tls-key-file", "server.key"), true);
+    config.set(List.of("tls-engine", "boringssl"), true);
     config.set(List.of(namesAndValues), true);
     opened.add(new Tls(config.tls, directory, () -> nanos));
     return opened.getLast();
@@ -291,7 +292,32 @@ class ServerEngineTest {
   }
 
   @Test
-  void shouldUseBoringSslByDefault() throws Exception {
-    assertThat(read().engineName()).isEqualTo("boringssl");
+  void byDefaultBoringSslShouldServeUnlessClientCertificatesCouldBeLockedOut() throws Exception {
+    assertThat(read("tls-engine", "auto", "tls-auth-clients", "no").engineName())
+        .isEqualTo("boringssl");
+
+    X509Bundle authority =
+        new CertificateBuilder()
+            .subject("CN=authority")
+            .setIsCertificateAuthority(true)
+            .buildSelfSigned();
+    certificates.write("both", authority);
+    client =
+        new CertificateBuilder()
+            .subject("CN=client")
+            .algorithm(Algorithm.ed25519)
+            .buildIssuedBy(authority);
+    Tls tls =
+        read(
+            "tls-engine",
+            "auto",
+            "tls-cert-file",
+            "both.pem",
+            "tls-key-file",
+            "both.key",
+            "tls-ca-cert-file",
+            "both.pem");
+    assertThat(ping(tls, engineOf(clients(client))).getLocalCertificates()).isNotEmpty();
+    assertThat(tls.engineReason()).contains("set tls-engine boringssl");
   }
 }
