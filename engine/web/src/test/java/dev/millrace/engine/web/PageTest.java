@@ -52,8 +52,8 @@ class PageTest {
 
       assertThat(browse("--dump-dom", address))
           .contains("master, port " + master.port(), "<circle", "127.0.0.1:" + replica.port())
-          .contains("<td>10.0.0.7:6379</td><td>can resume</td>", "<td>aof-retention-size</td>")
-          .contains("<td class=\"number\">3,000</td>", " min ago")
+          .contains(">10.0.0.7:6379</td>", ">can resume</td>", ">aof-retention-size</td>")
+          .contains("<td class=\"number\" data-heading=\"calls\">3,000</td>", " min ago")
           .doesNotContain(">no replica is online<", ">no fsyncs<", ">no samples yet<")
           .contains("<dt>keys</dt><dd>3,000</dd>", "<span id=\"trouble\" role=\"status\"></span>");
       for (String colours : List.of("light", "dark")) {
@@ -68,7 +68,7 @@ class PageTest {
 
       leaveAs(master, "<i>host</i>");
       assertThat(browse("--dump-dom", address))
-          .contains("<td>&lt;i&gt;host&lt;/i&gt;:6379</td>")
+          .contains(">&lt;i&gt;host&lt;/i&gt;:6379</td>")
           .doesNotContain("<i>");
     }
   }
@@ -99,7 +99,7 @@ class PageTest {
                 "--disable-component-update",
                 "--disable-sync",
                 "--hide-scrollbars",
-                "--window-size=1000,1300",
+                "--window-size=1000,1250",
                 "--virtual-time-budget=3000",
                 "--user-data-dir=" + profile));
     if (System.getProperty("user.name").equals("root")) {
