@@ -49,6 +49,10 @@ final class RunningServer implements AutoCloseable {
     return server.name();
   }
 
+  int plainPort() {
+    return server.port();
+  }
+
   int port(Workload workload) {
     return workload.usesTls() ? TlsServers.port(server.contender()) : server.port();
   }

@@ -1,6 +1,7 @@
 package dev.millrace.bench.sidebyside;
 
 import dev.millrace.bench.load.ConstantRate;
+import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.Load;
 import dev.millrace.bench.load.LoadGenerator;
 import dev.millrace.bench.load.Measured;
@@ -218,6 +219,12 @@ public final class SideBySide implements Callable<Integer> {
           rounds.enter(server, load);
         } catch (IOException e) {
           throw server.explain(e);
+        }
+      }
+      if (workload.traffic().form() == Form.CACHE) {
+        // A longer warm-up has given more keys an expiry, which would lower that server's hit rate.
+        for (RunningServer server : servers) {
+          generator.fill(server.plainPort(), keys, workload.traffic().valueBytes());
         }
       }
       progress("warmed up; measuring");
