@@ -30,7 +30,10 @@ public record Contender(String title, List<String> program, List<String> own) {
     return new Contender(title, List.of(absolute(program)), List.of());
   }
 
-  /** One given as {@code TITLE=PATH}; arguments may follow the path, separated by spaces. */
+  /**
+   * One given as {@code TITLE=PATH}. Arguments may follow the path, separated by spaces; from the
+   * first {@code --name} on they are directives, which override the common ones.
+   */
   public static Contender given(String text) {
     int equals = text.indexOf('=');
     if (equals < 1 || equals == text.length() - 1) {
@@ -41,7 +44,9 @@ public record Contender(String title, List<String> program, List<String> own) {
         new ArrayList<>(
             Files.exists(Path.of(command)) ? List.of(command) : List.of(command.split(" +", -1)));
     words.set(0, absolute(words.getFirst()));
-    return new Contender(text.substring(0, equals), words, List.of());
+    List<String> program = words.stream().takeWhile(word -> !word.startsWith("--")).toList();
+    return new Contender(
+        text.substring(0, equals), program, words.subList(program.size(), words.size()));
   }
 
   /** A server runs in a directory of its own, where a relative path would not be found. */
