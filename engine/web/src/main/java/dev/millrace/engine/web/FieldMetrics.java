@@ -3,6 +3,7 @@ package dev.millrace.engine.web;
 import dev.millrace.engine.web.Exposition.MetricType;
 import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,6 +25,14 @@ record FieldMetrics(Info info) implements Metrics.Source {
           "last_rollback_milliseconds",
           "repl_transfer_microseconds",
           "shutdown_in_milliseconds");
+
+  /** Fields whose abbreviated unit is written out in the metric's name. */
+  private static final Map<String, String> WITH_FULL_UNIT =
+      Map.of(
+          "instantaneous_eventloop_cycles_per_sec",
+          "instantaneous_eventloop_cycles_per_second",
+          "total_disconnect_time_sec",
+          "total_disconnect_time_seconds");
 
   private static final Set<String> GAUGES_NAMED_TOTAL =
       Set.of("current_save_keys_total", "migrate_cached_sockets", "used_memory_vm_total");
@@ -95,7 +104,7 @@ record FieldMetrics(Info info) implements Metrics.Source {
           value == -1 ? -1 : value / perSecond);
     }
     if (isDuration ? ESTABLISHED_UNITS.contains(field) : !ExporterNames.isOnlyName(field)) {
-      add(out, field, "millrace_" + field, value);
+      add(out, field, "millrace_" + WITH_FULL_UNIT.getOrDefault(field, field), value);
     }
   }
 
