@@ -11,6 +11,7 @@ import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.replication.LinkStatus;
+import dev.millrace.engine.replication.Replica;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
@@ -59,6 +60,14 @@ final class ServerHost implements Host {
   @Override
   public long offset() {
     return server().replication().offset();
+  }
+
+  @Override
+  public long replicasAt(long offset) {
+    return server().replication().replicas().attached().stream()
+        .filter(replica -> replica.isServer() && replica.state() == Replica.State.ONLINE)
+        .filter(replica -> replica.ackOffset() >= offset)
+        .count();
   }
 
   @Override

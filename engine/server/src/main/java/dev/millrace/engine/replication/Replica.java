@@ -287,7 +287,7 @@ public final class Replica {
   }
 
   /** Whether it is a server. Backup tools and slot imports announce no port. */
-  boolean isServer() {
+  public boolean isServer() {
     return listeningPort > 0 && listeningPort <= PORT_MAX;
   }
 

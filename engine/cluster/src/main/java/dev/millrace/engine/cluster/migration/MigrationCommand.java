@@ -83,14 +83,14 @@ public final class MigrationCommand implements CommandHandler {
     call.reply().integer(imports.offset());
   }
 
-  /** RESERVE millis current-epoch: extends the pause; replies with the epoch for the claim. */
+  /** RESERVE millis epoch: extends the pause, and allows a claim with that epoch. */
   private void reserve(Call call) {
     long epoch = call.argc() == 5 ? call.longArgument(4) : -1;
     if (epoch < 0 || epoch > EPOCH_MAX) {
       throw CommandError.SYNTAX;
     }
-    Handoffs handoffs = cluster.handoffs();
-    call.reply().integer(handoffs.reserve(call.client().id(), epoch, call.longArgument(3)));
+    cluster.handoffs().reserve(call.client().id(), epoch, call.longArgument(3));
+    call.reply().integer(epoch);
     cluster.settle();
   }
 }

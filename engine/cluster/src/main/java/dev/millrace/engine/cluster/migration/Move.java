@@ -36,6 +36,7 @@ final class Move implements Runnable {
   /** The same for the acknowledgements of this node's replicas. */
   private static final long REPLICAS_MILLIS = PAUSE_MILLIS / 4;
 
+  private static final long QUORUM_MILLIS = 2_000;
   private static final long POLL_MILLIS = 50;
 
   /** Retries are spread over this time, so that competing imports do not collide again. */
@@ -218,7 +219,7 @@ final class Move implements Runnable {
       task.waitsFor("this node has not caught up with the source's writes");
       return false;
     }
-    if (!isReplicated(nowMillis() + REPLICAS_MILLIS)) {
+    if (!isReplicated(target.askReplicas(), nowMillis() + REPLICAS_MILLIS)) {
       task.waitsFor(REPLICAS_BEHIND);
       if (target.isSyncingReplica()) {
         retries.progressed(nowMillis());
@@ -232,8 +233,7 @@ final class Move implements Runnable {
     return holdsBy(deadlineMillis, () -> feed.offset() >= offset) && feed.hasBase();
   }
 
-  private boolean isReplicated(long deadlineMillis) throws InterruptedException {
-    long offset = target.askReplicas();
+  private boolean isReplicated(long offset, long deadlineMillis) throws InterruptedException {
     return holdsBy(deadlineMillis, () -> target.isReplicated(offset));
   }
 
@@ -256,17 +256,22 @@ final class Move implements Runnable {
   private void takeOver(Source owner, SourceQuestions asked)
       throws IOException, InterruptedException {
     target.saveNodeFile();
+    long epoch = target.reserveEpochs();
+    if (!holdsBy(nowMillis() + QUORUM_MILLIS, target::hasEpochs)) {
+      throw new IOException("a majority of the masters has not replied on the cluster bus");
+    }
     long start = nowMillis();
     long end = asked.pauseWrites(PAUSE_MILLIS);
     try {
       if (!isApplied(end, start + CLAIM_MILLIS)) {
         throw new IOException("timed out waiting for the source's last write");
       }
-      if (!isReplicated(start + CLAIM_MILLIS)) {
+      long copied = target.askReplicas();
+      if (!isReplicated(copied, start + CLAIM_MILLIS)) {
         throw new IOException(REPLICAS_BEHIND);
       }
-      long epoch = asked.reserveEpoch(target.currentEpoch(), PAUSE_MILLIS);
-      CompletableFuture<Outcome> decided = target.claim(task.slots(), owner, epoch);
+      asked.reserve(epoch, PAUSE_MILLIS);
+      CompletableFuture<Outcome> decided = target.claim(task.slots(), owner, copied);
       if (decided == null) {
         throw new IOException("the cluster or the copied keys changed during the handoff");
       }

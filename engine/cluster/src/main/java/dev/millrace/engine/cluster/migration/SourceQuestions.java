@@ -103,20 +103,22 @@ final class SourceQuestions implements AutoCloseable {
     return offsetFromInfo();
   }
 
-  /** Extends the pause, and returns the epoch with which to claim the slots. */
-  long reserveEpoch(long currentEpoch, long millis) throws IOException {
-    OptionalLong epoch =
-        askMillrace(
-            "CLUSTER", "MIGRATION", "RESERVE", Long.toString(millis), Long.toString(currentEpoch));
-    if (epoch.isEmpty() && kind == Kind.MILLRACE) {
+  /** Extends the pause, and tells the source the epoch of the coming claim. */
+  void reserve(long epoch, long millis) throws IOException {
+    OptionalLong reply =
+        askMillrace("CLUSTER", "MIGRATION", "RESERVE", Long.toString(millis), Long.toString(epoch));
+    if (reply.isEmpty() && kind == Kind.MILLRACE) {
       kind = Kind.WITHOUT_FENCING;
     }
-    return epoch.orElse(currentEpoch + 1);
   }
 
-  /** Extends the pause after {@link #reserveEpoch}. */
+  /** Extends the pause after {@link #reserve}. */
   void extendPause(long millis) throws IOException {
-    long _ = isFenced() ? reserveEpoch(0, millis) : pauseWrites(millis);
+    if (isFenced()) {
+      reserve(0, millis);
+    } else {
+      long _ = pauseWrites(millis);
+    }
   }
 
   /** Whether the source makes a late claim fail. */

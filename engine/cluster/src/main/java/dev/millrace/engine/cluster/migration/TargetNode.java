@@ -17,7 +17,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -248,8 +247,13 @@ final class TargetNode {
     saved.join();
   }
 
-  long currentEpoch() {
-    return ask(cluster::currentEpoch);
+  /** Begins to reserve the epochs for a handoff, and returns the one for the claim. */
+  long reserveEpochs() {
+    return ask(cluster.handoffs()::reserveEpochs);
+  }
+
+  boolean hasEpochs() {
+    return ask(cluster.handoffs()::hasEpochs);
   }
 
   /**
@@ -266,28 +270,16 @@ final class TargetNode {
     });
   }
 
-  /**
-   * Whether all replicas have acknowledged an offset. Failed ones count too, because one that comes
-   * back can be promoted.
-   */
+  /** Whether all replicas have acknowledged an offset. */
   boolean isReplicated(long offset) {
-    return ask(() ->
-        replicas()
-                .filter(replica -> replica.state() == Replica.State.ONLINE)
-                .filter(replica -> replica.ackOffset() >= offset)
-                .count()
-            >= cluster.nodes().self().replicas().size());
+    return ask(() -> cluster.handoffs().isReplicated(offset));
   }
 
   /** Whether a replica of this node is in a full sync. */
   boolean isSyncingReplica() {
-    return ask(() -> replicas().anyMatch(replica -> replica.state() != Replica.State.ONLINE));
-  }
-
-  /** Importers and tools also replicate, but announce no port. */
-  private Stream<Replica> replicas() {
-    return server.replication().replicas().attached().stream()
-        .filter(replica -> replica.listeningPort() != 0);
+    return ask(() ->
+        server.replication().replicas().attached().stream()
+            .anyMatch(replica -> replica.isServer() && replica.state() != Replica.State.ONLINE));
   }
 
   /**
@@ -295,7 +287,7 @@ final class TargetNode {
    *
    * @return the outcome; null if nothing was claimed
    */
-  @Nullable CompletableFuture<Outcome> claim(BitSet slots, Source from, long epoch) {
+  @Nullable CompletableFuture<Outcome> claim(BitSet slots, Source from, long copiedOffset) {
     return ask(() -> {
       Node source = cluster.nodes().find(from.id());
       if (source == null || !whole || !copies.areMarked(slots)) {
@@ -308,7 +300,7 @@ final class TargetNode {
               .claim(
                   slots,
                   source,
-                  epoch,
+                  copiedOffset,
                   outcome -> {
                     whole = false;
                     claimed = outcome == Outcome.OWNED;

@@ -46,7 +46,7 @@ public final class Cluster {
     condition = new Condition(world, settings, known, sender);
     failures = new Failures(world, settings, known, sender, durable);
     echoes = new Echoes(known, sender);
-    handoffs = new Handoffs(world, known, sender, durable);
+    handoffs = new Handoffs(world, host, known, sender, durable);
     witnesses = new Witnesses(known, sender, echoes);
     Handover handover = new Handover(world, host, sender);
     Roles roles = new Roles(host, known, sender, durable, condition, handover);

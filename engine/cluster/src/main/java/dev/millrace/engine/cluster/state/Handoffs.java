@@ -14,16 +14,19 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   target                                       source
+ *   reserves epochs with a majority
  *                                   pause   ───► pauses writes to the slots, for one importer
- *   applies the source's last write
- *                                   reserve ───► returns an epoch greater than its own
+ *   applies the source's last write,
+ *   and waits for its own replicas
+ *                                   reserve ───► learns the claim's epoch
  *   claims the slots with that epoch;
  *   writes wait here too            claim   ───► gives the slots up
  *   accepts writes                  ◄─── any packet that no longer lists them
  * </pre>
  *
- * <p>The reserved epoch is a fencing token. A source whose pause expires takes a greater epoch
- * before it accepts writes again, so a late claim loses, and the target has acknowledged nothing.
+ * <p>The {@linkplain EpochReservation reserved epoch} is a fencing token. A source whose pause
+ * expires takes a greater epoch before it accepts writes again, so a late claim loses, and the
+ * target has acknowledged nothing.
  *
  * <p>A node takes part in one handoff at a time, and not during a manual failover, because each of
  * them changes its epoch.
@@ -44,16 +47,19 @@ public final class Handoffs {
   }
 
   private final World world;
+  private final Host host;
   private final Knowledge known;
   private final Sender sender;
   private final DurableState durable;
   private Runnable resumeWrites = () -> {};
   private @Nullable SlotExport outgoing;
+  private @Nullable EpochReservation reservation;
   private @Nullable SlotImport incoming;
   private @Nullable Runnable postponedFailover;
 
-  Handoffs(World world, Knowledge known, Sender sender, DurableState durable) {
+  Handoffs(World world, Host host, Knowledge known, Sender sender, DurableState durable) {
     this.world = world;
+    this.host = host;
     this.known = known;
     this.sender = sender;
     this.durable = durable;
@@ -104,14 +110,14 @@ public final class Handoffs {
     }
   }
 
-  /** Extends the importer's pause, and returns the epoch with which it may claim the slots. */
-  public long reserve(long importer, long importersEpoch, long millis) {
+  /** Extends the importer's pause. From now on it may claim the slots with this epoch. */
+  public void reserve(long importer, long epoch, long millis) {
     SlotExport export = exportTo(importer);
     if (export == null) {
       throw new CommandError("TRYAGAIN the write pause has expired");
     }
+    export.reserve(epoch);
     export.extend(world.now() + Math.min(millis, PAUSE_MILLIS_MAX));
-    return export.reserve(importersEpoch);
   }
 
   /** Ends the importer's pause, if it has one. */
@@ -133,30 +139,52 @@ public final class Handoffs {
 
   // The target
 
+  /** Begins to reserve the epochs for a handoff, and returns the one for the claim. */
+  public long reserveEpochs() {
+    reservation = new EpochReservation(known, sender);
+    reservation.announce();
+    return reservation.claim;
+  }
+
+  /** Whether a majority of the masters has heard of the latest reservation, which is unused. */
+  public boolean hasEpochs() {
+    return reservation != null && reservation.isGranted();
+  }
+
+  /**
+   * Whether all replicas have acknowledged an offset. Failed ones count too, because one that comes
+   * back can be promoted.
+   */
+  public boolean isReplicated(long offset) {
+    return host.replicasAt(offset) >= known.self().replicas().size();
+  }
+
   /**
    * Claims slots whose keys are all here. Writes to them wait until the outcome is known.
    *
-   * @param epoch as reserved by the source
+   * @param copiedOffset where the copy ends in this node's replication stream
    * @return false if nothing was claimed, and {@code then} will not be called
    */
-  public boolean claim(BitSet slots, Node source, long epoch, Consumer<Outcome> then) {
+  public boolean claim(BitSet slots, Node source, long copiedOffset, Consumer<Outcome> then) {
     Node self = known.self();
+    long epoch = reservation != null && reservation.isGranted() ? reservation.claim : 0;
+    reservation = null;
     if (isActive()
         || sender.isPaused()
         || !self.isMaster()
+        || !isReplicated(copiedOffset)
         || epoch <= Math.max(self.configEpoch, source.configEpoch)
         || slots.stream().anyMatch(slot -> known.slots.owner(slot) != source)) {
       return false;
     }
-    known.heardOf(epoch);
     known.hasReservedEpoch = true;
     self.configEpoch = epoch;
     slots.stream().forEach(slot -> known.slots.give(slot, self));
     LOG.info("Claiming {} imported slots: configEpoch set to {}", slots.cardinality(), epoch);
     durable.promised();
     sender.tellAll();
-    incoming = new SlotImport(slots, source, known, world.now(), then);
-    incoming.ask(sender);
+    incoming = new SlotImport(slots, source, known, sender, world.now(), then);
+    incoming.ask();
     return true;
   }
 
@@ -177,9 +205,7 @@ public final class Handoffs {
     incoming = null;
     known.hasReservedEpoch = false;
     if (outcome == Outcome.OWNED && !claim.isConfirmedBySource()) {
-      // The source may come back with the epoch after the reserved one.
-      known.heardOf(known.currentEpoch + 1);
-      known.takeNextEpoch();
+      known.raiseEpochTo(EpochReservation.override(claim.epoch));
       durable.promised();
       sender.tellAll();
     }
@@ -195,11 +221,14 @@ public final class Handoffs {
   }
 
   void tick() {
+    if (reservation != null) {
+      reservation.announce();
+    }
     if (outgoing != null) {
       outgoing.expire(world.now(), this::exportEnded);
     }
     if (incoming != null) {
-      incoming.ask(sender);
+      incoming.ask();
       decide(incoming);
     }
     Runnable failover = postponedFailover;

@@ -8,6 +8,9 @@ public interface Host {
   /** How far this server has its stream. */
   long offset();
 
+  /** How many replicas have acknowledged this offset of the replication stream. */
+  long replicasAt(long offset);
+
   /** For how long a replica has heard nothing from its master, in milliseconds. */
   long silenceOfMaster();
 

@@ -58,6 +58,12 @@ final class Knowledge {
     self().configEpoch = currentEpoch;
   }
 
+  /** Takes a reserved epoch for this node, unless it has a greater one. */
+  void raiseEpochTo(long epoch) {
+    heardOf(epoch);
+    self().configEpoch = Math.max(self().configEpoch, epoch);
+  }
+
   /** Whether this node claims its slots by an epoch greater than all others'. */
   boolean hasGreatestEpoch() {
     long own = self().configEpoch;

@@ -18,7 +18,8 @@ import java.util.stream.Collectors;
  * <pre>
  *   id ip:port@busport[,hostname] flags master|- ping-sent pong-received epoch connected|disconnected
  *       slot first-last … [slot-&gt;-id of who gets it] [slot-&lt;-id of who had it]
- *   vars currentEpoch n lastVoteEpoch n [syncedEpoch n] [masterImport:id:first last] …
+ *   vars currentEpoch n lastVoteEpoch n [unclaimed:first last] … [syncedEpoch n]
+ *       [masterImport:id:first last] …
  * </pre>
  *
  * <p>In the file, {@code name=value} fields may follow the host name, as in Redis 7.2: the shard ID
@@ -28,6 +29,13 @@ import java.util.stream.Collectors;
  */
 public final class NodesText {
   private static final int WORDS_LEAST = 8;
+
+  /**
+   * Slots that their owner has given up. Listed as its own under its newer epoch, they would make
+   * this node correct the master that has them now.
+   */
+  private static final String UNCLAIMED = "unclaimed:";
+
   private static final String BYTE_ORDER_MARK = "\uFEFF";
 
   private final Knowledge known;
@@ -51,6 +59,9 @@ public final class NodesText {
     }
     out.append("vars currentEpoch ").append(known.currentEpoch);
     out.append(" lastVoteEpoch ").append(known.lastVoteEpoch);
+    for (SlotRange range : SlotRange.of(known.slots.unclaimed())) {
+      out.append(' ').append(UNCLAIMED).append(range.first()).append(' ').append(range.last());
+    }
     if (known.self().isReplica()) {
       known.masterData.syncedEpoch().ifPresent(epoch -> out.append(" syncedEpoch ").append(epoch));
       known.masterImports.variables().forEach(variable -> out.append(' ').append(variable));
@@ -179,6 +190,11 @@ public final class NodesText {
         case "currentepoch" -> known.currentEpoch = value;
         case "lastvoteepoch" -> known.lastVoteEpoch = value;
         case "syncedepoch" -> known.masterData.synced(value);
+        case String name when name.startsWith(UNCLAIMED) -> {
+          for (int slot : SlotRange.parse(name.substring(UNCLAIMED.length()) + "-" + value)) {
+            known.slots.claimed(slot, false);
+          }
+        }
         default -> known.masterImports.readVariable(words.get(i), value);
       }
     }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster.state;
 
+import dev.millrace.engine.command.CommandError;
 import java.util.BitSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,15 +44,15 @@ final class SlotExport {
     deadlineMillis = untilMillis;
   }
 
-  /** Returns the epoch for the importer's claim: the same one on every call. */
-  long reserve(long importersEpoch) {
+  /** The importer may claim the slots with this epoch; only the first call counts. */
+  void reserve(long claimEpoch) {
     if (stage == Stage.PAUSED) {
+      if (claimEpoch <= known.self().configEpoch) {
+        throw new CommandError("TRYAGAIN the config epoch of this node has changed");
+      }
       stage = Stage.RESERVED;
-      epoch = Math.max(known.currentEpoch, importersEpoch) + 1;
-      known.heardOf(epoch);
-      durable.changed();
+      epoch = claimEpoch;
     }
-    return epoch;
   }
 
   void expire(long nowMillis, Runnable whenOver) {
@@ -72,7 +73,7 @@ final class SlotExport {
         };
     if (stage == Stage.RESERVED && slots.intersects(known.self().slots)) {
       stage = Stage.FENCING;
-      known.takeNextEpoch();
+      known.raiseEpochTo(EpochReservation.fence(epoch));
       durable.promised();
       sender.tellAll();
       durable.whenKept(over);

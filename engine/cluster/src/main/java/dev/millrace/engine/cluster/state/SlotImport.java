@@ -4,9 +4,9 @@ import dev.millrace.engine.cluster.state.Handoffs.Outcome;
 import dev.millrace.engine.cluster.wire.Header;
 import dev.millrace.engine.cluster.wire.PacketType;
 import java.util.BitSet;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,30 +20,38 @@ final class SlotImport {
   private static final long REPLICAS_MILLIS = 1_000;
 
   final BitSet slots;
+  final long epoch;
   final Consumer<Outcome> then;
   private final Node source;
   private final Knowledge known;
-  private final long epoch;
+  private final Sender sender;
   private final long claimedMillis;
   private final List<Node> successors;
 
   /** The replicas of both masters: one that is promoted must know who owns the slots. */
   private final List<Node> replicas;
 
-  /** The nodes whose last packet agreed with the claim, and the current epoch in that packet. */
-  private final Map<Node, Long> informed = new HashMap<>();
+  /** The nodes whose last packet agreed with the claim. */
+  private final Set<Node> informed = new HashSet<>();
 
   /**
-   * Nonzero if the source gave the slots up under an epoch above the reserved one: it may have
-   * fenced this claim and handed them to a third master. Then every master must have been heard at
-   * this current epoch or later, so that a rival claim would be known.
+   * Set if the source gave the slots up under an epoch above the reserved one: it may have fenced
+   * this claim and handed them to a third master. Then every master must be heard again, so that a
+   * rival claim would be known.
    */
-  private long rivalEpoch;
+  private @Nullable RollCall rivals;
 
-  SlotImport(BitSet slots, Node source, Knowledge known, long nowMillis, Consumer<Outcome> then) {
+  SlotImport(
+      BitSet slots,
+      Node source,
+      Knowledge known,
+      Sender sender,
+      long nowMillis,
+      Consumer<Outcome> then) {
     this.slots = (BitSet) slots.clone();
     this.source = source;
     this.known = known;
+    this.sender = sender;
     this.epoch = known.self().configEpoch;
     this.claimedMillis = nowMillis;
     this.then = then;
@@ -55,9 +63,8 @@ final class SlotImport {
   void heard(Node from, Header header) {
     boolean ofThisShard = header.master().equals(known.self().id());
     if (ofThisShard ? includesAll(header.slots()) : !header.slots().intersects(slots)) {
-      boolean first = informed.put(from, header.currentEpoch()) == null;
-      if (first && from == source && !ofThisShard && header.configEpoch() > epoch) {
-        rivalEpoch = header.currentEpoch();
+      if (informed.add(from) && from == source && !ofThisShard && header.configEpoch() > epoch) {
+        rivals = new RollCall(sender);
       }
     } else {
       informed.remove(from);
@@ -71,26 +78,26 @@ final class SlotImport {
   }
 
   /** Pings the nodes that have not confirmed yet. */
-  void ask(Sender sender) {
-    Stream<Node> silent =
-        Stream.concat(Stream.of(source), replicas.stream())
-            .filter(node -> !informed.containsKey(node));
-    for (Node node : Stream.concat(silent, possibleRivals()).toList()) {
+  void ask() {
+    for (Node node : Stream.concat(Stream.of(source), replicas.stream()).toList()) {
       Link link = node.to();
-      if (link != null && node.pingSentMillis == 0) {
+      if (link != null && node.pingSentMillis == 0 && !informed.contains(node)) {
         sender.ask(link, PacketType.PING);
       }
+    }
+    if (rivals != null) {
+      possibleRivals().forEach(rivals::ask);
     }
   }
 
   private Stream<Node> possibleRivals() {
     return known.nodes.all().stream()
         .filter(node -> node != known.self() && node.isKnown() && node.isMaster())
-        .filter(node -> !node.hasFailed() && informed.getOrDefault(node, 0L) < rivalEpoch);
+        .filter(node -> rivals != null && !node.hasFailed() && !rivals.hasAnswered(node));
   }
 
   boolean isConfirmedBySource() {
-    return informed.containsKey(source);
+    return informed.contains(source);
   }
 
   /** Null while it is undecided. */
@@ -107,11 +114,11 @@ final class SlotImport {
 
   private boolean isSourceReplaced() {
     boolean forgotten = known.nodes.find(source.id()) == null;
-    boolean succeeded = source.hasFailed() && successors.stream().anyMatch(informed::containsKey);
+    boolean succeeded = source.hasFailed() && successors.stream().anyMatch(informed::contains);
     return (forgotten || succeeded) && areInformed(successors);
   }
 
   private boolean areInformed(List<Node> nodes) {
-    return nodes.stream().allMatch(node -> informed.containsKey(node) || node.hasFailed());
+    return nodes.stream().allMatch(node -> informed.contains(node) || node.hasFailed());
   }
 }

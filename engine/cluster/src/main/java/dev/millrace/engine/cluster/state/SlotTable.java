@@ -152,6 +152,11 @@ public final class SlotTable {
     unclaimed.set(slot, !isClaimed);
   }
 
+  /** The slots that their owners no longer claim. */
+  BitSet unclaimed() {
+    return (BitSet) unclaimed.clone();
+  }
+
   /** Whether somebody has a slot, and says so. */
   public boolean isClaimed(int slot) {
     return owners[slot] != null && !unclaimed.get(slot);

@@ -77,4 +77,14 @@ class ClaimsTest {
     assertThat(slots.owner(1)).isEqualTo(old);
     assertThat(slots.comingFrom(1)).isEqualTo(old);
   }
+
+  @Test
+  void shouldRememberAcrossARestartThatASlotIsNoLongerClaimed() throws NodesFileException {
+    Member witness = new Member("a");
+    Node former = witness.master("b", 9, 1, 2, 3, 4);
+
+    witness.claims.heard(former, 9, Member.slots(3));
+
+    assertThat(witness.restarted().slots.unclaimed()).isEqualTo(Member.slots(1, 2, 4));
+  }
 }

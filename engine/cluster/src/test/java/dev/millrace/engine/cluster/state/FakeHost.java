@@ -8,6 +8,7 @@ final class FakeHost extends QuietHost {
   final BitSet slotsWithKeys = new BitSet();
   final BitSet dropped = new BitSet();
   long offset;
+  long replicasOffset;
   long silenceMillis;
   boolean holdsWrites;
   boolean stuck;
@@ -20,6 +21,11 @@ final class FakeHost extends QuietHost {
   @Override
   public long offset() {
     return offset;
+  }
+
+  @Override
+  public long replicasAt(long wanted) {
+    return replicasOffset >= wanted ? 1 : 0;
   }
 
   @Override

@@ -13,6 +13,11 @@ class QuietHost implements Host {
   }
 
   @Override
+  public long replicasAt(long offset) {
+    return 0;
+  }
+
+  @Override
   public boolean isStuck() {
     return false;
   }

@@ -7,6 +7,8 @@ import dev.millrace.engine.cluster.wire.Body;
 import dev.millrace.engine.simulation.Broken;
 import dev.millrace.engine.simulation.Writes;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,13 +28,14 @@ final class SimulatedServer implements Host {
    *
    * @param dataset its last write
    * @param slots those that have keys; never changed
+   * @param counters by slot; never changed
    */
-  private record Data(int dataset, long offset, BitSet slots) {}
+  private record Data(int dataset, long offset, BitSet slots, Map<Integer, Long> counters) {}
 
   private final SimulatedNode node;
   private final Network network;
   private final Writes writes;
-  private Data data = new Data(0, 0, new BitSet());
+  private Data data = new Data(0, 0, new BitSet(), Map.of());
 
   /** Where the one is whom it follows; empty for a master. */
   private String masterIp = "";
@@ -42,6 +45,7 @@ final class SimulatedServer implements Host {
 
   private long copiedMillis;
   private int lagMillis;
+  private long stalledUntilMillis;
   private boolean holdsWrites;
 
   /** Its last write as a master, until a copy of another master's data takes its place. */
@@ -75,6 +79,10 @@ final class SimulatedServer implements Host {
     return masterIp.isEmpty();
   }
 
+  boolean takesWrites() {
+    return isMaster() && !holdsWrites;
+  }
+
   /** Whom it follows; null for a master, and where nobody is. */
   @Nullable SimulatedNode master() {
     return network.at(masterIp);
@@ -88,6 +96,11 @@ final class SimulatedServer implements Host {
   /** Lets a replica stay behind by so much. */
   void lag(int millis) {
     lagMillis = millis;
+  }
+
+  /** Its replication link delivers nothing for a while, although its bus works. */
+  void stall(int millis) {
+    stalledUntilMillis = node.clock() + millis;
   }
 
   // Writes
@@ -109,7 +122,17 @@ final class SimulatedServer implements Host {
     BitSet slots = (BitSet) data.slots.clone();
     slots.set(slot, keys);
     int bytes = 1 + network.random.nextInt(WRITE_BYTES);
-    data = new Data(writes.write(data.dataset), data.offset + bytes, slots);
+    data = new Data(writes.write(data.dataset), data.offset + bytes, slots, data.counters);
+  }
+
+  long counter(int slot) {
+    return data.counters.getOrDefault(slot, 0L);
+  }
+
+  void counter(int slot, long value) {
+    Map<Integer, Long> counters = new HashMap<>(data.counters);
+    counters.put(slot, value);
+    data = new Data(writes.write(data.dataset), data.offset + 1, data.slots, counters);
   }
 
   // Replication
@@ -130,7 +153,10 @@ final class SimulatedServer implements Host {
       return;
     }
     SimulatedNode from = master();
-    if (from != null && from.answers() && network.connects(node, from)) {
+    if (from != null
+        && node.clock() >= stalledUntilMillis
+        && from.answers()
+        && network.connects(node, from)) {
       Data there = from.server.data;
       long sentMillis = node.clock();
       network.timeline.after(
@@ -152,6 +178,15 @@ final class SimulatedServer implements Host {
   public long offset() {
     SimulatedNode master = network.planted == Mistake.BOASTFUL_REPLICA ? master() : null;
     return master == null ? data.offset : master.server.data.offset;
+  }
+
+  @Override
+  public long replicasAt(long offset) {
+    return network.nodes.stream()
+        .map(other -> other.server)
+        .filter(other -> other.masterIp.equals(node.ip()) && other.copiedMillis > 0)
+        .filter(other -> other.data.offset >= offset)
+        .count();
   }
 
   @Override
@@ -213,7 +248,7 @@ final class SimulatedServer implements Host {
 
   @Override
   public void flush() {
-    data = new Data(writes.write(data.dataset), data.offset, new BitSet());
+    data = new Data(writes.write(data.dataset), data.offset, new BitSet(), Map.of());
   }
 
   @Override

@@ -1,57 +1,45 @@
 package dev.millrace.engine.cluster.state.simulated;
 
-import dev.millrace.engine.cluster.state.Handoffs;
 import dev.millrace.engine.cluster.state.Node;
+import dev.millrace.engine.cluster.state.simulated.SimulatedImport.Shortcut;
 import dev.millrace.engine.cluster.wire.Packet;
-import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.simulation.Broken;
 import dev.millrace.engine.simulation.Writes;
-import java.util.BitSet;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
- * Masters import slots from each other concurrently while clients increment one counter per slot.
- * Every acknowledged increment must return the previous acknowledged value plus one.
- *
- * <p>The handoff, the claims and the bus are the real code. The copy is modelled: the reply to the
- * pause carries the counter. There are no replicas, because a failover may lose writes by design.
+ * Masters import slots from each other concurrently under {@link CountingWriters}, while nodes are
+ * killed, stopped and partitioned. With an even seed every master has a replica. The handoff, the
+ * claims, the elections and the bus are the real code.
  */
 final class SlotMoveSimulation implements Observer {
   private static final int MASTERS = 4;
-  private static final int SLOT_DISTANCE = 2048;
-  private static final int COUNTERS = 8;
   private static final int TROUBLE_MILLIS = 30_000;
 
   private final long seed;
-  private final boolean ignoresPause;
+  private final Shortcut shortcut;
   private final SplittableRandom random;
   private final Network network;
-  private final Map<SimulatedNode, long[]> counters = new HashMap<>();
-  private final long[] acknowledged = new long[COUNTERS];
-  private final BitSet importing = new BitSet();
-  private long connections;
+  private final CountingWriters writers;
+  private final Map<SimulatedNode, SimulatedImport> imports = new HashMap<>();
   private int completed;
 
-  /**
-   * Prepares a run.
-   *
-   * @param ignoresPause a planted mistake: writes are accepted during a handoff
-   */
-  SlotMoveSimulation(long seed, boolean ignoresPause) {
+  SlotMoveSimulation(long seed, Shortcut shortcut) {
     this.seed = seed;
-    this.ignoresPause = ignoresPause;
+    this.shortcut = shortcut;
     random = new SplittableRandom(seed);
     network = new Network(random, Mistake.NONE);
-    Configuration configuration = Configuration.any(random);
+    int replicas = seed % 2 == 0 ? 1 : 0;
+    writers = new CountingWriters(network, shortcut == Shortcut.NO_PAUSE);
+    Configuration configuration =
+        new Configuration(500 + random.nextInt(2_500), 10, 1, true, random.nextBoolean(), 0);
     Writes writes = new Writes();
-    for (int i = 0; i < MASTERS; i++) {
-      String name = Character.toString('a' + i);
-      counters.put(
-          new SimulatedNode(network, name, configuration, writes, this), new long[COUNTERS]);
+    for (int i = 0; i < MASTERS * (1 + replicas); i++) {
+      new SimulatedNode(network, Character.toString('a' + i), configuration, writes, this);
     }
   }
 
@@ -59,29 +47,39 @@ final class SlotMoveSimulation implements Observer {
   int run() {
     StateLog log = new StateLog(network);
     try (log) {
-      network.nodes.forEach(SimulatedNode::start);
-      new User(network, new Promises(new Writes())).create(network.nodes);
-      awaitAgreement();
-      write();
+      create();
+      writers.write();
       for (long end = network.timeline.now() + TROUBLE_MILLIS; network.timeline.now() < end; ) {
-        if (random.nextInt(12) == 0) {
+        if (random.nextInt(16) == 0) {
           disturb();
         }
-        startImport(anyNode(), random.nextInt(COUNTERS));
+        startImport(anyNode(), writers.anySlot());
         network.timeline.pass(random.nextInt(4) == 0 ? random.nextInt(800) : 0);
       }
       network.timeline.pass(15_000);
       awaitAgreement();
-      long[] before = acknowledged.clone();
-      network.timeline.pass(5_000);
-      for (int i = 0; i < COUNTERS; i++) {
-        Broken.unless(acknowledged[i] > before[i], "slot %d accepts no writes", slot(i));
-      }
+      writers.requireProgress(5_000);
       return completed;
     } catch (AssertionError | RuntimeException broken) {
+      String state =
+          network.nodes.stream().map(SimulatedNode::report).collect(Collectors.joining());
       throw new AssertionError(
-          "%s%nwith seed %d:%n%s".formatted(broken, seed, network.story), broken);
+          "%s%nwith seed %d:%n%s%n%s".formatted(broken, seed, network.story, log.named(state)),
+          broken);
     }
+  }
+
+  private void create() {
+    List<SimulatedNode> nodes = network.nodes;
+    nodes.forEach(SimulatedNode::start);
+    User user = new User(network, new Promises(new Writes()));
+    user.create(nodes.subList(0, MASTERS));
+    awaitAgreement();
+    for (int i = MASTERS; i < nodes.size(); i++) {
+      user.replicate(nodes.get(i), nodes.get(i - MASTERS));
+    }
+    network.timeline.pass(2_000);
+    awaitAgreement();
   }
 
   private void awaitAgreement() {
@@ -92,39 +90,16 @@ final class SlotMoveSimulation implements Observer {
     }
   }
 
-  private static int slot(int counter) {
-    return 10 + counter * SLOT_DISTANCE;
-  }
-
   private SimulatedNode anyNode() {
-    return network.nodes.get(random.nextInt(MASTERS));
-  }
-
-  private long[] countersOf(SimulatedNode node) {
-    return Objects.requireNonNull(counters.get(node));
-  }
-
-  /** Tries every node, as clients with outdated slot maps do. */
-  private void write() {
-    int counter = random.nextInt(COUNTERS);
-    int slot = slot(counter);
-    for (SimulatedNode node : network.nodes) {
-      if (node.answers()
-          && node.cluster().slots().isServedHere(slot)
-          && (ignoresPause || !node.cluster().handoffs().isPaused(slot))) {
-        long value = ++countersOf(node)[counter];
-        Broken.unless(
-            value == ++acknowledged[counter], "%s has lost writes to slot %d", node, slot);
-      }
-    }
-    network.timeline.after(1 + random.nextInt(10), this::write);
+    return network.nodes.get(random.nextInt(network.nodes.size()));
   }
 
   private void disturb() {
     SimulatedNode node = anyNode();
     int millis = random.nextInt(4_000);
-    switch (random.nextInt(4)) {
+    switch (random.nextInt(6)) {
       case 0 -> {
+        network.tell(node, "is stopped for " + millis + " ms");
         node.stop();
         network.timeline.after(millis, node::goOn);
       }
@@ -132,12 +107,24 @@ final class SlotMoveSimulation implements Observer {
         node.disk.slow(true);
         network.timeline.after(millis, () -> node.disk.slow(false));
       }
-      case 2 -> cut(node, anyNode(), millis);
+      case 2 -> network.nodes.forEach(each -> each.server.stall(random.nextInt(1 + 2 * millis)));
+      case 3 -> kill(node);
+      case 4 -> cut(node, anyNode(), millis);
       default -> network.nodes.forEach(other -> cut(node, other, millis));
     }
   }
 
+  /** It may be back before or after its replica has replaced it. */
+  private void kill(SimulatedNode node) {
+    if (node.answers()) {
+      network.tell(node, "is killed");
+      node.kill();
+      network.timeline.after(random.nextInt(8_000), node::start);
+    }
+  }
+
   private void cut(SimulatedNode one, SimulatedNode other, int millis) {
+    network.tell(one, "is cut from " + other + " for " + millis + " ms");
     network.cut(one, other);
     network.cut(other, one);
     network.timeline.after(
@@ -148,92 +135,29 @@ final class SlotMoveSimulation implements Observer {
         });
   }
 
-  private void startImport(SimulatedNode target, int counter) {
-    Node owner = target.cluster().slots().owner(slot(counter));
+  private void startImport(SimulatedNode target, int slot) {
+    Node owner = target.cluster().slots().owner(slot);
     SimulatedNode source = owner == null ? null : network.at(owner.address().ip());
-    if (owner != null && source != null && source != target && !importing.get(index(target))) {
-      importing.set(index(target));
-      new Import(source, owner, target, counter).pause();
+    SimulatedImport last = imports.get(target);
+    boolean isFree =
+        target.answers() && target.self().hasSlots() && (last == null || !last.isRunning());
+    if (owner != null && source != null && source != target && isFree) {
+      SimulatedImport next = new SimulatedImport(source, owner, target, slot, shortcut);
+      imports.put(target, next);
+      next.start(() -> completed(source, target, slot));
     }
   }
 
-  private int index(SimulatedNode node) {
-    return network.nodes.indexOf(node);
-  }
-
-  /** The requests of one import, in the order in which the server sends them. */
-  private final class Import {
-    private final long connection = ++connections;
-    private final BitSet slots = new BitSet();
-    private final SimulatedNode source;
-    private final Node owner;
-    private final SimulatedNode target;
-    private final int counter;
-
-    Import(SimulatedNode source, Node owner, SimulatedNode target, int counter) {
-      this.source = source;
-      this.owner = owner;
-      this.target = target;
-      this.counter = counter;
-      slots.set(slot(counter));
-    }
-
-    void pause() {
-      send(
-          source,
-          handoffs -> {
-            handoffs.pause(connection, slots, Handoffs.PAUSE_MILLIS_MAX);
-            long copy = countersOf(source)[counter];
-            send(target, _ -> reserve(copy));
-          });
-    }
-
-    private void reserve(long copy) {
-      long currentEpoch = target.cluster().currentEpoch();
-      send(
-          source,
-          handoffs -> {
-            long epoch = handoffs.reserve(connection, currentEpoch, Handoffs.PAUSE_MILLIS_MAX);
-            send(target, there -> claim(there, copy, epoch));
-          });
-    }
-
-    private void claim(Handoffs handoffs, long copy, long epoch) {
-      if (handoffs.claim(slots, owner, epoch, this::decided)) {
-        countersOf(target)[counter] = copy;
-      } else {
-        end();
-      }
-    }
-
-    private void decided(Handoffs.Outcome outcome) {
-      network.tell("import of slot " + slots + ": " + outcome);
-      completed += outcome == Handoffs.Outcome.OWNED ? 1 : 0;
-      end();
-    }
-
-    private void end() {
-      importing.clear(index(target));
+  private void completed(SimulatedNode source, SimulatedNode target, int slot) {
+    completed++;
+    Broken.unless(
+        target.cluster().slots().owner(slot) == target.self(),
+        "%s has completed the import of slot %d, and does not own it",
+        target,
+        slot);
+    if (random.nextInt(8) == 0) {
       network.timeline.after(
-          network.latency(), () -> deliver(source, handoffs -> handoffs.resume(connection)));
-    }
-
-    /** Now and then a message takes longer than the pause lasts. */
-    private void send(SimulatedNode to, Consumer<Handoffs> request) {
-      long delay = random.nextInt(20) == 0 ? random.nextInt(2_000) : network.latency();
-      network.timeline.after(delay, () -> deliver(to, request));
-    }
-
-    private void deliver(SimulatedNode to, Consumer<Handoffs> request) {
-      to.receive(() ->
-          to.does(cluster -> {
-            try {
-              request.accept(cluster.handoffs());
-            } catch (CommandError refused) {
-              end();
-            }
-            cluster.settle();
-          }));
+          random.nextInt(20), () -> kill(random.nextBoolean() ? source : target));
     }
   }
 

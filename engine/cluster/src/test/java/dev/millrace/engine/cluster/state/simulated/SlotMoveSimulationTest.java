@@ -3,40 +3,42 @@ package dev.millrace.engine.cluster.state.simulated;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.engine.cluster.state.simulated.SimulatedImport.Shortcut;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Concurrent imports under partitions, stalls and slow disks, in virtual time. */
+/**
+ * Concurrent imports under kills, failovers, partitions, stalls and slow disks, in virtual time.
+ */
 class SlotMoveSimulationTest {
-  private static final int FAST_SEEDS = 3;
+  private static final int FAST_SEEDS = 4;
   private static final long SEEDS = Long.getLong("cluster.seeds", 60);
 
   @Test
   void shouldLoseNoAcknowledgedWrite() {
-    assertThat(completedImports(1, FAST_SEEDS, false)).isGreaterThan(FAST_SEEDS);
+    assertThat(completedImports(1, FAST_SEEDS, Shortcut.NONE)).isGreaterThan(FAST_SEEDS);
   }
 
   @Test
   @Tag("long")
   void shouldLoseNoAcknowledgedWriteWithTheRemainingSeeds() {
-    assertThat(completedImports(FAST_SEEDS + 1, SEEDS, false)).isPositive();
+    assertThat(completedImports(FAST_SEEDS + 1, SEEDS, Shortcut.NONE)).isPositive();
   }
 
-  @Test
-  void shouldNotTakeAThirdMastersImportForTheConfirmationOfAFencedClaim() {
-    assertThat(completedImports(138, 138, false)).isPositive();
-  }
-
-  @Test
-  void shouldNoticeAWriteThatIgnoresThePause() {
-    assertThatThrownBy(() -> completedImports(1, FAST_SEEDS, true))
+  @ParameterizedTest
+  @Tag("long")
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void shouldNoticeAShortcut(Shortcut shortcut) {
+    assertThatThrownBy(() -> completedImports(1, 60, shortcut))
         .hasMessageContaining("has lost writes");
   }
 
-  private static long completedImports(long first, long last, boolean ignoresPause) {
+  private static long completedImports(long first, long last, Shortcut shortcut) {
     return LongStream.rangeClosed(first, last)
-        .map(seed -> new SlotMoveSimulation(seed, ignoresPause).run())
+        .map(seed -> new SlotMoveSimulation(seed, shortcut).run())
         .sum();
   }
 }

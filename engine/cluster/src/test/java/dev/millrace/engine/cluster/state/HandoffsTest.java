@@ -1,0 +1,106 @@
+package dev.millrace.engine.cluster.state;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.millrace.engine.cluster.state.Handoffs.Outcome;
+import dev.millrace.engine.command.CommandError;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** One of three masters, as the target or the source of an import. */
+class HandoffsTest {
+  private final Member member = new Member("a");
+  private final Node source = member.master("b", 2, 2, 3);
+  private final Node third = member.master("c", 3, 4);
+  private final Handoffs handoffs =
+      new Handoffs(member.world, member.host, member.known, member.sender, member.durable);
+  private final List<Outcome> outcomes = new ArrayList<>();
+
+  HandoffsTest() {
+    member.has(member.self, 1, 0, 1);
+  }
+
+  private void answer(Node node) {
+    member.durable.run();
+    requireNonNull(node.to()).answers = requireNonNull(node.to()).questions;
+    node.pingSentMillis = 0;
+    handoffs.heard(Member.request(node, member.known.currentEpoch, false));
+  }
+
+  private boolean claim() {
+    return handoffs.claim(Member.slots(2), source, 100, outcomes::add);
+  }
+
+  private long reserveEpochs() {
+    long epoch = handoffs.reserveEpochs();
+    answer(third);
+    return epoch;
+  }
+
+  @Test
+  void shouldClaimOnlyAfterAMajorityHasHeardOfEveryEpochOfTheHandoff() {
+    handoffs.reserveEpochs();
+    assertThat(claim()).isFalse();
+    answer(third);
+
+    long epoch = reserveEpochs();
+
+    assertThat(member.lastTo(third).header().currentEpoch())
+        .isEqualTo(EpochReservation.override(epoch));
+    assertThat(claim()).isTrue();
+    assertThat(member.self.configEpoch()).isEqualTo(epoch);
+  }
+
+  @Test
+  void shouldClaimOnlyAfterItsReplicaHasTheCopy() {
+    member.replica("d", member.self);
+    member.host.replicasOffset = 99;
+    reserveEpochs();
+    assertThat(claim()).isFalse();
+
+    member.host.replicasOffset = 100;
+    reserveEpochs();
+    assertThat(claim()).isTrue();
+  }
+
+  @Test
+  void shouldHearEveryMasterAgainIfTheSourceMayHaveFencedTheClaim() {
+    long epoch = reserveEpochs();
+    assertThat(claim()).isTrue();
+    answer(third);
+
+    source.configEpoch = EpochReservation.fence(epoch);
+    answer(source);
+    handoffs.tick();
+    answer(source);
+    assertThat(outcomes).isEmpty();
+
+    member.claims.heard(third, epoch + 3, Member.slots(2, 4));
+    answer(third);
+    assertThat(outcomes).containsExactly(Outcome.LOST);
+  }
+
+  @Test
+  void shouldPauseForOneImporterAtATime() {
+    handoffs.pause(1, Member.slots(0), 1_000);
+
+    assertThatThrownBy(() -> handoffs.pause(2, Member.slots(1), 1_000))
+        .isInstanceOf(CommandError.class);
+    assertThatThrownBy(() -> handoffs.reserve(2, 7, 1_000)).isInstanceOf(CommandError.class);
+  }
+
+  @Test
+  void shouldNotOutrankALaterElectionWhenItsPauseExpires() {
+    handoffs.pause(1, Member.slots(0), 1_000);
+    handoffs.reserve(1, 4, 1_000);
+    member.known.heardOf(7);
+
+    member.world.pass(1_000);
+    handoffs.tick();
+
+    assertThat(member.self.configEpoch()).isEqualTo(5);
+  }
+}

@@ -1,0 +1,101 @@
+package dev.millrace.engine.cluster.state.simulated;
+
+import dev.millrace.engine.simulation.Broken;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Clients that increment one counter per slot. Replication is asynchronous, so an increment may be
+ * lost if its master is replaced before its replicas have it, or has already been declared failed
+ * and has replicas. Every other one is <em>safe</em>: no two safe increments return the same value,
+ * and each returns more than all that were safe before.
+ */
+final class CountingWriters {
+  private static final int COUNTERS = 8;
+  private static final int SLOT_DISTANCE = 2048;
+
+  /** An acknowledged increment, its master's replicas, and the greatest value safe before it. */
+  private record Increment(
+      SimulatedNode node, int counter, long value, long offset, long replicas, long floor) {}
+
+  private final Network network;
+  private final boolean ignorePause;
+  private final List<BitSet> safe = Stream.generate(BitSet::new).limit(COUNTERS).toList();
+  private final List<Increment> pending = new ArrayList<>();
+
+  /** {@code ignorePause} is a planted mistake. */
+  CountingWriters(Network network, boolean ignorePause) {
+    this.network = network;
+    this.ignorePause = ignorePause;
+  }
+
+  int anySlot() {
+    return slot(network.random.nextInt(COUNTERS));
+  }
+
+  private static int slot(int counter) {
+    return 10 + counter * SLOT_DISTANCE;
+  }
+
+  /** Tries every node, as clients with outdated slot maps do; and again, for ever. */
+  void write() {
+    int counter = network.random.nextInt(COUNTERS);
+    int slot = slot(counter);
+    for (SimulatedNode node : network.nodes) {
+      if (node.answers()
+          && node.server.takesWrites()
+          && node.cluster().slots().isServedHere(slot)
+          && (ignorePause || !node.cluster().handoffs().isPaused(slot))) {
+        long value = node.server.counter(slot) + 1;
+        node.server.counter(slot, value);
+        long floor = safe.get(counter).length() - 1L;
+        if (replicas(node) == 0 || !isDeclaredFailed(node)) {
+          pending.add(
+              new Increment(node, counter, value, node.server.offset(), replicas(node), floor));
+        }
+      }
+    }
+    pending.removeIf(increment -> !increment.node.server.isMaster() || becomesSafe(increment));
+    network.timeline.after(1 + network.random.nextInt(10), this::write);
+  }
+
+  /** A master may not know of a new replica yet, nor that an old one has left. */
+  private long replicas(SimulatedNode master) {
+    long following = network.nodes.stream().filter(node -> node.server.master() == master).count();
+    return Math.max(following, master.self().replicas().size());
+  }
+
+  private boolean isDeclaredFailed(SimulatedNode master) {
+    return network.nodes.stream()
+        .map(node -> node.cluster().nodes().find(master.self().id()))
+        .anyMatch(seen -> seen != null && seen.hasFailed());
+  }
+
+  private boolean becomesSafe(Increment increment) {
+    if (increment.node.server.replicasAt(increment.offset)
+        < Math.max(increment.replicas, replicas(increment.node))) {
+      return false;
+    }
+    BitSet values = safe.get(increment.counter);
+    int value = Math.toIntExact(increment.value);
+    Broken.unless(
+        value > increment.floor && !values.get(value),
+        "%s has lost writes to slot %d: it returned %d",
+        increment.node,
+        slot(increment.counter),
+        value);
+    values.set(value);
+    return true;
+  }
+
+  /** Fails unless every counter gets a safe increment in this time. */
+  void requireProgress(long millis) {
+    int[] before = safe.stream().mapToInt(BitSet::length).toArray();
+    network.timeline.pass(millis);
+    for (int i = 0; i < COUNTERS; i++) {
+      Broken.unless(safe.get(i).length() > before[i], "slot %d accepts no writes", slot(i));
+    }
+  }
+}

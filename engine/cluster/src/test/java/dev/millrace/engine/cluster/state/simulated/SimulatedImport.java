@@ -1,0 +1,156 @@
+package dev.millrace.engine.cluster.state.simulated;
+
+import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.Handoffs;
+import dev.millrace.engine.cluster.state.Node;
+import dev.millrace.engine.command.CommandError;
+import java.util.BitSet;
+import java.util.function.Consumer;
+
+/**
+ * The requests of one import, in the order in which the server sends them. The copy is modelled:
+ * the reply to the pause carries the counter. It leaves every safety check to {@link Handoffs}, and
+ * so tries to claim the slot whether or not it has its epochs, and its replicas have the copy.
+ */
+final class SimulatedImport {
+  private static final int RESENT_AFTER_MILLIS = 200;
+
+  /** What an importer can be made to do wrong, to see that the simulation notices it. */
+  enum Shortcut {
+    NONE,
+    /** It claims the slot with an epoch that the source does not know. */
+    NO_FENCE,
+    /** It says that the copy ends at offset 0, which every replica has. */
+    NO_WAIT_FOR_REPLICAS,
+    /** Writes are accepted during a handoff. */
+    NO_PAUSE
+  }
+
+  /** One run of a node's process: its connections end with it. */
+  private record Incarnation(SimulatedNode node, Cluster cluster) {
+    boolean lasts() {
+      return node.runs() && node.cluster() == cluster;
+    }
+  }
+
+  private final Network network;
+  private final Shortcut shortcut;
+  private final long connection;
+  private final Incarnation source;
+  private final Incarnation target;
+  private final Node owner;
+  private final int slot;
+  private final BitSet slots = new BitSet();
+  private Runnable whenCompleted = () -> {};
+  private long epoch;
+  private long copiedOffset;
+  private boolean isOver;
+
+  /** {@code owner} is the source as the target knows it. */
+  SimulatedImport(
+      SimulatedNode source, Node owner, SimulatedNode target, int slot, Shortcut shortcut) {
+    this.network = target.network;
+    this.shortcut = shortcut;
+    this.connection = network.random.nextLong();
+    this.source = new Incarnation(source, source.cluster());
+    this.target = new Incarnation(target, target.cluster());
+    this.owner = owner;
+    this.slot = slot;
+    slots.set(slot);
+  }
+
+  boolean isRunning() {
+    return !isOver && target.lasts();
+  }
+
+  void start(Runnable completed) {
+    whenCompleted = completed;
+    send(
+        target,
+        handoffs -> {
+          epoch = handoffs.reserveEpochs();
+          network.timeline.after(network.random.nextInt(20), this::pause);
+        });
+  }
+
+  private void pause() {
+    send(
+        source,
+        handoffs -> {
+          handoffs.pause(connection, slots, Handoffs.PAUSE_MILLIS_MAX);
+          network.tell("pauses slot " + slot + " for " + target.node);
+          long value = source.node.server.counter(slot);
+          send(target, _ -> copy(value));
+        });
+  }
+
+  private void copy(long value) {
+    if (!target.node.server.takesWrites()) {
+      end();
+      return;
+    }
+    target.node.server.counter(slot, value);
+    copiedOffset = shortcut == Shortcut.NO_WAIT_FOR_REPLICAS ? 0 : target.node.server.offset();
+    network.timeline.after(network.random.nextInt(150), this::reserve);
+  }
+
+  private void reserve() {
+    send(
+        source,
+        handoffs -> {
+          if (shortcut != Shortcut.NO_FENCE) {
+            handoffs.reserve(connection, epoch, Handoffs.PAUSE_MILLIS_MAX);
+          }
+          send(
+              target,
+              there -> {
+                if (!there.claim(slots, owner, copiedOffset, this::decided)) {
+                  end();
+                }
+              });
+        });
+  }
+
+  private void decided(Handoffs.Outcome outcome) {
+    network.tell("import of slot " + slot + " from " + source.node + ": " + outcome);
+    if (outcome == Handoffs.Outcome.OWNED) {
+      whenCompleted.run();
+    }
+    end();
+  }
+
+  private void end() {
+    if (!isOver) {
+      isOver = true;
+      network.timeline.after(
+          network.latency(), () -> deliver(source, handoffs -> handoffs.resume(connection)));
+    }
+  }
+
+  /** Now and then a message takes longer than the pause lasts. */
+  private void send(Incarnation to, Consumer<Handoffs> request) {
+    boolean isLate = network.random.nextInt(20) == 0;
+    long delay = isLate ? network.random.nextInt(2_000) : network.latency();
+    network.timeline.after(delay, () -> deliver(to, request));
+  }
+
+  private void deliver(Incarnation to, Consumer<Handoffs> request) {
+    if (!to.lasts()) {
+      end();
+      return;
+    }
+    if (!network.connects(source.node, target.node)) {
+      network.timeline.after(RESENT_AFTER_MILLIS, () -> deliver(to, request));
+      return;
+    }
+    to.node.receive(() ->
+        to.node.does(cluster -> {
+          try {
+            request.accept(cluster.handoffs());
+          } catch (CommandError refused) {
+            end();
+          }
+          cluster.settle();
+        }));
+  }
+}
