@@ -93,7 +93,8 @@ public class Register {
     };
   }
 
-  private static boolean mayStand(Group present, String id, long epoch, String node) {
+  /** Only a member of the current epoch is a candidate. */
+  protected boolean mayStand(Group present, String id, long epoch, String node) {
     return id.equals(present.id()) && epoch == present.epoch() && present.has(node);
   }
 

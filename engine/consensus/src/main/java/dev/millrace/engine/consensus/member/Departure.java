@@ -4,12 +4,14 @@ import dev.millrace.engine.consensus.group.Group;
 
 /**
  * A planned stop. A leader hands over, and a follower has itself dismissed while it still
- * acknowledges, so that the other nodes need not wait for a timeout.
+ * acknowledges, so that the other nodes need not wait for a timeout. The last member has its final
+ * commit offset recorded, so that the voters recognise any older copy of its disk.
  */
 final class Departure {
   private enum Step {
     NEW,
     WAITING,
+    RECORDING,
     OVER
   }
 
@@ -43,6 +45,8 @@ final class Departure {
     if (step == Step.NEW) {
       step = Step.WAITING;
       begin(known);
+    } else if (step == Step.RECORDING && member.recordCommit()) {
+      end();
     } else if (member.state() == Member.State.FOLLOWING) {
       member.lookSoon();
     }
@@ -60,7 +64,7 @@ final class Departure {
             }
           });
     } else if (!member.handOver()) {
-      end();
+      step = Step.RECORDING;
     }
   }
 }

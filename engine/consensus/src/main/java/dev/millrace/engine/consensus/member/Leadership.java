@@ -152,6 +152,12 @@ final class Leadership {
     return inSync.proposal(name, group, self, now);
   }
 
+  /** Has the commit offset recorded at once; returns whether the voters know the last write's. */
+  boolean recordCommit() {
+    nextCheckpoint = 0;
+    return group.committed() >= lastWrite;
+  }
+
   void learn(Group told) {
     int copies = told.members().size() - 1;
     if (copies < copies() && copies < host.copiesWanted()) {
@@ -159,6 +165,8 @@ final class Leadership {
       host.giveUpReplies();
     }
     if (told.version() != group.version()) {
+      // A roll call does not ask a dismissed node, so the voters must know how much it had.
+      nextCheckpoint = 0;
       host.tickSoon();
     }
     group = told;

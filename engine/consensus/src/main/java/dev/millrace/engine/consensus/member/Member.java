@@ -353,7 +353,9 @@ public class Member {
   private void learn(Group told, String formerLeader) {
     // A leader knows what it has committed, and says so in its next hello.
     if (leadership == null && holdsBypassedWrites(told)) {
-      host.await();
+      if (state != State.SEARCHING) {
+        host.await();
+      }
       state = State.SEARCHING;
       group = null;
       return;
@@ -475,6 +477,10 @@ public class Member {
 
   boolean handOver() {
     return leadership != null && leadership.handOver(null);
+  }
+
+  boolean recordCommit() {
+    return leadership == null || leadership.recordCommit();
   }
 
   private void stepDown(Leadership ended) {

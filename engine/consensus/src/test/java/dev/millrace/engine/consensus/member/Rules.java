@@ -26,6 +26,7 @@ enum Rules {
   AN_OLD_DISK_DOES_NOT_LEAD(run -> new Situations(run).restoreSnapshot()),
   A_RESTARTED_NODE_WAITS_FOR_THE_OTHERS(run -> new Situations(run).restoreLastMoment()),
   A_BYPASSED_NODE_KEEPS_ITS_WRITES(run -> new Situations(run).restoreLastMomentAlone()),
+  THE_LAST_TO_STOP_RECORDS_ITS_COMMIT(run -> new Situations(run).restoreAfterPlannedStop()),
   A_CLONE_TAKES_ANOTHER_NAME(run -> new Situations(run).cloneLeader()),
   WAITING_WRITES_NEED_THEIR_COPIES(run -> new Situations(run).loseFollowers()),
   A_LEASE_HAS_THE_FOLLOWERS_LENGTH(run -> new Situations(run).mixTimeouts()),
@@ -49,8 +50,14 @@ enum Rules {
   Register register() {
     return new Register() {
       @Override
+      protected boolean mayStand(Group present, String id, long epoch, String node) {
+        return super.mayStand(
+            present, id, epoch, Rules.this == ONLY_MEMBERS_LEAD ? present.leader().node() : node);
+      }
+
+      @Override
       protected boolean mayLead(Group present, Proposal.Lead asked) {
-        return Rules.this == ALL
+        return checksCommit()
             ? super.mayLead(present, asked)
             : Rules.this == ONLY_MEMBERS_LEAD || present.has(asked.leader().node());
       }
@@ -62,7 +69,12 @@ enum Rules {
     return new Member("main", timeoutMillis, identity, host, voters) {
       @Override
       boolean hasCommitted(Group told) {
-        return Rules.this != ALL || super.hasCommitted(told);
+        return !checksCommit() || super.hasCommitted(told);
+      }
+
+      @Override
+      boolean recordCommit() {
+        return Rules.this == THE_LAST_TO_STOP_RECORDS_ITS_COMMIT || super.recordCommit();
       }
 
       @Override
@@ -76,6 +88,11 @@ enum Rules {
       }
 
       @Override
+      boolean isMemberOf(Group told) {
+        return Rules.this == ONLY_MEMBERS_LEAD || super.isMemberOf(told);
+      }
+
+      @Override
       boolean hasBadDisk() {
         return Rules.this != A_LEADER_WITH_A_STALLED_DISK_RESIGNS && super.hasBadDisk();
       }
@@ -85,6 +102,10 @@ enum Rules {
         return inSync(of, timeout, led);
       }
     };
+  }
+
+  private boolean checksCommit() {
+    return this == ALL || this == THE_LAST_TO_STOP_RECORDS_ITS_COMMIT;
   }
 
   private boolean hasRollCall() {

@@ -82,6 +82,10 @@ final class Simulation {
     thinkMillis = millis;
   }
 
+  void addClient(int target) {
+    ask(target);
+  }
+
   /** Clients send nothing from now on. */
   void silenceClients() {
     areClientsSilent = true;

@@ -56,8 +56,11 @@ final class Situations {
       world.part(List.of(last));
       world.pass(150);
       world.nodes().get(first).kill();
-      world.pass(900);
+      world.pass(800);
       int second = world.leader();
+      // The other clients are still waiting for the first leader.
+      world.addClient(second);
+      world.pass(100);
       if (second != first && second != last) {
         world.nodes().get(second).kill();
       }
@@ -167,6 +170,22 @@ final class Situations {
       world.require(intact.get(i).hasAllOf(before.get(i)), "an intact node keeps its writes");
     }
     return world;
+  }
+
+  /** The nodes are stopped in turn, and the last one returns on a snapshot from just before. */
+  Simulation restoreAfterPlannedStop() {
+    world.voters.isReliable = true;
+    world.begin();
+    SimulatedNode last = node(0);
+    node(1).stop();
+    node(2).stop();
+    world.pass(500);
+    SimulatedNode.Disk snapshot = last.snapshot();
+    world.pass(20 + world.anyOf(200));
+    last.stop();
+    world.pass(1_000);
+    last.restore(snapshot);
+    return recover();
   }
 
   private SimulatedNode startAloneOnRecentSnapshot() {
