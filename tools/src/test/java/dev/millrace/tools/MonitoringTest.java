@@ -52,6 +52,7 @@ class MonitoringTest {
           "redis_aof_current_rewrite_duration_sec",
           "redis_aof_last_rewrite_duration_sec",
           "redis_expire_cycle_cpu_time_ms_total",
+          "redis_instantaneous_eventloop_cycles_per_sec",
           "redis_instantaneous_ops_per_sec",
           "redis_rdb_current_bgsave_duration_sec",
           "redis_rdb_last_bgsave_duration_sec",

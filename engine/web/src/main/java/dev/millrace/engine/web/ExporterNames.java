@@ -35,6 +35,12 @@ final class ExporterNames {
 
           aof_last_bgrewrite_status aof_last_write_status rdb_last_bgsave_status
 
+          client_query_buffer_limit_disconnections=client_query_buffer_limit_disconnections_total
+          eventloop_cycles=eventloop_cycles_total
+          eventloop_duration_cmd_sum=eventloop_duration_cmd_sum_usec_total
+          eventloop_duration_sum=eventloop_duration_sum_usec_total
+          instantaneous_eventloop_cycles_per_sec instantaneous_eventloop_duration_usec
+
           sentinel_masters sentinel_running_scripts sentinel_scripts_queue_length
           sentinel_simulate_failure_flags sentinel_tilt
           """);

@@ -15,14 +15,18 @@ import java.util.stream.Stream;
  */
 record FieldMetrics(Info info) implements Metrics.Source {
   private static final Pattern NUMBER = Pattern.compile("-?\\d+(\\.\\d+)?%?");
-  private static final Pattern SUBSECOND_UNIT =
-      Pattern.compile("_(microseconds|milliseconds|ms)(?=_|$)");
+  private static final Pattern TIME_UNIT =
+      Pattern.compile("(?<!_per)_(microseconds|milliseconds|ms|sec)(?=_|$)");
 
   /** Durations that are exported in their own unit, as well as in seconds. */
   private static final Set<String> ESTABLISHED_UNITS =
       Set.of(
+          "aof_current_rewrite_time_sec",
+          "aof_last_rewrite_time_sec",
           "expire_cycle_cpu_milliseconds",
           "last_rollback_milliseconds",
+          "rdb_current_bgsave_time_sec",
+          "rdb_last_bgsave_time_sec",
           "repl_transfer_microseconds",
           "shutdown_in_milliseconds");
 
@@ -92,10 +96,15 @@ record FieldMetrics(Info info) implements Metrics.Source {
     if (exporterName != null) {
       add(out, field, "redis_" + exporterName, value);
     }
-    Matcher unit = SUBSECOND_UNIT.matcher(field);
+    Matcher unit = TIME_UNIT.matcher(field);
     boolean isDuration = unit.find();
     if (isDuration) {
-      double perSecond = unit.group(1).equals("microseconds") ? 1e6 : 1e3;
+      double perSecond =
+          switch (unit.group(1)) {
+            case "microseconds" -> 1e6;
+            case "sec" -> 1;
+            default -> 1e3;
+          };
       // -1 stands for "none" in every unit.
       add(
           out,
