@@ -111,6 +111,7 @@ class MonitoringTest {
               link.stay();
             })) {
       client.text("SET", "key", "value", "EX", 1000);
+      assertThat(client.wire("INCR", "key")).startsWith("-ERR");
       for (String group : List.of("größe", "grüße", "a\"\\\n")) {
         client.text("XGROUP", "CREATE", "changes", group.getBytes(StandardCharsets.UTF_8), "$");
       }
