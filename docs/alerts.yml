@@ -9,7 +9,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not respond to scrapes.'
       - alert: MillraceNotReady
-        expr: millrace_ready == 0
+        expr: millrace_ready == 0 unless on (job, instance) millrace_consensus_state{state="following"}
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -45,6 +45,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} failed to write its last RDB file or AOF base. See the server log.'
+      - alert: MillraceFsyncHangs
+        expr: millrace_aof_current_fsync_seconds > 30
+        labels: {severity: critical}
+        annotations:
+          summary: 'An fsync on {{ $labels.instance }} has taken over 30 s. A power cut would lose all writes since.'
       - alert: MillraceWritesWaitForDisk
         expr: rate(millrace_write_stall_total_seconds[5m]) > 0.05
         for: 5m
@@ -105,7 +110,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} reaches too few Sentinels to fail {{ $labels.master_name }} over.'
       - alert: MillraceNoLeader
-        expr: max by (job, instance) (millrace_consensus_state{state!~"leading|following"})
+        expr: max by (job, instance) (millrace_consensus_state{state!~"leading|following"}) unless on (job, instance) redis_loading_dump_file == 1
         for: 1m
         labels: {severity: critical}
         annotations:

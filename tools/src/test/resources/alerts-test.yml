@@ -17,6 +17,7 @@ tests:
       - {series: 'redis_rdb_last_bgsave_status{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'redis_aof_last_bgrewrite_status{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'millrace_write_stall_total_seconds{job="millrace",instance="a"}', values: 0+30x15}
+      - {series: 'millrace_aof_current_fsync_seconds{job="millrace",instance="a"}', values: 60+60x15}
       - {series: 'redis_master_link_up{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'millrace_repl_stuck{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'redis_master_repl_offset{job="millrace",instance="a"}', values: 300000000+0x15}
@@ -32,7 +33,7 @@ tests:
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 10m
-        exp_samples: [{labels: '{}', value: 18}]
+        exp_samples: [{labels: '{}', value: 19}]
 
   - name: no alert fires for a healthy server
     interval: 1m
@@ -64,3 +65,16 @@ tests:
       - expr: ALERTS
         eval_time: 10m
         exp_samples: []
+
+  - name: no alert fires for a follower, which serves no reads, and only NotReady for a node that is loading
+    interval: 1m
+    input_series:
+      - {series: 'millrace_ready{job="millrace",instance="a"}', values: 0+0x15}
+      - {series: 'millrace_consensus_state{job="millrace",instance="a",state="following"}', values: 1+0x15}
+      - {series: 'millrace_ready{job="millrace",instance="b"}', values: 0+0x15}
+      - {series: 'millrace_consensus_state{job="millrace",instance="b",state="searching"}', values: 1+0x15}
+      - {series: 'redis_loading_dump_file{job="millrace",instance="b"}', values: 1+0x15}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS)
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="MillraceNotReady", instance="b"}', value: 1}]

@@ -77,12 +77,15 @@ final class ReplicaRole implements Role {
 
   @Override
   public void follow(ReplicaOf master) {
+    stream.dismissReplicas();
     follow(master, links.to(master));
   }
 
   @Override
   public void handOver(ReplicaOf replica, Consumer<Boolean> answered) {
-    follow(replica, links.toSuccessor(replica, answered));
+    // The target keeps its link until it has replied: with replica-serve-stale-data no, it would
+    // refuse the handshake without one.
+    follow(replica, links.toSuccessor(replica, answered.andThen(_ -> stream.dismissReplicas())));
   }
 
   private void follow(ReplicaOf master, MasterLink started) {

@@ -54,12 +54,16 @@ final class StreamOwnership {
     return replication.history();
   }
 
+  /** Replicas must ask again, for a stream that is about to become another server's. */
+  void dismissReplicas() {
+    replication.closeReplicas();
+  }
+
   /** From here on it is a master's. */
   void handOver() {
     renewal.giveUp();
     clients.roleChanged();
-    // They are to ask again: for a stream that has become another's.
-    replication.closeReplicas();
+
     // Inside a transaction: what it did so far is a master's no more, and goes to nobody.
     Effects effects = dataset.effects;
     if (effects.count() > 0) {

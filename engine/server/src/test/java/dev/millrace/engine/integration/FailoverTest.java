@@ -63,6 +63,26 @@ class FailoverTest {
   }
 
   @Test
+  void aTargetThatServesNoStaleDataShouldTakeOver() {
+    try (InProcessServer first = InProcessServer.start();
+        InProcessServer second = InProcessServer.start();
+        RealRedis stock = RealRedis.start(DEBUG)) {
+      second.client().text("CONFIG", "SET", "replica-serve-stale-data", "no");
+      stock.client().text("CONFIG", "SET", "replica-serve-stale-data", "no");
+      second.follow(first.port());
+      awaitEqual(first, second);
+      assertThat(first.client().text("FAILOVER")).isEqualTo("OK");
+      awaitEqual(second, first);
+      first.client().text("REPLICAOF", "NO", "ONE");
+      stock.follow(second.port());
+      awaitEqual(second, stock);
+      assertThat(second.client().text("FAILOVER", "TO", "127.0.0.1", port(stock))).isEqualTo("OK");
+      awaitEqual(stock, second);
+      assertThat(stock.client().text("SET", "there", "1")).isEqualTo("OK");
+    }
+  }
+
+  @Test
   void shouldHoldWritesUntilAbortedAndThenRunThem() throws Exception {
     try (InProcessServer ours = InProcessServer.start();
         RealRedis stock = RealRedis.start(DEBUG)) {

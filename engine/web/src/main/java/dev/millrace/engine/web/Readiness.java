@@ -1,9 +1,11 @@
 package dev.millrace.engine.web;
 
+import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.part.OwnCommands;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.replication.LinkStatus;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -15,13 +17,16 @@ import java.util.Optional;
  */
 final class Readiness {
   /** States in which commands may be accepted, but on data that is missing or about to change. */
-  private static final List<String> UNREADY_FIELDS =
-      List.of(
-          "loading:1",
-          "aof_last_write_status:err",
-          "master_sync_in_progress:1",
-          "repl_stuck:1",
-          "voter_ready:0");
+  private static final Map<String, String> UNREADY_FIELDS =
+      Map.of(
+          "loading:1", "The server is loading its data",
+          "aof_last_write_status:err", "The AOF cannot be written; see the server log",
+          "master_sync_in_progress:1", "This replica is receiving a full sync",
+          "repl_stuck:1", "This replica is stuck; see repl_stuck_reason in INFO",
+          "voter_ready:0", "This voter cannot vote; see voter_state in INFO");
+
+  /** A client that has waited this long for the disk is as good as refused. */
+  private static final long DISK_MICROS_MAX = 5_000_000;
 
   /** What the clients will do. */
   enum Purpose {
@@ -47,10 +52,35 @@ final class Readiness {
         purpose == Purpose.READS ? List.of("get", "ping") : List.of("get", "ping", "del");
     return info.fields().entrySet().stream()
         .map(field -> field.getKey() + ":" + field.getValue())
-        .filter(UNREADY_FIELDS::contains)
+        .filter(UNREADY_FIELDS::containsKey)
         .findFirst()
+        .map(field -> UNREADY_FIELDS.get(field) + " (" + field + ").")
         .or(() -> probes.stream().map(commands::refusal).filter(Objects::nonNull).findFirst())
-        .or(() -> asReplica(purpose));
+        .or(() -> asReplica(purpose))
+        .or(() -> delay(purpose, info));
+  }
+
+  /** Why commands would wait, although nothing refuses them. */
+  private Optional<String> delay(Purpose purpose, Info info) {
+    Clients clients = server.clients();
+    long now = server.clock().getAsLong();
+    if (clients.isPaused(now)
+        && (purpose == Purpose.WRITES || !clients.isPauseForWritesOnly(now))) {
+      return Optional.of("Clients are paused by CLIENT PAUSE.");
+    }
+    if (purpose == Purpose.WRITES && clients.holdsWrites()) {
+      return Optional.of("Writes are paused for a failover or a shutdown.");
+    }
+    boolean repliesWait = server.config().persistence.appendfsync.text().equals("always");
+    if ((repliesWait && isLong(info, "aof_current_fsync_microseconds"))
+        || (purpose == Purpose.WRITES && isLong(info, "write_stall_current_microseconds"))) {
+      return Optional.of("Clients have been waiting for the disk for more than 5 s.");
+    }
+    return Optional.empty();
+  }
+
+  private static boolean isLong(Info info, String field) {
+    return info.has(field) && info.number(field) > DISK_MICROS_MAX;
   }
 
   private Optional<String> asReplica(Purpose purpose) {

@@ -31,7 +31,7 @@ record Response(HttpResponseStatus status, String contentType, byte[] body) {
     if (status.equals(HttpResponseStatus.UNAUTHORIZED)) {
       message.headers().set("WWW-Authenticate", "Basic realm=\"Millrace\", charset=\"UTF-8\"");
     } else if (status.equals(HttpResponseStatus.METHOD_NOT_ALLOWED)) {
-      message.headers().set("Allow", "GET, HEAD");
+      message.headers().set("Allow", "GET, HEAD, OPTIONS");
     }
     return message;
   }

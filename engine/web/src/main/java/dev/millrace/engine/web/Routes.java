@@ -70,7 +70,8 @@ final class Routes {
   }
 
   CompletableFuture<Response> respond(HttpRequest request) {
-    if (!request.method().equals(HttpMethod.GET) && !request.method().equals(HttpMethod.HEAD)) {
+    // OPTIONS is the default method of HAProxy's health checks.
+    if (!List.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS).contains(request.method())) {
       return completedFuture(Response.line(METHOD_NOT_ALLOWED, "Use GET or HEAD"));
     }
     String path;

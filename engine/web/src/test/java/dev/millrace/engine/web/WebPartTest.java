@@ -109,7 +109,7 @@ class WebPartTest {
         })) {
       server.follow(master.port());
       await().until(() -> get("/readyz").statusCode() == 503);
-      assertThat(get("/readyz").body()).isEqualTo("repl_stuck:1\n");
+      assertThat(get("/readyz").body()).startsWith("This replica is stuck");
 
       server.client().text("REPLICAOF", "NO", "ONE");
 
@@ -120,6 +120,10 @@ class WebPartTest {
   @Test
   void shouldNotBeReadyForCommandsThatItWouldRefuse() throws Exception {
     assertThat(get("/readyz?role=master").body()).isEqualTo("ready\n");
+    server.client().text("CLIENT", "PAUSE", 60_000, "WRITE");
+    assertThat(get("/readyz").statusCode()).isEqualTo(200);
+    assertThat(get("/readyz?role=master").body()).contains("CLIENT PAUSE");
+    server.client().text("CLIENT", "UNPAUSE");
     assertThat(get("/readyz?role=mastre").statusCode()).isEqualTo(400);
 
     server.client().text("CONFIG", "SET", "min-replicas-to-write", "1");
