@@ -37,7 +37,23 @@ public record BindName(String text) {
   }
 
   private boolean isWildcard() {
-    return List.of("*", "::*", "0.0.0.0", "::").contains(bare());
+    return isIpv6Wildcard() || bare().equals("*") || bare().equals("0.0.0.0");
+  }
+
+  private boolean isIpv6Wildcard() {
+    return bare().equals("::*") || bare().equals("::");
+  }
+
+  /**
+   * As {@link #at(int)}, but a wildcard includes IPv6 only if one of the names asks for that: it is
+   * then {@code ::}, which stands for both versions, and otherwise {@code 0.0.0.0}.
+   */
+  InetSocketAddress at(int port, List<String> names) throws UnknownHostException {
+    if (!isWildcard()) {
+      return at(port);
+    }
+    boolean ipv6 = names.stream().map(BindName::new).anyMatch(BindName::isIpv6Wildcard);
+    return new InetSocketAddress(InetAddress.ofLiteral(ipv6 ? "::" : "0.0.0.0"), port);
   }
 
   /** Where it is, with a port. */

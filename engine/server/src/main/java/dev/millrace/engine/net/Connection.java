@@ -247,9 +247,9 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * The executor keeps the batch of this connection for a while (a blocking command, a client that
-   * is suspended). From now until it gives it back, the end of the connection is reported at once
-   * and what the client sent after the batch is dropped with it. Executor thread.
+   * The executor keeps the batch of this connection for as long as a blocking command or a pause
+   * lasts. From now until it gives it back, the end of the connection is reported at once and what
+   * the client sent after the batch is dropped with it. Executor thread.
    */
   public void park() {
     parked = true;

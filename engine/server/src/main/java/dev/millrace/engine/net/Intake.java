@@ -362,12 +362,18 @@ final class Intake implements Endpoint {
   }
 
   /**
-   * After the client's last byte: what it sent before is still carried out, then the sink hears of
-   * it. Many clients send and hang up without a look at the reply.
+   * After the client's last byte. Many clients send and hang up without waiting for a reply, so
+   * what it has sent is still executed. It may also be half-closed and reading: it then stays a
+   * client, with all limits, until its replies have left.
    */
   private void end() {
-    boolean waits = away != null && !cutOff && !connection().isParked();
-    if (!disconnectedTold && !waits) {
+    if (!disconnectedTold) {
+      if (!cutOff && !connection().isParked() && (away != null || connection().isOpen())) {
+        if (away == null) {
+          closeAfterReplies();
+        }
+        return;
+      }
       inputDropped = true;
       if (!server.sink().disconnected(connection()) && !mailbox.isStopping()) {
         refuse();
@@ -376,13 +382,14 @@ final class Intake implements Endpoint {
       disconnectedTold = true;
       server.forget(connection());
     }
-    if (disconnectedTold && filling != null) {
+    if (filling != null) {
       mailbox.giveBatch(filling);
       filling = null;
     }
-    if (disconnectedTold && away == null) {
-      // Half-closed: the replies to the last commands still have a reader.
-      closeAfterReplies();
+    if (away == null && connection().isOpen()) {
+      // No limit applies to it any more, so it gets only what the socket takes at once.
+      link.send();
+      link.close();
     }
   }
 

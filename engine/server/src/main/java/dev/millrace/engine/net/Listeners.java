@@ -48,7 +48,7 @@ final class Listeners {
     boolean started = false;
     try {
       for (BindName name : BindName.of(addresses)) {
-        listen(name, tcp.isEmpty() ? port : port());
+        listen(name, addresses, tcp.isEmpty() ? port : port());
       }
       if (tcp.isEmpty() && !addresses.isEmpty()) {
         throw new BindException(
@@ -62,9 +62,9 @@ final class Listeners {
     }
   }
 
-  private void listen(BindName name, int port) throws IOException {
+  private void listen(BindName name, List<String> all, int port) throws IOException {
     try {
-      tcp.add(binder.bind(name.at(port)));
+      tcp.add(binder.bind(name.at(port, all)));
     } catch (IOException e) {
       if (!name.isOptional()) {
         throw new IOException(

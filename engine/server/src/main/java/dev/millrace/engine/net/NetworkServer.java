@@ -244,6 +244,11 @@ public final class NetworkServer {
     }
   }
 
+  /** The connections that the process has file descriptors for, once it listens. */
+  public int connectionsMax() {
+    return connectionsMax;
+  }
+
   /** Connections the sink was told of and not yet told the end of. */
   public int connectionCount() {
     return connections.size();

@@ -563,10 +563,15 @@ public final class Executor implements Runnable {
             && (client.nextCommand() >= batch.count() || client.isClosing());
     if (finished) {
       client.batch(null);
-    } else if (batch != null && client.connection() != null) {
+    } else if (batch != null && client.connection() != null && isDroppedIfGone(client)) {
       client.connection().park();
     }
     gate.send(client, finished ? batch : null, offset);
+  }
+
+  /** As in Redis. A write that only waits for the disk is executed even if its client is gone. */
+  private boolean isDroppedIfGone(Client client) {
+    return client.isBlocked() || clients.isPaused(clock.getAsLong()) || clients.holdsWrites();
   }
 
   /** Gives back the batch of a client that is gone. Executor thread. */

@@ -68,12 +68,23 @@ final class Entrances {
     tls.prepare();
     listen(config.network.port.value(), "TCP", network()::start);
     listen(config.tls.port.value(), "TLS", () -> tls.listen(network()));
+    warnOfFewDescriptors();
     if (config.network.unixsocket.isSet()) {
       Path socket = config.persistence.directory().resolve(config.network.unixsocket.value());
       network().listenUnix(socket, config.network.unixsocketperm.intValue());
       if (config.network.unixsocketgroup.isSet()) {
         setGroup(socket, config.network.unixsocketgroup.value());
       }
+    }
+  }
+
+  private void warnOfFewDescriptors() {
+    if (network().connectionsMax() < config.network.maxclients.value()) {
+      LOG.warn(
+          "maxclients is {}, but the limit on open files leaves room for only {} clients. If you"
+              + " need more, increase 'ulimit -n' and restart",
+          config.network.maxclients.value(),
+          network().connectionsMax());
     }
   }
 
@@ -127,6 +138,7 @@ final class Entrances {
     config.network.ioPollTime.onChange(
         () -> network().pollMicros(config.network.ioPollTime.value()));
     config.network.protectedMode.onChange(this::protect);
+    config.network.maxclients.onChange(this::warnOfFewDescriptors);
     access.onOpennessChange(() -> {
       network().restrictNewConnections(!access.isOpen());
       protect();

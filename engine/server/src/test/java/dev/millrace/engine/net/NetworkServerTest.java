@@ -472,6 +472,34 @@ class NetworkServerTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource(TransportChoice.class)
+  void l7_aHalfClosedClientThatDoesNotReadShouldStayAClientThatCanBeClosed(
+      TransportChoice transport) throws Exception {
+    try (FakeExecutor server = FakeExecutor.on(transport);
+        RawClient client = new RawClient(server.server.port())) {
+      client.send("BIG 20000000\r\n").socket.shutdownOutput();
+      Connection connection = only(server);
+      await().until(() -> connection.bytesOutstanding() > 0 && connection.intake().hasHungUp());
+      await().during(Duration.ofMillis(100)).until(server.disconnected::isEmpty);
+      connection.close();
+      await().until(() -> connection.bytesOutstanding() == 0);
+      untilGone(server, 1);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(TransportChoice.class)
+  void theIpv4WildcardShouldNotListenOnIpv6(TransportChoice transport) throws Exception {
+    NetworkOptions options = NetworkOptions.on(List.of("0.0.0.0"), 0, 1).with(transport);
+    try (FakeExecutor server = new FakeExecutor(options, 16, false)) {
+      int port = server.server.port();
+      assertThat(answer(InetAddress.ofLiteral("127.0.0.1"), port)).isEqualTo("+PONG\r\n");
+      assertThat(catchThrowable(() -> answer(InetAddress.ofLiteral("::1"), port)))
+          .isInstanceOf(IOException.class);
+    }
+  }
+
   @Test
   void shouldNotStartOnAnAddressThatIsNotHere() {
     NetworkOptions options = NetworkOptions.on(List.of("127.0.0.1", "192.0.2.77"), 0, 1);

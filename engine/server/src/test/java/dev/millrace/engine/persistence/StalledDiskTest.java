@@ -12,6 +12,7 @@ import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -105,6 +106,29 @@ class StalledDiskTest {
     assertThat(RespClient.render(writer.read())).isEqualTo("2");
     assertThat(RespClient.render(writer.read())).isEqualTo("2");
     assertThat(field(other, "write_stalls")).isPositive();
+  }
+
+  @Test
+  void shouldExecuteTheWritesOfAClientThatHangsUpWhileTheyWait() throws IOException {
+    InProcessServer server = start();
+    RespClient other = server.client();
+    BaseDraft stall = stall();
+    other.text("SET", "first", "acknowledged");
+    awaitStall(other);
+    try (RespClient hasty = server.connect()) {
+      hasty.send("INCR", "n");
+      await().pollInSameThread().until(() -> field(other, "blocked_clients") == 1);
+      hasty.send("INCR", "n");
+    }
+    await()
+        .pollInSameThread()
+        .during(Duration.ofMillis(100))
+        .until(() -> field(other, "blocked_clients") == 1);
+
+    stall.close();
+
+    await().pollInSameThread().until(() -> "2".equals(other.text("GET", "n")));
+    await().pollInSameThread().until(() -> field(other, "connected_clients") == 1);
   }
 
   @Test

@@ -50,16 +50,14 @@ final class NativeAddress {
   private final MemorySegment length = Arena.ofAuto().allocate(JAVA_INT);
   private boolean wildcard;
 
-  /** Stores an address. A wildcard of either IP version stands for both, as in Java. */
+  /** Stores an address. The IPv6 wildcard stands for both IP versions. */
   void set(SocketAddress address) throws IOException {
     struct.fill((byte) 0);
     if (address instanceof InetSocketAddress inet) {
       InetAddress host = inet.getAddress();
-      wildcard = host.isAnyLocalAddress();
+      wildcard = host instanceof Inet6Address && host.isAnyLocalAddress();
       struct.set(PORT, AFTER_FAMILY, (short) inet.getPort());
-      if (wildcard) {
-        struct.set(JAVA_SHORT, 0, AF_INET6);
-      } else if (host instanceof Inet6Address ipv6) {
+      if (host instanceof Inet6Address ipv6) {
         put(AF_INET6, IPV6, host.getAddress());
         struct.set(JAVA_INT, SCOPE, ipv6.getScopeId());
       } else {
@@ -81,7 +79,7 @@ final class NativeAddress {
     MemorySegment.copy(bytes, 0, struct, JAVA_BYTE, offset, bytes.length);
   }
 
-  /** For a kernel without IPv6; returns false if the address is not a wildcard. */
+  /** For a kernel without IPv6; returns false if the address is not the IPv6 wildcard. */
   boolean narrowWildcardToIpv4() {
     if (wildcard) {
       struct.set(JAVA_SHORT, 0, AF_INET);

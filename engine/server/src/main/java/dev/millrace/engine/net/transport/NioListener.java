@@ -1,6 +1,7 @@
 package dev.millrace.engine.net.transport;
 
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.StandardProtocolFamily;
@@ -24,12 +25,18 @@ final class NioListener implements Listener {
   private final int port;
 
   NioListener(SocketAddress address, int backlog) throws IOException {
-    channel =
-        address instanceof InetSocketAddress
-            ? ServerSocketChannel.open()
-            : ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+    SocketAddress local = address;
+    if (!(address instanceof InetSocketAddress inet)) {
+      channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+    } else if (inet.getAddress() instanceof Inet4Address) {
+      channel = ServerSocketChannel.open(StandardProtocolFamily.INET);
+    } else {
+      channel = ServerSocketChannel.open();
+      // Java's own wildcard also works on a machine without IPv6.
+      local = inet.getAddress().isAnyLocalAddress() ? new InetSocketAddress(inet.getPort()) : inet;
+    }
     try {
-      channel.bind(address, backlog);
+      channel.bind(local, backlog);
       port = channel.getLocalAddress() instanceof InetSocketAddress bound ? bound.getPort() : 0;
     } catch (IOException | IllegalArgumentException e) {
       close();
