@@ -36,7 +36,7 @@ class VotersTest {
 
   private static String known(VoterProcess at) {
     try (RespClient client = at.connect()) {
-      return client.text("VOTER", "ASK", "g");
+      return RespClient.render(client.call("VOTER", "ASK", "g"));
     }
   }
 
