@@ -172,16 +172,16 @@ final class VoterHealth implements AutoCloseable {
     if (now.state() == VoterState.FAILED && finding != Finding.REMOVED) {
       fail("the Raft server has stopped");
     } else if (leader != null && finding == Finding.STUCK && needsNewLeader(now, leader)) {
-      recover(leader, others);
+      recover(now, leader, others);
     } else if (!catchUp.mayVote() && CatchUp.isComplete(now, others)) {
       catchUp.end();
     }
   }
 
-  /** The leader may also remember entries that this voter acknowledged but never saw committed. */
+  /** Besides lost entries, any long stall counts: a new leader starts replication from scratch. */
   private boolean needsNewLeader(VoterReport now, VoterReport leader) {
     return CatchUp.hasLostEntries(now, leader)
-        || (!catchUp.mayVote() && System.nanoTime() - progressNanos > BETWEEN_TRANSFERS_NANOS);
+        || System.nanoTime() - progressNanos > BETWEEN_TRANSFERS_NANOS;
   }
 
   private static List<ReplicaOf> othersThan(VoterReport report) {
@@ -193,8 +193,9 @@ final class VoterHealth implements AutoCloseable {
    * without that memory, so leadership moves to another voter, or is elected again if none has the
    * log.
    */
-  private void recover(VoterReport leader, List<VoterReport> others) throws IOException {
-    if (catchUp.mayVote()) {
+  private void recover(VoterReport now, VoterReport leader, List<VoterReport> others)
+      throws IOException {
+    if (catchUp.mayVote() && CatchUp.hasLostEntries(now, leader)) {
       LOG.warn("This voter's directory lacks Raft entries that it once had; catching up");
       catchUp.begin();
     }
