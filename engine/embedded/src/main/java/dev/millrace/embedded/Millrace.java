@@ -36,7 +36,7 @@ public final class Millrace implements AutoCloseable {
     loader = ServerClassLoader.shared();
     directory = setup.directory == null ? Files.createTempDirectory("millrace-") : setup.directory;
     Files.createDirectories(directory);
-    Object server = loader.asContext(() -> startServer(setup));
+    Object server = loader.call(() -> startServer(setup));
     port = (IntSupplier) server;
     stop = (Runnable) server;
   }
@@ -132,7 +132,7 @@ public final class Millrace implements AutoCloseable {
     return port.getAsInt();
   }
 
-  /** Host and port as a URI: {@code redis://127.0.0.1:6379}. */
+  /** Host and port as a URI, without a password: {@code redis://127.0.0.1:6379}. */
   public URI uri() {
     return URI.create("redis://" + HOST + ":" + port());
   }
@@ -143,13 +143,14 @@ public final class Millrace implements AutoCloseable {
   }
 
   /**
-   * Shuts the server down as SIGTERM would, and returns when its data is on disk.
+   * Shuts the server down as SIGTERM would, and returns when its data is on disk. It waits for that
+   * even if the calling thread is interrupted.
    *
    * @throws IllegalStateException when the data could not be saved; the server is stopped anyway
    */
   @Override
   public void close() {
-    loader.asContext(() -> {
+    loader.call(() -> {
       stop.run();
       return this;
     });

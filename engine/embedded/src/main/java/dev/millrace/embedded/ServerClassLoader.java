@@ -6,6 +6,8 @@ import java.net.URL;
 import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -58,18 +60,27 @@ final class ServerClassLoader extends ClassLoader {
   }
 
   /**
-   * Runs work with this as the context class loader. {@code ServiceLoader} then finds the server's
-   * plugins, and the threads that the work starts inherit it.
+   * Runs work on a new thread that has this as its context class loader, and waits for the result.
+   * {@code ServiceLoader} then finds the server's plugins, and the server's threads inherit the
+   * loader. An interrupt of the caller stays pending and does not reach the work, where it would
+   * close files and leave a server half started or half stopped.
    */
-  <T> T asContext(Supplier<T> work) {
-    Thread thread = Thread.currentThread();
-    ClassLoader before = thread.getContextClassLoader();
-    thread.setContextClassLoader(this);
+  <T> T call(Supplier<T> work) {
     try {
-      return work.get();
-    } finally {
-      thread.setContextClassLoader(before);
+      return CompletableFuture.supplyAsync(work, this::startThread).join();
+    } catch (CompletionException e) {
+      switch (e.getCause()) {
+        case RuntimeException cause -> throw cause;
+        case Error cause -> throw cause;
+        case null, default -> throw e;
+      }
     }
+  }
+
+  private void startThread(Runnable work) {
+    Thread thread = Thread.ofPlatform().name("millrace-control").unstarted(work);
+    thread.setContextClassLoader(this);
+    thread.start();
   }
 
   @Override

@@ -85,6 +85,25 @@ class MillraceTest {
   }
 
   @Test
+  void shouldStartAndCloseCompletelyOnAnInterruptedThread(@TempDir Path directory) {
+    Millrace.Setup saving =
+        Millrace.in(directory).with("appendonly", "no").with("save", "3600", "1000");
+    Thread.currentThread().interrupt();
+    try (Millrace server = saving.start();
+        Jedis client = new Jedis(server.uri())) {
+      assertThat(Thread.interrupted()).isTrue();
+      client.set("who", "Hedy");
+      Thread.currentThread().interrupt();
+    }
+    assertThat(Thread.interrupted()).isTrue();
+
+    try (Millrace server = saving.start();
+        Jedis client = new Jedis(server.uri())) {
+      assertThat(client.get("who")).isEqualTo("Hedy");
+    }
+  }
+
+  @Test
   void shouldLeaveNoFilesUnlessToldWhere() {
     Path directory;
     try (Millrace server = Millrace.with("appendonly", "yes").start()) {

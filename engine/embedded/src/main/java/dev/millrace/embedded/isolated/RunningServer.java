@@ -125,6 +125,7 @@ final class RunningServer implements IntSupplier, Runnable {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+      throw new IllegalStateException("interrupted before the server had stopped", e);
     }
   }
 }
