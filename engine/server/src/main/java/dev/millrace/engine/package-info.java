@@ -16,6 +16,7 @@
  *   <li>{@code prepared-pages}: maps memory before the allocator needs it (decision 0012).
  *   <li>{@code accept-*}: accepts the clients of one listening socket.
  *   <li>{@code tls-handshake}: computes TLS handshakes, one step at a time.
+ *   <li>{@code millrace-certificates}: reloads certificates for {@code tls-auto-reload-interval}.
  *   <li>{@code millrace-times}: records when the stream reached its offsets, for recovery by time.
  *   <li>{@code migrate-watchdog}: closes a connection of MIGRATE that is idle or stalled.
  *   <li>{@code http-*}, {@code changes}: the HTTP port and the change stream, each in its plugin.

@@ -21,6 +21,11 @@ record Directives(Config config) implements Settings {
   }
 
   @Override
+  public long blacklistTtl() {
+    return cluster().blacklistTtl.value();
+  }
+
+  @Override
   public long replicaValidityFactor() {
     return cluster().replicaValidityFactor.value();
   }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.snapshot;
 
+import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.value.ValueFormatException;
 import java.io.IOException;
@@ -322,7 +323,7 @@ public final class RdbReader implements AutoCloseable {
     for (byte octet : Memory.bytes(entry.keyAddress(), shown)) {
       text.append(octet >= ' ' && octet < 0x7f ? (char) octet : '.');
     }
-    return shown < entry.keyLength() ? text.append("...").toString() : text.toString();
+    return UserData.forLog(shown < entry.keyLength() ? text + "..." : text.toString());
   }
 
   private static String text(long address, long bytes) {

@@ -22,6 +22,7 @@ public final class ClusterSettings {
   public final TextDirective configFile;
   public final NumberDirective port;
   public final NumberDirective nodeTimeout;
+  public final NumberDirective blacklistTtl;
   public final NumberDirective migrationBarrier;
   public final NumberDirective replicaValidityFactor;
   public final BooleanDirective replicaNoFailover;
@@ -47,6 +48,7 @@ public final class ClusterSettings {
     configFile = declare.text("cluster-config-file", "nodes.conf", IMMUTABLE);
     port = declare.integer("cluster-port", 0, 0, 65535, IMMUTABLE);
     nodeTimeout = declare.integer("cluster-node-timeout", 15000, 0, LONG_MAX);
+    blacklistTtl = declare.integer("cluster-blacklist-ttl", 60, 0, INT_MAX);
     // valkey-cli reads it before it migrates keys.
     NumberDirective _ = declare.integer("cluster-databases", 1, 1, 1);
     migrationBarrier = declare.integer("cluster-migration-barrier", 1, 0, INT_MAX);

@@ -56,7 +56,7 @@ final class OtherVersions {
               """
               active-defrag-cycle-us aof-load-corrupt-tail-max-size array-slice-size array-sparse-kmax
               array-sparse-kmin backup-sealed-ttl backupdirname client-default-resp
-              cluster-blacklist-ttl cluster-bus-port-protected-mode
+              cluster-bus-port-protected-mode
               cluster-compatibility-sample-ratio
               cluster-config-save-behavior cluster-manual-failover-timeout
               cluster-message-gossip-perc cluster-ping-interval
@@ -68,14 +68,14 @@ final class OtherVersions {
               enable-debug-assert events-per-io-thread extended-redis-compatibility gopher-enabled
               hash-max-template-entries hash-min-template-entries hash-rdb-load-max-template-entries
               hash-rdb-load-min-template-entries hash-rdb-load-template-disassembly-threshold
-              hash-seed hide-user-data-from-log io-threads-always-active key-memory-histograms
+              hash-seed io-threads-always-active key-memory-histograms
               lazyexpire-nested-arbitrary-keys locale-collate
               lookahead lua-enable-insecure-api max-new-connections-per-cycle
               max-new-tls-connections-per-cycle min-io-threads-avoid-copy-reply
               min-string-size-avoid-copy-reply min-string-size-avoid-copy-reply-threaded mptcp
               prefetch-batch-max-size rdb-version-check rdma-bind rdma-completion-vector rdma-port
               rdma-rx-size repl-mptcp req-res-logfile slot-migration-max-failover-repl-bytes
-              tls-auto-reload-interval vset-force-single-threaded-execution
+              vset-force-single-threaded-execution
               """
                   .strip()
                   .split("\\s+"))

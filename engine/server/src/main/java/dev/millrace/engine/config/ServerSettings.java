@@ -93,6 +93,7 @@ public final class ServerSettings {
   public final ChoiceDirective<LogLevel> loglevel;
   public final ChoiceDirective<LogFormat> logFormat;
   public final ChoiceDirective<LogTimestampFormat> logTimestampFormat;
+  public final BooleanDirective hideUserDataFromLog;
   public final BooleanDirective syslogEnabled;
   public final TextDirective syslogIdent;
   public final ChoiceDirective<SyslogFacility> syslogFacility;
@@ -148,6 +149,7 @@ public final class ServerSettings {
     pidfile = declare.text("pidfile", "", IMMUTABLE);
     logfile = declare.text("logfile", "", IMMUTABLE);
     loglevel = declare.choice("loglevel", LogLevel.NOTICE);
+    hideUserDataFromLog = declare.bool("hide-user-data-from-log", false);
     logFormat = declare.choice("log-format", LogFormat.LEGACY);
     logTimestampFormat = declare.choice("log-timestamp-format", LogTimestampFormat.LEGACY);
     syslogEnabled = declare.bool("syslog-enabled", false, IMMUTABLE);

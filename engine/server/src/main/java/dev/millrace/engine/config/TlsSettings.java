@@ -45,6 +45,7 @@ public final class TlsSettings {
   public final BooleanDirective sessionCaching;
   public final NumberDirective sessionCacheSize;
   public final NumberDirective sessionCacheTimeout;
+  public final NumberDirective autoReloadInterval;
 
   TlsSettings(Declarations declare) {
     port = declare.integer("tls-port", 0, 0, 65535);
@@ -68,6 +69,7 @@ public final class TlsSettings {
     sessionCaching = declare.bool("tls-session-caching", true);
     sessionCacheSize = declare.integer("tls-session-cache-size", 20480, 0, INT_MAX);
     sessionCacheTimeout = declare.integer("tls-session-cache-timeout", 300, 0, INT_MAX);
+    autoReloadInterval = declare.integer("tls-auto-reload-interval", 0, 0, INT_MAX);
   }
 
   /** All but the port: what TLS is spoken with, and by whom. */

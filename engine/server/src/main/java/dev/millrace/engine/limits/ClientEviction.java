@@ -5,12 +5,16 @@ import dev.millrace.engine.admin.ClientMemory;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Statistics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ClientEviction implements Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(ClientEviction.class);
+  private static final Pattern CHOSEN_BY_CLIENT = Pattern.compile("(?<= name=| user=)\\S+");
 
   /** With less than this nobody could talk to the server any more. */
   private static final long LIMIT_BYTES_MIN = 128 * 1024;
@@ -163,15 +168,21 @@ final class ClientEviction implements Periodic {
   }
 
   private void close(Client client) {
+    String description =
+        ClientDescription.line(
+            client, client.lastInteractionMillis(), config.server.redisVersion.value());
     LOG.info(
         "Evicting client: {}",
-        ClientDescription.line(
-            client, client.lastInteractionMillis(), config.server.redisVersion.value()));
+        CHOSEN_BY_CLIENT.matcher(description).replaceAll(ClientEviction::forLog));
     statistics.clientEvicted();
     Connection connection = Objects.requireNonNull(client.connection());
     forget(client);
     client.closeAfterReply();
     client.reply().drop();
     connection.close();
+  }
+
+  private static String forLog(MatchResult name) {
+    return Matcher.quoteReplacement(UserData.forLog(name.group()));
   }
 }

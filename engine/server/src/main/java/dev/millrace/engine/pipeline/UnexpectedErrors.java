@@ -1,6 +1,7 @@
 package dev.millrace.engine.pipeline;
 
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
 import java.util.Locale;
@@ -44,7 +45,7 @@ public final class UnexpectedErrors {
     LOG.warn(
         "== CRITICAL == {}: '{}' after processing the command '{}'",
         what,
-        last.startsWith(ERR) ? last.substring(ERR.length()) : "-" + last,
+        UserData.forLog(last.startsWith(ERR) ? last.substring(ERR.length()) : "-" + last),
         nameOf(request));
   }
 

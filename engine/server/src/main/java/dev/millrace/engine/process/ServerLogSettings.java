@@ -3,6 +3,7 @@ package dev.millrace.engine.process;
 import dev.millrace.aof.FileTrouble;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.keyspace.UserData;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
@@ -44,6 +45,9 @@ final class ServerLogSettings {
     format.run();
     config.server.logFormat.onChange(format::run);
     config.server.logTimestampFormat.onChange(format::run);
+    UserData.hideFromLog(config.server.hideUserDataFromLog.value());
+    config.server.hideUserDataFromLog.onChange(
+        () -> UserData.hideFromLog(config.server.hideUserDataFromLog.value()));
     if (config.server.logfile.isSet()) {
       Path file = config.persistence.directory().resolve(config.server.logfile.value());
       try {

@@ -77,6 +77,7 @@ final class Rounds {
                 core.scripts().warmUp(core.startedMillis()),
                 now -> memoryPeak.look(),
                 limits.idleClients(),
+                server.entrances().tls().certificateWatch(),
                 server.clients().messaging().outbox()::closeSlow,
                 storage.dueSnapshots()));
   }

@@ -7,6 +7,8 @@ import dev.millrace.engine.config.Directive;
 import dev.millrace.engine.config.TlsSettings;
 import dev.millrace.engine.net.NetworkServer;
 import dev.millrace.engine.net.SocketLayer;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.tls.FileVersions;
 import dev.millrace.engine.tls.Tls;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +20,8 @@ import org.slf4j.LoggerFactory;
  * are small and read at once, by the executor too: it is asked to by hand, and the answer says
  * whether they can be used.
  *
- * <p>Threads: the one that starts the server, then the executor; {@link #layer} any.
+ * <p>Threads: the one that starts the server, then the executor; {@link #layer} any; the check of
+ * the {@link CertificateWatch} its own.
  */
 final class TlsDirectives {
   private static final Logger LOG = LoggerFactory.getLogger(TlsDirectives.class);
@@ -27,6 +30,9 @@ final class TlsDirectives {
 
   /** Null until it is needed, for loading its classes takes time. */
   private volatile @Nullable Tls tls;
+
+  /** Of the files that {@link #tls} was read from. Null before the start and after the end. */
+  private volatile @Nullable FileVersions loaded;
 
   private boolean refused;
 
@@ -70,13 +76,51 @@ final class TlsDirectives {
   }
 
   private void read() throws ConfigException {
-    Tls renewed = Tls.read(settings(), config.persistence.directory());
+    FileVersions versions = fileVersions();
+    install(Tls.read(settings(), config.persistence.directory()), versions);
+  }
+
+  private FileVersions fileVersions() {
+    return FileVersions.of(settings(), config.persistence.directory());
+  }
+
+  private synchronized void install(Tls renewed, FileVersions versions) {
     Tls replaced = tls;
     tls = renewed;
+    loaded = versions;
     if (replaced != null) {
       replaced.close();
     }
     LOG.info("TLS engine: {} ({})", renewed.engineName(), renewed.engineReason());
+  }
+
+  /** The periodic job that reloads renewed certificates. */
+  Periodic certificateWatch() {
+    return new CertificateWatch(settings().autoReloadInterval, this::reloadIfRenewed);
+  }
+
+  private void reloadIfRenewed() {
+    Tls before = tls;
+    FileVersions versions = fileVersions();
+    if (before == null || !settings().isUsed() || versions.equals(loaded)) {
+      return;
+    }
+    try {
+      installInPlaceOf(before, Tls.read(settings(), config.persistence.directory()), versions);
+    } catch (ConfigException unusable) {
+      LOG.warn("Cannot reload the TLS certificates, keeping the old ones: {}", unusable.text());
+    }
+  }
+
+  /** Does nothing if CONFIG SET or the end of the server came in between. */
+  @SuppressWarnings("ReferenceEquality")
+  private synchronized void installInPlaceOf(Tls before, Tls renewed, FileVersions versions) {
+    if (tls == before && loaded != null) {
+      install(renewed, versions);
+      LOG.info("TLS configuration reloaded");
+    } else {
+      renewed.close();
+    }
   }
 
   /** The engine of the TLS port, for INFO. */
@@ -94,7 +138,8 @@ final class TlsDirectives {
   }
 
   /** Frees native memory, which would otherwise outlive an embedded server. */
-  void close() {
+  synchronized void close() {
+    loaded = null;
     Tls last = tls;
     if (last != null) {
       last.close();

@@ -21,7 +21,7 @@ class OtherVersionsTest {
         locale-collate ""
         set-max-listpack-entries 128
         set-max-listpack-value 64
-        hide-user-data-from-log yes
+        lookahead 16
         dual-channel-replication-enabled no
         commandlog-execution-slower-than 77
         commandlog-request-larger-than 4096
@@ -29,8 +29,7 @@ class OtherVersionsTest {
 
     assertThat(config.remarks())
         .containsExactly(
-            "Ignoring directives that have no effect in Millrace: locale-collate,"
-                + " hide-user-data-from-log");
+            "Ignoring directives that have no effect in Millrace: locale-collate, lookahead");
     assertThat(config.server.commandlogRequestLargerThan.value()).isEqualTo(4096);
     assertThat(config.replication.replRdbChannel.value()).isFalse();
     assertThat(config.server.slowlogLogSlowerThan.value()).isEqualTo(77);

@@ -324,6 +324,18 @@ class TlsTest {
   }
 
   @Test
+  void shouldReloadRenewedCertificatesByItselfWhenToldTo() throws Exception {
+    try (InProcessServer server = serve("--tls-auto-reload-interval", "1");
+        RespClient before = connect()) {
+      certificates.write("server", certificates.issue("renewed", 10));
+
+      await().untilAsserted(() -> assertThat(shownName()).isEqualTo("CN=renewed"));
+      assertThat(before.text("PING")).isEqualTo("PONG");
+      assertThat(server.client().text("PING")).isEqualTo("PONG");
+    }
+  }
+
+  @Test
   void shouldReportItsEngineAndChangeItWithoutClosingConnections() throws Exception {
     try (InProcessServer server = serve("--tls-engine", "boringssl");
         RespClient before = connect()) {

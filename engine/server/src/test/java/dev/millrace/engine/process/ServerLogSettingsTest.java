@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.engine.testing.RespClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -68,6 +69,29 @@ class ServerLogSettingsTest {
                   .contains("a \\\"quote\\\"\\nand a line\"}\n")
                   .containsPattern(
                       "(?m)^pid=\\d+ role=primary timestamp=\"\\d{13}\" level=warning message=\".*later\"$"));
+    }
+  }
+
+  @Test
+  void shouldHideWhatAClientChoseWhenToldTo() {
+    try (LiveServer server = LiveServer.start("--hide-user-data-from-log", "yes")) {
+      evictClientNamed("secret", server);
+      server.client().text("CONFIG", "SET", "hide-user-data-from-log", "no");
+      evictClientNamed("pub$1ic", server);
+
+      await().untilAsserted(() -> assertThat(server.log()).contains(" name=pub$1ic "));
+      assertThat(server.log()).contains(" name=*redacted* ").doesNotContain("secret");
+    }
+  }
+
+  private static void evictClientNamed(String name, LiveServer server) {
+    server.client().text("CLIENT", "NO-EVICT", "on");
+    server.client().text("CONFIG", "SET", "maxmemory-clients", "1mb");
+    server.client().text("SETRANGE", "large", "30000000", "x");
+    try (RespClient reader = RespClient.connect(server.port())) {
+      reader.text("CLIENT", "SETNAME", name);
+      reader.send("GETRANGE", "large", "1", "-1");
+      await().until(() -> !server.client().text("CLIENT", "LIST").contains(name));
     }
   }
 

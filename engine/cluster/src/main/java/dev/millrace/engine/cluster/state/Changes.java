@@ -30,6 +30,7 @@ public final class Changes {
 
   private final World world;
   private final Host host;
+  private final Settings settings;
   private final Knowledge known;
   private final Roles roles;
   private final Handover handover;
@@ -40,6 +41,7 @@ public final class Changes {
   Changes(
       World world,
       Host host,
+      Settings settings,
       Knowledge known,
       Roles roles,
       Handover handover,
@@ -48,6 +50,7 @@ public final class Changes {
       SlotChanges slots) {
     this.world = world;
     this.host = host;
+    this.settings = settings;
     this.known = known;
     this.roles = roles;
     this.handover = handover;
@@ -105,7 +108,7 @@ public final class Changes {
     if (known.self().master() == node) {
       throw refused("Can't forget my master!");
     }
-    known.nodes.forget(node);
+    known.nodes.ban(node.id(), settings.blacklistTtl());
     known.forget(node);
     durable.changed();
   }

@@ -55,7 +55,8 @@ public final class Cluster {
     Candidacy candidacy =
         new Candidacy(world, host, settings, known, sender, durable, handover, roles);
     SlotChanges slotChanges = new SlotChanges(host, settings, known, roles, sender, durable);
-    changes = new Changes(world, host, known, roles, handover, candidacy, durable, slotChanges);
+    changes =
+        new Changes(world, host, settings, known, roles, handover, candidacy, durable, slotChanges);
     packetHandler =
         new PacketHandler(
             world,

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The nodes that this one knows, itself among them, and those it was told to forget. */
 public final class Nodes {
-  private static final long FORGOTTEN_MILLIS = 60_000;
 
   private final World world;
   private final Map<String, Node> byId = new LinkedHashMap<>();
@@ -101,17 +100,13 @@ public final class Nodes {
     return all.stream().anyMatch(node -> node.isMaster() && !node.replicas().isEmpty());
   }
 
-  /** Somebody wants a node forgotten: for a while it is not taken up again. */
-  void forget(Node node) {
-    forgotten.put(node.id(), world.now() + FORGOTTEN_MILLIS);
-  }
-
   /**
-   * Another node has forgotten this ID. A ban is never extended, or it would circulate for ever.
+   * Keeps gossip from adding this ID again. A ban is never extended, or it would circulate for
+   * ever.
    */
   void ban(String id, long seconds) {
     if (!isForgotten(id) && seconds > 0) {
-      forgotten.put(id, world.now() + Math.min(seconds, FORGOTTEN_MILLIS / 1000) * 1000);
+      forgotten.put(id, world.now() + seconds * 1000);
     }
   }
 

@@ -201,7 +201,7 @@ final class PacketHandler {
     if (gone == known.self() || (gone != null && gone == known.self().master())) {
       return;
     }
-    known.nodes.ban(id, seconds);
+    known.nodes.ban(id, Math.min(seconds, settings.blacklistTtl()));
     if (gone != null && known.nodes.isForgotten(id)) {
       LOG.info("Forgetting node {}, as another node has", gone);
       known.forget(gone);

@@ -8,6 +8,9 @@ public interface Settings {
   /** How long a node may be silent, in milliseconds. */
   long nodeTimeout();
 
+  /** For how many seconds a forgotten node is not added again from gossip. */
+  long blacklistTtl();
+
   /** A replica's data may be older than its master's failure by so many timeouts; 0 for any. */
   long replicaValidityFactor();
 

@@ -193,4 +193,13 @@ class ChangesTest {
     member.world.pass(2_001);
     refuses("Unknown node " + NOBODY, () -> changes.forget(NOBODY));
   }
+
+  @Test
+  void shouldBanAForgottenNodeForTheConfiguredTime() {
+    changes.forget(other.id());
+    member.world.pass(Member.BAN_SECONDS * 1000);
+    assertThat(member.known.nodes.isForgotten(other.id())).isTrue();
+    member.world.pass(1);
+    assertThat(member.known.nodes.isForgotten(other.id())).isFalse();
+  }
 }

@@ -24,6 +24,7 @@ import java.util.stream.IntStream;
  */
 final class Member implements Settings {
   static final long TIMEOUT_MILLIS = 1_000;
+  static final long BAN_SECONDS = 90;
 
   final FakeWorld world = new FakeWorld();
   final FakeHost host = new FakeHost();
@@ -41,7 +42,7 @@ final class Member implements Settings {
   final Echoes echoes = new Echoes(known, sender);
   final SlotChanges slotChanges = new SlotChanges(host, this, known, roles, sender, durable);
   final Changes changes =
-      new Changes(world, host, known, roles, handover, candidacy, durable, slotChanges);
+      new Changes(world, host, this, known, roles, handover, candidacy, durable, slotChanges);
   final PacketHandler packetHandler =
       new PacketHandler(
           world,
@@ -151,6 +152,11 @@ final class Member implements Settings {
     BitSet set = new BitSet();
     IntStream.of(slots).forEach(set::set);
     return set;
+  }
+
+  @Override
+  public long blacklistTtl() {
+    return BAN_SECONDS;
   }
 
   @Override

@@ -16,6 +16,7 @@ import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.snapshot.DumpPayload;
 import dev.millrace.engine.snapshot.RdbFormat;
 import dev.millrace.engine.snapshot.StoredTypes;
@@ -269,7 +270,8 @@ final class DumpCommands implements CommandGroup {
   /** Names the type and the key in the reply, or else keeps Redis's reply and logs them. */
   private CommandError unsupported(Call call, String type, boolean inReply) {
     String key = call.request().text(1, KEY_SHOWN_BYTES).replaceAll("\\p{Cntrl}", ".");
-    String named = type + ", in key \"" + key + "\"";
+    // A reply to the master is logged too.
+    String named = type + ", in key \"" + UserData.forLog(key) + "\"";
     if (inReply) {
       return new CommandError(BAD_FORMAT.reply() + ": " + named);
     }

@@ -28,6 +28,11 @@ record Configuration(
   }
 
   @Override
+  public long blacklistTtl() {
+    return 60;
+  }
+
+  @Override
   public boolean replicaNoFailover() {
     return false;
   }

@@ -1,0 +1,54 @@
+package dev.millrace.engine.tls;
+
+import dev.millrace.engine.config.TextDirective;
+import dev.millrace.engine.config.TlsSettings;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Tells whether a certificate or key has been replaced: two instances are equal if none has.
+ * Symbolic links are followed, because Kubernetes renews a secret by changing one.
+ *
+ * @param attributes of each file that exists
+ */
+public record FileVersions(Map<Path, Map<String, Object>> attributes) {
+  /** The versions of the files that the settings name, relative to the directory. */
+  public static FileVersions of(TlsSettings settings, Path directory) {
+    Map<Path, Map<String, Object>> attributes = new HashMap<>();
+    for (TextDirective name :
+        List.of(
+            settings.certFile,
+            settings.keyFile,
+            settings.clientCertFile,
+            settings.clientKeyFile,
+            settings.caCertFile,
+            settings.caCertDir)) {
+      if (name.isSet()) {
+        filesAt(directory.resolve(name.value())).forEach(file -> add(file, attributes));
+      }
+    }
+    return new FileVersions(attributes);
+  }
+
+  private static List<Path> filesAt(Path path) {
+    try (Stream<Path> entries = Files.list(path)) {
+      return entries.toList();
+    } catch (IOException | UncheckedIOException notADirectory) {
+      return List.of(path);
+    }
+  }
+
+  private static void add(Path file, Map<Path, Map<String, Object>> attributes) {
+    try {
+      attributes.put(file, Files.readAttributes(file, "fileKey,lastModifiedTime,size"));
+    } catch (IOException missing) {
+      // Its absence is a change too, and reading it will report the cause.
+    }
+  }
+}
