@@ -3,7 +3,7 @@ package dev.millrace.engine.web;
 import io.prometheus.metrics.model.snapshots.Labels;
 
 /** The fields of CLUSTER INFO. */
-record ClusterMetrics(Info cluster) implements Metrics.Source {
+record ClusterMetrics(InfoReply cluster) implements Metrics.Source {
   @Override
   public void addTo(Exposition out) {
     cluster

@@ -18,7 +18,8 @@ import java.util.Set;
  * @param slowCount the reply to SLOWLOG LEN
  * @param lastSlow the reply to SLOWLOG GET 1
  */
-record CommandMetrics(Info info, Reply histograms, Reply spikes, Reply slowCount, Reply lastSlow)
+record CommandMetrics(
+    InfoReply info, Reply histograms, Reply spikes, Reply slowCount, Reply lastSlow)
     implements Metrics.Source {
   /** Any other error code comes from a script, and can be the name of a key. */
   private static final Set<String> ERROR_CODES =
@@ -33,12 +34,12 @@ record CommandMetrics(Info info, Reply histograms, Reply spikes, Reply slowCount
 
   @Override
   public void addTo(Exposition out) {
-    Map<String, Info> percentiles = info.named("latency_percentiles_usec_");
+    Map<String, InfoReply> percentiles = info.named("latency_percentiles_usec_");
     info.named("cmdstat_")
         .forEach((command, calls) -> {
           Labels labels = labels("cmd", command);
           calls(out, labels, calls);
-          Info measured = percentiles.get(command);
+          InfoReply measured = percentiles.get(command);
           if (measured != null) {
             percentiles(out, labels, measured, calls);
           }
@@ -52,7 +53,7 @@ record CommandMetrics(Info info, Reply histograms, Reply spikes, Reply slowCount
     slowlog(out);
   }
 
-  private static void calls(Exposition out, Labels labels, Info calls) {
+  private static void calls(Exposition out, Labels labels, InfoReply calls) {
     out.counter("redis_commands_total", "Calls of the command.", labels, calls.decimal("calls"));
     out.counter(
         "redis_commands_duration_seconds_total",
@@ -72,7 +73,8 @@ record CommandMetrics(Info info, Reply histograms, Reply spikes, Reply slowCount
   }
 
   /** Not a summary, because dashboards expect redis_exporter's quantiles from 0 to 100. */
-  private static void percentiles(Exposition out, Labels labels, Info percentiles, Info calls) {
+  private static void percentiles(
+      Exposition out, Labels labels, InfoReply percentiles, InfoReply calls) {
     String name = "redis_latency_percentiles_usec";
     percentiles
         .fields()
@@ -97,7 +99,7 @@ record CommandMetrics(Info info, Reply histograms, Reply spikes, Reply slowCount
         calls.decimal("calls"));
   }
 
-  private static void histogram(Exposition out, Labels labels, Reply cumulative, Info calls) {
+  private static void histogram(Exposition out, Labels labels, Reply cumulative, InfoReply calls) {
     ClassicHistogramBuckets.Builder buckets = ClassicHistogramBuckets.builder();
     long below = 0;
     for (Map.Entry<String, Reply> bucket : cumulative.entries().entrySet()) {

@@ -11,7 +11,7 @@ import java.util.Map;
  *
  * @param config the reply to {@link #COMMAND}
  */
-record ConfigMetrics(Info info, Reply config) implements Metrics.Source {
+record ConfigMetrics(InfoReply info, Reply config) implements Metrics.Source {
   static final List<String> COMMAND =
       List.of(
           "CONFIG",
@@ -44,9 +44,10 @@ record ConfigMetrics(Info info, Reply config) implements Metrics.Source {
   }
 
   private void databases(Exposition out, long configured) {
-    Map<String, Info> databases = info.named("db");
+    Map<String, InfoReply> databases = info.named("db");
     for (int i = 0; i < Math.min(configured, EMPTY_DATABASES_MAX); i++) {
-      databases.putIfAbsent(Integer.toString(i), new Info(Map.of("keys", "0", "expires", "0")));
+      databases.putIfAbsent(
+          Integer.toString(i), new InfoReply(Map.of("keys", "0", "expires", "0")));
     }
     databases.forEach((number, database) -> {
       Labels labels = labels("db", "db" + number);

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * The INFO fields that have a single value. A number is exported under its redis_exporter name, as
  * {@code millrace_<field>}, or both, so a new field needs no code here.
  */
-record FieldMetrics(Info info) implements Metrics.Source {
+record FieldMetrics(InfoReply info) implements Metrics.Source {
   private static final Pattern NUMBER = Pattern.compile("-?\\d+(\\.\\d+)?%?");
   private static final Pattern TIME_UNIT =
       Pattern.compile("(?<!_per)_(microseconds|milliseconds|ms|sec)(?=_|$)");

@@ -18,10 +18,10 @@ final class History {
   static final int POINTS_MAX = 300;
 
   private final Deque<List<@Nullable Long>> points = new ArrayDeque<>();
-  private @Nullable Info previous;
+  private @Nullable InfoReply previous;
 
-  void add(Info now) {
-    Info before = previous;
+  void add(InfoReply now) {
+    InfoReply before = previous;
     previous = now;
     if (before == null || growth(before, now, TIME_MILLIS) <= 0) {
       return;
@@ -45,14 +45,14 @@ final class History {
     return List.copyOf(points);
   }
 
-  private static @Nullable Long throughput(Info before, Info now) {
+  private static @Nullable Long throughput(InfoReply before, InfoReply now) {
     long commands = growth(before, now, "total_commands_processed");
     // CONFIG RESETSTAT sets the counter back.
     return commands < 0 ? null : Math.round(commands * 1e3 / growth(before, now, TIME_MILLIS));
   }
 
   /** Of the replica that is furthest behind. One in a full sync has no offset yet. */
-  private static @Nullable Long lagBytes(Info now) {
+  private static @Nullable Long lagBytes(InfoReply now) {
     return now.numbered("slave").stream()
         .filter(replica -> replica.text("state").equals("online"))
         .map(replica -> Math.max(0, now.number("master_repl_offset") - replica.number("offset")))
@@ -60,7 +60,7 @@ final class History {
         .orElse(null);
   }
 
-  private static @Nullable Long fsyncMicros(Info before, Info now) {
+  private static @Nullable Long fsyncMicros(InfoReply before, InfoReply now) {
     if (!now.has("aof_last_fsync_microseconds")) {
       return null;
     }
@@ -72,7 +72,7 @@ final class History {
     return micros == 0 ? null : micros;
   }
 
-  private static long growth(Info before, Info now, String field) {
+  private static long growth(InfoReply before, InfoReply now, String field) {
     return before.has(field) && now.has(field) ? now.number(field) - before.number(field) : 0;
   }
 }

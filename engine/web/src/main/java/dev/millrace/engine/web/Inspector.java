@@ -29,22 +29,23 @@ final class Inspector {
 
   /** Why the server is not ready; empty if it is. */
   Optional<String> obstacle(Purpose purpose) {
-    return obstacle(purpose, Info.parse(run("INFO", "persistence", "replication", "voter").text()));
+    return obstacle(
+        purpose, InfoReply.parse(run("INFO", "persistence", "replication", "voter").text()));
   }
 
-  private Optional<String> obstacle(Purpose purpose, Info info) {
+  private Optional<String> obstacle(Purpose purpose, InfoReply info) {
     return new Readiness(server).obstacle(purpose, info);
   }
 
   /** What {@link History} needs. */
-  Info activity() {
-    Info info = Info.parse(run("INFO", "stats", "persistence", "replication").text());
+  InfoReply activity() {
+    InfoReply info = InfoReply.parse(run("INFO", "stats", "persistence", "replication").text());
     info.fields().put(History.TIME_MILLIS, Long.toString(server.clock().getAsLong()));
     return info;
   }
 
   Metrics metrics() {
-    Info info = Info.parse(run("INFO", "everything").text());
+    InfoReply info = InfoReply.parse(run("INFO", "everything").text());
     List<Metrics.Source> sources = new ArrayList<>();
     sources.add(new FieldMetrics(info));
     sources.add(new ReplicationMetrics(info));
@@ -64,7 +65,7 @@ final class Inspector {
       sources.add(new ConfigMetrics(info, run(ConfigMetrics.COMMAND.toArray(String[]::new))));
     }
     if (info.text("cluster_enabled").equals("1")) {
-      sources.add(new ClusterMetrics(Info.parse(run("CLUSTER", "INFO").text())));
+      sources.add(new ClusterMetrics(InfoReply.parse(run("CLUSTER", "INFO").text())));
     }
     if (mode() == Mode.SENTINEL) {
       run("SENTINEL", "MASTERS").items().forEach(master -> sources.add(monitored(master)));
@@ -82,7 +83,7 @@ final class Inspector {
   }
 
   PageState pageState() {
-    Info info = Info.parse(run("INFO", "everything").text());
+    InfoReply info = InfoReply.parse(run("INFO", "everything").text());
     return new PageState(
         info,
         obstacle(Purpose.READS, info),

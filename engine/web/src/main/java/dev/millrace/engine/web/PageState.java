@@ -16,7 +16,8 @@ import java.util.function.Function;
  * @param resyncs the reply to MILLRACE RESYNCS
  * @param masters the reply to SENTINEL MASTERS
  */
-record PageState(Info info, Optional<String> obstacle, Reply log, Reply resyncs, Reply masters) {
+record PageState(
+    InfoReply info, Optional<String> obstacle, Reply log, Reply resyncs, Reply masters) {
   private static final int ROWS_MAX = 100;
   private static final int COMMANDS_MAX = 10;
   private static final String SERVER_FIELDS =
@@ -56,15 +57,15 @@ record PageState(Info info, Optional<String> obstacle, Reply log, Reply resyncs,
   }
 
   private List<Map<String, String>> busiestCommands() {
-    Map<String, Info> percentiles = info.named("latency_percentiles_usec_");
-    Comparator<Info> byCalls = Comparator.comparingLong(command -> command.number("calls"));
+    Map<String, InfoReply> percentiles = info.named("latency_percentiles_usec_");
+    Comparator<InfoReply> byCalls = Comparator.comparingLong(command -> command.number("calls"));
     return info.named("cmdstat_").entrySet().stream()
         .sorted(Map.Entry.comparingByValue(byCalls.reversed()))
         .limit(COMMANDS_MAX)
         .map(command -> {
           Map<String, String> row = select(command.getValue()::text, "calls usec_per_call");
           row.put("name", command.getKey());
-          Info measured = percentiles.get(command.getKey());
+          InfoReply measured = percentiles.get(command.getKey());
           if (measured != null) {
             row.putAll(select(measured::text, "p50 p99 p99.9"));
           }
@@ -85,7 +86,7 @@ record PageState(Info info, Optional<String> obstacle, Reply log, Reply resyncs,
         : reply.number();
   }
 
-  private static List<Map<String, String>> rows(List<Info> rows, String fields) {
+  private static List<Map<String, String>> rows(List<InfoReply> rows, String fields) {
     return rows.stream().limit(ROWS_MAX).map(row -> select(row::text, fields)).toList();
   }
 

@@ -41,7 +41,7 @@ final class Readiness {
   }
 
   /** Why the server is not ready; empty if it is. */
-  Optional<String> obstacle(Purpose purpose, Info info) {
+  Optional<String> obstacle(Purpose purpose, InfoReply info) {
     if (purpose == Purpose.WRITES && !server.config().mode().keepsData()) {
       return Optional.of("This is a Sentinel or a voter: it holds no data.");
     }
@@ -61,7 +61,7 @@ final class Readiness {
   }
 
   /** Why commands would wait, although nothing refuses them. */
-  private Optional<String> delay(Purpose purpose, Info info) {
+  private Optional<String> delay(Purpose purpose, InfoReply info) {
     Clients clients = server.clients();
     long now = server.clock().getAsLong();
     if (clients.isPaused(now)
@@ -79,7 +79,7 @@ final class Readiness {
     return Optional.empty();
   }
 
-  private static boolean isLong(Info info, String field) {
+  private static boolean isLong(InfoReply info, String field) {
     return info.has(field) && info.number(field) > DISK_MICROS_MAX;
   }
 

@@ -6,7 +6,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.List;
 
 /** The link to the master, and each reader of the stream: replicas and consumer groups. */
-record ReplicationMetrics(Info info) implements Metrics.Source {
+record ReplicationMetrics(InfoReply info) implements Metrics.Source {
   @Override
   public void addTo(Exposition out) {
     if (info.has("master_host")) {
@@ -34,7 +34,7 @@ record ReplicationMetrics(Info info) implements Metrics.Source {
     }
   }
 
-  private static void connected(Exposition out, Info replica) {
+  private static void connected(Exposition out, InfoReply replica) {
     Labels labels =
         address(replica)
             .add("slave_state", replica.text("state"))
@@ -51,7 +51,7 @@ record ReplicationMetrics(Info info) implements Metrics.Source {
         replica.decimal("lag"));
   }
 
-  private static void absent(Exposition out, Info replica) {
+  private static void absent(Exposition out, InfoReply replica) {
     String prefix = "millrace_absent_replica_";
     Labels labels = address(replica);
     for (String field : List.of("absent_seconds", "missed_bytes", "left_bytes")) {
@@ -75,11 +75,11 @@ record ReplicationMetrics(Info info) implements Metrics.Source {
         replica.text("state").equals("lost") ? 0 : 1);
   }
 
-  private static Labels address(Info replica) {
+  private static Labels address(InfoReply replica) {
     return labels("slave_ip", replica.text("ip"), "slave_port", replica.text("port"));
   }
 
-  private static void group(Exposition out, Info group) {
+  private static void group(Exposition out, InfoReply group) {
     Labels labels = labels("group", group.text("name"));
     out.gauge(
         "millrace_change_stream_behind_bytes",

@@ -46,7 +46,7 @@ final class Routes {
   private final SharedQuery<Optional<String>> writeObstacle;
   private final SharedQuery<Metrics> metrics;
   private final SharedQuery<PageState> state;
-  private final SharedQuery<Info> activity;
+  private final SharedQuery<InfoReply> activity;
 
   Routes(PartContext server, Access access, Executor httpThread) throws IOException {
     this.access = access;

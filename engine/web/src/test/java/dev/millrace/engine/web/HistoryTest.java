@@ -13,7 +13,7 @@ class HistoryTest {
                 .formatted(millis, commands, durable)
             + " aof_last_fsync_microseconds:70 aof_current_fsync_microseconds:0 "
             + more;
-    history.add(Info.parse(fields.replace(" ", "\r\n")));
+    history.add(InfoReply.parse(fields.replace(" ", "\r\n")));
   }
 
   @Test

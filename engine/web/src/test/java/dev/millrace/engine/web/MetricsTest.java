@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 class MetricsTest {
-  private static Info info(String lines) {
-    return Info.parse(lines.replace("\n", "\r\n"));
+  private static InfoReply info(String lines) {
+    return InfoReply.parse(lines.replace("\n", "\r\n"));
   }
 
   private static Reply reply(String lines) {
@@ -29,7 +29,7 @@ class MetricsTest {
 
   @Test
   void shouldExportFieldsUnderTheExportersNamesAndItsOwn() {
-    Info info =
+    InfoReply info =
         info(
             """
             # Server
@@ -62,7 +62,7 @@ class MetricsTest {
 
   @Test
   void shouldExportDurationsInSecondsAndKeepTheEstablishedUnits() {
-    Info info = info("aof_last_fsync_microseconds:2500\nlast_rollback_milliseconds:1500\n");
+    InfoReply info = info("aof_last_fsync_microseconds:2500\nlast_rollback_milliseconds:1500\n");
 
     assertThat(scrape(new FieldMetrics(info)))
         .contains(
@@ -74,7 +74,7 @@ class MetricsTest {
 
   @Test
   void shouldExportCallsAndLatencyButNoErrorCodeOfAScript() {
-    Info info =
+    InfoReply info =
         info(
             """
             cmdstat_config|get:calls=3,usec=3500,usec_per_call=1166.67,rejected_calls=4,failed_calls=1
@@ -109,7 +109,7 @@ class MetricsTest {
 
   @Test
   void anAbsentReplicaShouldHaveItsFiguresUnderAnEscapedAddress() {
-    Info info =
+    InfoReply info =
         info(
             """
             slave0:ip=a"}\\,port=1,state=online,offset=120,lag=1,source=log
@@ -146,7 +146,7 @@ class MetricsTest {
 
   @Test
   void groupsShouldKeepTheirNames() {
-    Info info = info(group(0, "gr%C3%B6%C3%9Fe") + group(1, "a+b=\"%0A%25") + group(2, ""));
+    InfoReply info = info(group(0, "gr%C3%B6%C3%9Fe") + group(1, "a+b=\"%0A%25") + group(2, ""));
 
     assertThat(scrape(new ReplicationMetrics(info)))
         .contains(

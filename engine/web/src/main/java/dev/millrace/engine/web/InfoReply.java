@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
  *
  * @param fields names and values, with one char per byte
  */
-record Info(Map<String, String> fields) {
-  static Info parse(String text) {
+record InfoReply(Map<String, String> fields) {
+  static InfoReply parse(String text) {
     Map<String, String> fields = new LinkedHashMap<>();
     for (String line : text.split("\r\n")) {
       // A script chooses its own error codes, which can contain colons.
@@ -23,7 +23,7 @@ record Info(Map<String, String> fields) {
         fields.put(line.substring(0, colon), line.substring(colon + 1));
       }
     }
-    return new Info(fields);
+    return new InfoReply(fields);
   }
 
   boolean has(String field) {
@@ -45,8 +45,8 @@ record Info(Map<String, String> fields) {
   }
 
   /** The fields with this prefix and values like {@code a=1,b=2}, by the rest of their names. */
-  Map<String, Info> named(String prefix) {
-    Map<String, Info> found = new LinkedHashMap<>();
+  Map<String, InfoReply> named(String prefix) {
+    Map<String, InfoReply> found = new LinkedHashMap<>();
     fields.forEach((field, value) -> {
       if (field.startsWith(prefix) && value.contains("=")) {
         found.put(field.substring(prefix.length()), pairs(value));
@@ -56,7 +56,7 @@ record Info(Map<String, String> fields) {
   }
 
   /** The values of {@code slave0}, {@code slave1} and so on, for the prefix {@code slave}. */
-  List<Info> numbered(String prefix) {
+  List<InfoReply> numbered(String prefix) {
     Pattern number = Pattern.compile("\\d+");
     return named(prefix).entrySet().stream()
         .filter(entry -> number.matcher(entry.getKey()).matches())
@@ -65,21 +65,21 @@ record Info(Map<String, String> fields) {
   }
 
   /** The consumer groups of the change stream, with their names percent-decoded. */
-  List<Info> groups() {
-    List<Info> groups = numbered("change_stream_group");
-    for (Info group : groups) {
+  List<InfoReply> groups() {
+    List<InfoReply> groups = numbered("change_stream_group");
+    for (InfoReply group : groups) {
       String encoded = group.text("name").replace("+", "%2B");
       group.fields.put("name", URLDecoder.decode(encoded, StandardCharsets.ISO_8859_1));
     }
     return groups;
   }
 
-  private static Info pairs(String value) {
+  private static InfoReply pairs(String value) {
     Map<String, String> pairs = new LinkedHashMap<>();
     Arrays.stream(value.split(","))
         .map(pair -> pair.split("=", 2))
         .filter(pair -> pair.length == 2)
         .forEach(pair -> pairs.put(pair[0], pair[1]));
-    return new Info(pairs);
+    return new InfoReply(pairs);
   }
 }
