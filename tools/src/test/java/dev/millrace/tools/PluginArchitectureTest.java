@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 class PluginArchitectureTest {
   private static final String E = "dev.millrace.engine.";
 
-  @ArchTest static final ArchRule WEB = plugin("web", "config pipeline replication");
+  @ArchTest static final ArchRule WEB = plugin("web", "command config pipeline replication");
 
   @ArchTest static final ArchRule BLOOM = plugin("bloom", "command keyspace memory protocol value");
 
