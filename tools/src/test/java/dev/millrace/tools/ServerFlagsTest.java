@@ -3,9 +3,12 @@ package dev.millrace.tools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** What the JVM makes of the flags that a server is started with. */
@@ -30,5 +33,20 @@ class ServerFlagsTest {
   @Test
   void shouldLetTheUserAskForALargerOne() throws Exception {
     assertThat(settings("-Xmn16m")).containsPattern(" MaxNewSize += 16777216 ");
+  }
+
+  @Test
+  void shouldNameOnlyMethodsThatExistBecauseTheJvmIgnoresOthers() throws Exception {
+    List<MatchResult> named =
+        Pattern.compile("dontinline,(\\S+)::(\\w+)")
+            .matcher(Files.readString(Path.of("../config/server.flags")))
+            .results()
+            .toList();
+
+    assertThat(named).isNotEmpty();
+    for (MatchResult method : named) {
+      Class<?> owner = Class.forName(method.group(1), false, getClass().getClassLoader());
+      assertThat(owner).hasDeclaredMethods(method.group(2));
+    }
   }
 }

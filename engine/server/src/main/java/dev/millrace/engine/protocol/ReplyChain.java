@@ -254,6 +254,16 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     at++;
   }
 
+  /**
+   * Announces that many bytes. If they are the first, they get a buffer that holds them all: a
+   * reply in one piece is sent together with those of other clients, in one system call.
+   */
+  final void expect(long bytes) {
+    if (tail == null) {
+      next(bytes <= ReplyPool.MEDIUM_BYTES ? bytes : HEADER_BYTES);
+    }
+  }
+
   /** Makes sure that so few bytes lie in one piece. */
   final void room(int bytes) {
     if (limit - at < bytes) {

@@ -7,7 +7,7 @@ import org.jctools.queues.varhandle.MpscVarHandleArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reply buffers of one executor, in two sizes. They come back from any thread; of those that
+ * The reply buffers of one executor, in three sizes. They come back from any thread; of those that
  * are free it keeps a bounded number and unmaps the others.
  *
  * <p>Owned by: executor thread; {@link #give} any thread.
@@ -16,14 +16,19 @@ public final class ReplyPool implements AutoCloseable {
   /** Size of a usual buffer. */
   public static final int SMALL_BYTES = 16 * 1024;
 
+  /** Holds any string that is too short to be lent, with its header. */
+  static final int MEDIUM_BYTES = 36 * 1024;
+
   /** Size of the buffers a big value is spread over. */
   public static final int LARGE_BYTES = 256 * 1024;
 
   private static final int SMALL_KEPT = 4096;
+  private static final int MEDIUM_KEPT = 512;
   private static final int LARGE_KEPT = 64;
 
-  private final Shelf small = new Shelf(SMALL_KEPT);
-  private final Shelf large = new Shelf(LARGE_KEPT);
+  private final Shelf small = new Shelf(SMALL_BYTES, SMALL_KEPT);
+  private final Shelf medium = new Shelf(MEDIUM_BYTES, MEDIUM_KEPT);
+  private final Shelf large = new Shelf(LARGE_BYTES, LARGE_KEPT);
   private final AtomicInteger mapped = new AtomicInteger();
   private final DoubleFormat doubles;
   private volatile boolean closed;
@@ -47,22 +52,26 @@ public final class ReplyPool implements AutoCloseable {
     return mapped.get();
   }
 
-  /**
-   * A buffer for that many bytes: a large one when they would not fit a small one. It may hold
-   * fewer than asked for.
-   */
+  /** The smallest buffer that holds so many bytes, or else a large one. */
   ReplyBuffer take(long bytes) {
-    boolean fits = bytes <= SMALL_BYTES;
-    Pooled free = (fits ? small : large).take();
+    Shelf shelf = shelfFor(bytes);
+    Pooled free = shelf.take();
     if (free == null) {
-      free = new Pooled(this, Region.staggered(fits ? SMALL_BYTES : LARGE_BYTES));
+      free = new Pooled(this, Region.staggered(shelf.bufferBytes));
       mapped.incrementAndGet();
     }
     return free;
   }
 
+  private Shelf shelfFor(long bytes) {
+    if (bytes <= SMALL_BYTES) {
+      return small;
+    }
+    return bytes <= MEDIUM_BYTES ? medium : large;
+  }
+
   void give(Pooled buffer) {
-    Shelf shelf = buffer.capacity() == SMALL_BYTES ? small : large;
+    Shelf shelf = shelfFor(buffer.capacity());
     if (closed || !shelf.returned.offer(buffer)) {
       unmap(buffer);
     } else if (closed) {
@@ -78,6 +87,7 @@ public final class ReplyPool implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     small.unmapAll();
+    medium.unmapAll();
     large.unmapAll();
   }
 
@@ -90,10 +100,12 @@ public final class ReplyPool implements AutoCloseable {
    * The free buffers of one size: the last one back is the first out, for its bytes are in cache.
    */
   private final class Shelf {
+    final int bufferBytes;
     final MpscVarHandleArrayQueue<Pooled> returned;
     private @Nullable Pooled top;
 
-    Shelf(int kept) {
+    Shelf(int bufferBytes, int kept) {
+      this.bufferBytes = bufferBytes;
       returned = new MpscVarHandleArrayQueue<>(kept);
     }
 

@@ -23,6 +23,7 @@ public final class ReplyWriter extends ReplyChain {
   private static final byte[] NULL_RESP3 = ascii("_\r\n");
   private static final long OK = '+' | 'O' << 8 | 'K' << 16 | '\r' << 24 | (long) '\n' << 32;
   private static final int OK_BYTES = 5;
+  private static final int BULK_FRAME_BYTES = HEADER_BYTES + 2;
 
   /** Room for a number of 64 bits with a sign and a point. */
   private static final int FIXED_BYTES = 48;
@@ -90,6 +91,7 @@ public final class ReplyWriter extends ReplyChain {
 
   /** A bulk string from memory. */
   public void bulk(long address, long length) {
+    expect(length + BULK_FRAME_BYTES);
     header((byte) '$', length);
     raw(address, length);
     crlf();

@@ -142,6 +142,21 @@ class ReplyWriterTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 16_350, 16_380, 16_384, 32_768})
+  void shouldKeepAStringThatIsNotLentInOneBuffer(int length) {
+    try (Region value = new Region(length)) {
+      Memory.fill(value.address(), length, (byte) 'v');
+      out.bulk(value.address(), length);
+    }
+    ReplyBuffer first = Objects.requireNonNull(out.take());
+
+    assertThat(first.next()).isNull();
+    assertThat(first.chainToArray())
+        .isEqualTo(bytes("$" + length + "\r\n" + "v".repeat(length) + "\r\n"));
+    first.discardChain();
+  }
+
   @Test
   void shouldSpreadABigValueOverLargeBuffers() {
     byte[] value = new byte[3_000_000];
