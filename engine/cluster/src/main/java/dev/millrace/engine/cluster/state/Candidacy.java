@@ -118,7 +118,7 @@ final class Candidacy {
 
   private boolean mayReplace(Node master) {
     return !settings.replicaNoFailover()
-        && (known.masterData.isLostByMaster() || (master.hasFailed() && isFreshEnough()));
+        && (known.masterData.mustReplaceMaster() || (master.hasFailed() && isFreshEnough()));
   }
 
   private boolean isFreshEnough() {
@@ -176,7 +176,7 @@ final class Candidacy {
     stage = Stage.ASKED;
     LOG.info("Starting a failover election for epoch {}", epoch);
     durable.promised();
-    sender.askForVotes(handover.isWanted() || known.masterData.isLostByMaster());
+    sender.askForVotes(handover.isWanted() || known.masterData.mustReplaceMaster());
   }
 
   private void win() {

@@ -25,10 +25,22 @@ public final class MasterData {
     EMPTIED
   }
 
+  /** Whether the master knows that it is one. It does not if its nodes.conf is too old. */
+  private enum Promotion {
+    REMEMBERED,
+    /** One packet proves nothing: it may have been under way since before the promotion. */
+    DOUBTED,
+    FORGOTTEN
+  }
+
+  private static final long DOUBT_MILLIS = 1_000;
+
   private final Nodes nodes;
   private OptionalLong syncedEpoch = OptionalLong.empty();
   private Finding finding = Finding.INTACT;
   private boolean pauseRequested;
+  private Promotion promotion = Promotion.REMEMBERED;
+  private long doubtedSinceMillis;
 
   MasterData(Nodes nodes) {
     this.nodes = nodes;
@@ -48,6 +60,27 @@ public final class MasterData {
     syncedEpoch = epoch;
     finding = Finding.INTACT;
     pauseRequested = false;
+    promotion = Promotion.REMEMBERED;
+  }
+
+  /** A packet of the master has arrived, in which it may claim to follow its own replica. */
+  void heard(boolean followsOwnReplica, long nowMillis) {
+    if (!followsOwnReplica) {
+      promotion = Promotion.REMEMBERED;
+    } else if (promotion == Promotion.REMEMBERED) {
+      promotion = Promotion.DOUBTED;
+      doubtedSinceMillis = nowMillis;
+    } else if (promotion == Promotion.DOUBTED && nowMillis - doubtedSinceMillis >= DOUBT_MILLIS) {
+      promotion = Promotion.FORGOTTEN;
+      LOG.warn(
+          "Master {} has restarted as a replica, with an old nodes.conf; a replica must replace it",
+          nodes.self().master());
+    }
+  }
+
+  /** Whether this replica should take over although its master is up. */
+  boolean mustReplaceMaster() {
+    return isLostByMaster() || (promotion == Promotion.FORGOTTEN && syncedEpoch.isPresent());
   }
 
   /** Empty until the dataset comes from the current master. */

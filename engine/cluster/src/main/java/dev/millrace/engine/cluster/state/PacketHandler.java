@@ -94,6 +94,10 @@ final class PacketHandler {
     Header header = packet.header();
     known.heardOf(header.currentEpoch());
     if (header.configEpoch() > from.configEpoch) {
+      // A replica sends its master's epoch, which must not count for slots that it has lost.
+      if (!header.master().isEmpty() && from != known.self() && from.id().equals(header.sender())) {
+        takeRole(from, header);
+      }
       from.configEpoch = header.configEpoch();
       durable.promised();
     }
@@ -174,8 +178,14 @@ final class PacketHandler {
     }
     if (from != null && from != known.self()) {
       from.set(NodeFlag.NO_FAILOVER, header.flags().contains(NodeFlag.NO_FAILOVER));
-      takeRole(from, header);
-      takeSlots(from, header);
+      boolean forgotPromotion = hasForgottenItsPromotion(from, header);
+      if (from == known.self().master()) {
+        known.masterData.heard(forgotPromotion, world.now());
+      }
+      if (!forgotPromotion) {
+        takeRole(from, header);
+        takeSlots(from, header);
+      }
       nodes.known().forEach(one -> takeGossip(from, one));
       takeExtensions(from, nodes.extensions());
     }
@@ -291,6 +301,16 @@ final class PacketHandler {
       host.follow(where);
     }
     durable.changed();
+  }
+
+  /**
+   * Whether a master claims to follow one of its own replicas, though no failover has raised the
+   * epoch: it runs on a nodes.conf from before its promotion. Believing it would leave two replicas
+   * of each other, and the slots without an owner.
+   */
+  private boolean hasForgottenItsPromotion(Node from, Header header) {
+    Node followed = known.nodes.find(header.master());
+    return followed != null && followed.master() == from && from.hasSlots();
   }
 
   private void takeRole(Node from, Header header) {

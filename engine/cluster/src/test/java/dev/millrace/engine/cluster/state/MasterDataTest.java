@@ -91,4 +91,36 @@ class MasterDataTest {
     assertThat(data.checked(master.id(), Finding.EMPTIED)).isTrue();
     assertThat(data.checked(master.id(), Finding.INTACT)).isTrue();
   }
+
+  @Test
+  void shouldReplaceAMasterThatRestartedFromBeforeItsPromotion() {
+    member.answeredAsReplica(master, member.self, 1);
+    pass(1_000);
+    member.answeredAsReplica(master, member.self, 5);
+    pass(3_000);
+
+    assertThat(member.lastTo(voter).type()).isEqualTo(PacketType.VOTE_REQUEST);
+    assertThat(member.lastTo(voter).header().forced()).isTrue();
+    assertThat(member.lastTo(voter).header().slots()).isEqualTo(Member.slots(1));
+  }
+
+  @Test
+  void shouldNotReplaceAMasterForOneDelayedPacket() {
+    member.answeredAsReplica(master, member.self, 1);
+    pass(30_000);
+
+    assertThat(master.hasSlots()).isTrue();
+    assertThat(member.sentTo(voter)).isEmpty();
+  }
+
+  @Test
+  void shouldBelieveAMasterThatFollowsItsReplicaUnderAHigherEpoch() {
+    member.answeredAsReplica(master, member.self, 7);
+    pass(1_000);
+    member.answeredAsReplica(master, member.self, 7);
+    pass(3_000);
+
+    assertThat(master.isReplica()).isTrue();
+    assertThat(member.sentTo(voter)).isEmpty();
+  }
 }

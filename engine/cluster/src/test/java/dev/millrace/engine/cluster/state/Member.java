@@ -132,6 +132,25 @@ final class Member implements Settings {
     packetHandler.take(link, new Packet(PacketType.PONG, header, body));
   }
 
+  /** A node answers as the replica of another, whose config epoch it takes to be that. */
+  void answeredAsReplica(Node from, Node master, long configEpoch) {
+    Header header =
+        new Header(
+            from.id(),
+            master.id(),
+            Set.of(NodeFlag.REPLICA),
+            from.address(),
+            known.currentEpoch,
+            configEpoch,
+            0,
+            new BitSet(),
+            true,
+            false,
+            false);
+    Body body = new Body.Nodes(List.of(), "");
+    packetHandler.take(requireNonNull(from.to()), new Packet(PacketType.PONG, header, body));
+  }
+
   private static Header header(Node from, long epoch, boolean forced) {
     Node shard = from.shard();
     return new Header(
