@@ -246,7 +246,8 @@ final class ReplicaSender implements AutoCloseable {
           "replica {} fell behind the backlog and is now served from the AOF",
           connection.remoteAddress());
       handToTransfer(null, sentOffset);
-    } else if (!connection.isWritable() && !waitsForSocket) {
+    } else if (!connection.isWritable() && !waitsForSocket && connection.isOpen()) {
+      // A closed connection calls back at once, and its event loop would pump for ever.
       waitsForSocket = true;
       connection.whenBelow(Connection.WRITABLE_BYTES / 2, this::socketTookSome);
     }
