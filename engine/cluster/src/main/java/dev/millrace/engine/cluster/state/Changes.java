@@ -95,7 +95,7 @@ public final class Changes {
     return port > 0 && port <= Address.PORT_MOST;
   }
 
-  /** Forgets a node, whatever others say of it in the next minute. */
+  /** Forgets a node, whatever others say of it for {@code cluster-blacklist-ttl}. */
   public void forget(String id) {
     if (known.nodes.find(id) == null && known.nodes.isForgotten(id)) {
       // Gossip was faster than a tool that sends FORGET to every node.

@@ -19,8 +19,8 @@ final class User {
   private static final int PAUSE_MILLIS = 300;
   private static final int MOST_SLOTS = 5;
 
-  /** Nobody takes a node in again that was forgotten less than a minute ago. */
-  private static final int FORGOTTEN_MILLIS = 62_000;
+  /** A ban lasts a minute, and longer by the pause of a node that reads the news late. */
+  private static final int FORGOTTEN_MILLIS = 100_000;
 
   private final Network network;
   private final SplittableRandom random;
