@@ -261,6 +261,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   public void close() {
     closed = true;
     breakOff();
+    // While clients are paused, the executor gives back no chunk.
+    chunks.release();
     closing.signal();
     acknowledge();
   }

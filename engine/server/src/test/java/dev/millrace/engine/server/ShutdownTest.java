@@ -2,7 +2,9 @@ package dev.millrace.engine.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.Signals;
@@ -67,6 +69,28 @@ class ShutdownTest {
       master.awaitEnd();
       assertThat(master.log())
           .contains("Lagging replica", "0 of 1 replicas are in sync when shutting down");
+    }
+  }
+
+  @Test
+  void aPausedReplicaShouldEndThoughItsMasterGoesOnWriting() throws Exception {
+    try (InProcessServer master = InProcessServer.start();
+        LiveServer replica =
+            LiveServer.start("--replicaof", "127.0.0.1", Integer.toString(master.port()))) {
+      await().until(() -> replica.client().text("INFO").contains("master_link_status:up"));
+      replica.client().text("CLIENT", "PAUSE", "600000", "WRITE");
+      master.client().text("SET", "k", new byte[20_000_000]);
+      await()
+          .until(() -> {
+            long read = replica.infoNumber("stats", "total_net_repl_input_bytes");
+            Thread.sleep(100);
+            return read == replica.infoNumber("stats", "total_net_repl_input_bytes");
+          });
+
+      replica.terminate();
+      replica.awaitEnd();
+
+      assertThat(replica.log()).contains("is now ready to exit, bye bye...");
     }
   }
 
