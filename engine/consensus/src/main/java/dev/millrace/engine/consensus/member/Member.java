@@ -4,6 +4,7 @@ import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 import dev.millrace.engine.consensus.group.Proposal;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -289,7 +290,15 @@ public class Member {
     }
     questions++;
     // A voter that does not know the group lags behind the others.
-    voters.look(name, answer -> heard(answer == null || answer.group() == null ? null : answer));
+    voters.look(
+        name,
+        answer -> {
+          heard(answer == null || answer.group() == null ? null : answer);
+          if (state == State.STANDING) {
+            // Its proposal has waited for this reply.
+            host.tickSoon();
+          }
+        });
   }
 
   void lookSoon() {
@@ -581,17 +590,9 @@ public class Member {
     stepDown(present);
     // If the successor fails to take over, this node stands again.
     candidacy.begin(host.nanos() + promise(timeout));
-    Departure stop = departure;
+    Optional<Departure> stop = Optional.ofNullable(departure);
     if (group != null && successor != null) {
-      tell(
-          successor.address(),
-          Message.Kind.RESIGNED,
-          group,
-          _ -> {
-            if (stop != null) {
-              stop.end();
-            }
-          });
+      tell(successor.address(), Message.Kind.RESIGNED, group, _ -> stop.ifPresent(Departure::end));
     }
   }
 }
