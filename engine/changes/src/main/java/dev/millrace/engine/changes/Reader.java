@@ -5,7 +5,6 @@ import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.RateLimit;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.ThreadPriority;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.memory.Memory;
@@ -27,14 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers who reads the changes, in a thread that lets all others go first: whoever writes never
- * waits for whoever reads.
+ * Answers the requests that name the change stream. Clients wait for this thread, so it has normal
+ * priority: at a lower one, any busy process on the machine delays a reply by seconds. {@link
+ * WritersFirst} throttles it while writers need the CPU.
  *
  * <p>Owned by: the thread {@code changes}, but for what says otherwise.
  */
 final class Reader implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reader.class);
-  static final int NICE = 19;
 
   /** How often to look for something new while somebody waits for it. */
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -69,7 +68,7 @@ final class Reader implements AutoCloseable {
   private final GroupsShown shown;
   private final Queue<Question> asked = new ConcurrentLinkedQueue<>();
   private final List<Waiting> waiting = new ArrayList<>();
-  private final Thread thread = ThreadPriority.threadGivingWay("changes", NICE, this::run);
+  private final Thread thread = Thread.ofPlatform().daemon().name("changes").unstarted(this::run);
   private volatile boolean closed;
 
   private @Nullable ChangeStream session;

@@ -34,6 +34,11 @@ final class Snapshots implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Snapshots.class);
   private static final long UNUSED_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+  /**
+   * As for an RDB snapshot: the conversion yields to clients, but always gets a share of the CPU.
+   */
+  private static final int NICE = 10;
+
   /** A larger base contains keys. */
   private static final long EMPTY_BASE_BYTES_MAX = 1024;
 
@@ -131,7 +136,7 @@ final class Snapshots implements AutoCloseable {
           convert(base, file);
           return null;
         });
-    Thread thread = ThreadPriority.threadGivingWay("changes-snapshot", Reader.NICE, task);
+    Thread thread = ThreadPriority.threadGivingWay("changes-snapshot", NICE, task);
     build = new Build(base, file, task, thread);
     thread.start();
     return build;

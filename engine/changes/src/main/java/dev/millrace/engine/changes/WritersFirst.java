@@ -18,6 +18,13 @@ final class WritersFirst {
   private static final long BUSY_BYTES_PER_MILLI = 1024;
 
   private static final double BUSY_LOAD = 0.8;
+
+  /**
+   * Throttling ends only below this load. The pauses themselves lower the load, so with one
+   * threshold the reader would run at full speed in every other interval.
+   */
+  private static final double RELIEVED_LOAD = 0.7;
+
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
@@ -49,7 +56,8 @@ final class WritersFirst {
   long pauseNanos(long workedNanos, long nowNanos, long offset, long behindBytes, long keptBytes) {
     if (nowNanos - lookedNanos >= LOOK_NANOS) {
       long millis = TimeUnit.NANOSECONDS.toMillis(nowNanos - lookedNanos);
-      busy = offset - offsetThen > BUSY_BYTES_PER_MILLI * millis && load.getAsDouble() > BUSY_LOAD;
+      double threshold = busy ? RELIEVED_LOAD : BUSY_LOAD;
+      busy = offset - offsetThen > BUSY_BYTES_PER_MILLI * millis && load.getAsDouble() > threshold;
       lookedNanos = nowNanos;
       offsetThen = offset;
     }

@@ -9,11 +9,14 @@ import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -24,6 +27,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(90)
 @Tag("server")
 class ReadersTest {
+  private static final int NICE_FIELD = 18;
+
   private final Node node = new Node();
 
   @AfterEach
@@ -259,5 +264,31 @@ class ReadersTest {
       assertThat(node.wire((Object[]) command.split(" "))).as(command).doesNotStartWith("-");
       id = node.read("0", 1).getFirst().id();
     }
+  }
+
+  @Test
+  void shouldAnswerReadersAtTheSamePriorityAsOtherClients() throws IOException {
+    node.text("SET", "who", "Ada");
+    assertThat(node.read("0", 1)).hasSize(1);
+
+    assertThat(niceOf("changes")).isNotEmpty().isEqualTo(niceOf("executor"));
+  }
+
+  /** The nice values of this process's threads that have the name; see proc_pid_stat(5). */
+  private static Set<String> niceOf(String name) throws IOException {
+    Set<String> values = new HashSet<>();
+    try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/self/task"))) {
+      for (Path thread : threads) {
+        try {
+          String stat = Files.readString(thread.resolve("stat"));
+          if (stat.contains(" (" + name + ") ")) {
+            values.add(stat.split(" ", -1)[NICE_FIELD]);
+          }
+        } catch (IOException e) {
+          // Another thread has ended since the directory was listed.
+        }
+      }
+    }
+    return values;
   }
 }

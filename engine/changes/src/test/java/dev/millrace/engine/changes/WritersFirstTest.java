@@ -28,6 +28,17 @@ class WritersFirstTest {
   }
 
   @Test
+  void shouldKeepPausingWhileOnlyThePausesLowerTheLoad() {
+    assertThat(pause(1, 100 << 20, 10 << 20)).isPositive();
+    load = 0.75;
+    assertThat(pause(2, 200 << 20, 10 << 20)).isPositive();
+    load = 0.65;
+    assertThat(pause(3, 300 << 20, 10 << 20)).isZero();
+    load = 0.75;
+    assertThat(pause(4, 400 << 20, 10 << 20)).isZero();
+  }
+
+  @Test
   void shouldNotPauseForOthersThanWriters() {
     assertThat(pause(1, 1000, 10 << 20)).isZero();
   }
