@@ -256,7 +256,7 @@ public final class Clients {
     onPause.accept(true);
   }
 
-  /** True while clients are paused, all of them or the writing ones. */
+  /** True during CLIENT PAUSE, of all commands or of writes, and while {@link #holdsWrites}. */
   public boolean isPaused(long nowMillis) {
     return holdsWrites() || pausedUntilMillis > nowMillis;
   }

@@ -158,7 +158,7 @@ public final class Executor implements Runnable {
       if (now - nextTick >= 0) {
         nextTick = now + TICK_NANOS;
         clients.expirePause(clock.getAsLong());
-        if (!clients.isPaused(clock.getAsLong()) && !clients.holdsWrites()) {
+        if (!clients.isPaused(clock.getAsLong())) {
           dispatcher.waiters().tickKeyWaits(clock.getAsLong());
         }
         tick();
@@ -571,7 +571,7 @@ public final class Executor implements Runnable {
 
   /** As in Redis. A write that only waits for the disk is executed even if its client is gone. */
   private boolean isDroppedIfGone(Client client) {
-    return client.isBlocked() || clients.isPaused(clock.getAsLong()) || clients.holdsWrites();
+    return client.isBlocked() || clients.isPaused(clock.getAsLong());
   }
 
   /** Gives back the batch of a client that is gone. Executor thread. */

@@ -64,12 +64,12 @@ final class Readiness {
   private Optional<String> delay(Purpose purpose, InfoReply info) {
     Clients clients = server.clients();
     long now = server.clock().getAsLong();
+    if (purpose == Purpose.WRITES && clients.holdsWrites()) {
+      return Optional.of("Writes are paused for a failover or a shutdown.");
+    }
     if (clients.isPaused(now)
         && (purpose == Purpose.WRITES || !clients.isPauseForWritesOnly(now))) {
       return Optional.of("Clients are paused by CLIENT PAUSE.");
-    }
-    if (purpose == Purpose.WRITES && clients.holdsWrites()) {
-      return Optional.of("Writes are paused for a failover or a shutdown.");
     }
     boolean repliesWait = server.config().persistence.appendfsync.text().equals("always");
     if ((repliesWait && isLong(info, "aof_current_fsync_microseconds"))

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.ProcessPeer;
+import dev.millrace.engine.testing.RawReplica;
 import dev.millrace.engine.testing.ScriptedMaster;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
@@ -114,6 +115,21 @@ class WebPartTest {
       server.client().text("REPLICAOF", "NO", "ONE");
 
       assertThat(get("/readyz").body()).isEqualTo("ready\n");
+    }
+  }
+
+  @Test
+  void shouldNameAFailoverAsTheReasonWhyWritesWait() throws Exception {
+    try (RawReplica _ = RawReplica.sync(server.port())) {
+      await().until(() -> server.client().text("INFO", "replication").contains("state=online"));
+      server.client().text("SET", "not acknowledged", "by the replica");
+      assertThat(server.client().text("FAILOVER")).isEqualTo("OK");
+
+      assertThat(get("/readyz").statusCode()).isEqualTo(200);
+      assertThat(get("/readyz?role=master").body()).contains("paused for a failover");
+
+      server.client().text("FAILOVER", "ABORT");
+      assertThat(get("/readyz?role=master").body()).isEqualTo("ready\n");
     }
   }
 
