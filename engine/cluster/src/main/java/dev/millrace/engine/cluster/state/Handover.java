@@ -132,10 +132,8 @@ final class Handover {
   }
 
   private void askPartner() {
-    Node asked = partner;
-    Link link = asked == null ? null : asked.to();
-    if (asked != null && link != null && asked.pingSentMillis == 0) {
-      sender.ask(link, PacketType.PING);
+    if (partner != null) {
+      sender.pingUnlessPending(partner);
     }
   }
 

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The nodes that this one knows, itself among them, and those it was told to forget. */
 public final class Nodes {
-
   private final World world;
   private final Map<String, Node> byId = new LinkedHashMap<>();
   private final List<Node> all = new ArrayList<>();

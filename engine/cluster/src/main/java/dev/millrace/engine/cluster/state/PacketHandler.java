@@ -306,7 +306,8 @@ final class PacketHandler {
   /**
    * Whether a master claims to follow one of its own replicas, though no failover has raised the
    * epoch: it runs on a nodes.conf from before its promotion. Believing it would leave two replicas
-   * of each other, and the slots without an owner.
+   * of each other, and the slots without an owner. After a real failover {@link #noteProgress} has
+   * already made it a replica, which has no slots.
    */
   private boolean hasForgottenItsPromotion(Node from, Header header) {
     Node followed = known.nodes.find(header.master());

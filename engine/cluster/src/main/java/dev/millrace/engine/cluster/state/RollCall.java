@@ -1,6 +1,5 @@
 package dev.millrace.engine.cluster.state;
 
-import dev.millrace.engine.cluster.wire.PacketType;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -18,11 +17,10 @@ final class RollCall {
     this.sender = sender;
   }
 
-  /** Pings a node unless it has answered, or a PING is pending: another would reset its timeout. */
+  /** Pings a node unless it has answered. */
   void ask(Node node) {
-    Link link = node.to();
-    if (link != null && node.pingSentMillis == 0 && !hasAnswered(node)) {
-      sender.ask(link, PacketType.PING);
+    Link link = hasAnswered(node) ? null : sender.pingUnlessPending(node);
+    if (link != null) {
       pings.put(node, new Ping(link, link.questions));
     }
   }

@@ -69,6 +69,20 @@ final class Sender {
     tellOfNodes(link, type);
   }
 
+  /**
+   * Pings a node unless a PING is pending, because another would reset its timeout.
+   *
+   * @return the link that it was sent on; null if none was sent
+   */
+  @Nullable Link pingUnlessPending(Node node) {
+    Link link = node.to();
+    if (link == null || node.pingSentMillis != 0) {
+      return null;
+    }
+    ask(link, PacketType.PING);
+    return link;
+  }
+
   /** Answers a PING or a MEET. */
   void answer(Link link) {
     tellOfNodes(link, PacketType.PONG);

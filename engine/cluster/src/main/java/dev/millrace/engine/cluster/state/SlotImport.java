@@ -2,7 +2,6 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.state.Handoffs.Outcome;
 import dev.millrace.engine.cluster.wire.Header;
-import dev.millrace.engine.cluster.wire.PacketType;
 import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
@@ -79,12 +78,9 @@ final class SlotImport {
 
   /** Pings the nodes that have not confirmed yet. */
   void ask() {
-    for (Node node : Stream.concat(Stream.of(source), replicas.stream()).toList()) {
-      Link link = node.to();
-      if (link != null && node.pingSentMillis == 0 && !informed.contains(node)) {
-        sender.ask(link, PacketType.PING);
-      }
-    }
+    Stream.concat(Stream.of(source), replicas.stream())
+        .filter(node -> !informed.contains(node))
+        .forEach(sender::pingUnlessPending);
     if (rivals != null) {
       possibleRivals().forEach(rivals::ask);
     }
