@@ -15,6 +15,8 @@ import redis.clients.jedis.Jedis;
 
 /** A server inside the test, with a client, on a data directory; its segments are small. */
 public final class LiveServer implements AutoCloseable {
+  private static final int TIMEOUT_MILLIS = 30_000;
+
   private final Server server;
   private final Jedis client;
 
@@ -41,7 +43,12 @@ public final class LiveServer implements AutoCloseable {
         .load(ServerArguments.parse(arguments), InputStream.nullInputStream());
     server = new Server(config, ServerParts.found(), () -> {}, () -> {});
     server.start();
-    client = new Jedis("127.0.0.1", server.port());
+    client = connect();
+  }
+
+  /** Opens another connection. Jedis waits 2 s by default, which a busy machine can exceed. */
+  public Jedis connect() {
+    return new Jedis("127.0.0.1", server.port(), TIMEOUT_MILLIS);
   }
 
   /** Where it listens, on 127.0.0.1. */

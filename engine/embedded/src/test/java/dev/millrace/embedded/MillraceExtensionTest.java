@@ -107,7 +107,7 @@ class MillraceExtensionTest {
   }
 
   private static void use(Millrace server) {
-    try (Jedis client = new Jedis(server.uri())) {
+    try (Jedis client = MillraceTest.connect(server)) {
       assertThat(client.ping()).isEqualTo("PONG");
     }
     USED.add(server);

@@ -33,6 +33,7 @@ import redis.clients.jedis.Jedis;
 @ExtendWith(MillraceExtension.class)
 class MillraceTest {
   private static final int USAGE = 1;
+  private static final int TIMEOUT_MILLIS = 30_000;
 
   /** An application that has no library at all. A test starts it in a JVM of its own. */
   static final class Program {
@@ -47,9 +48,14 @@ class MillraceTest {
     }
   }
 
+  /** Jedis waits 2 s by default, which a busy build machine can exceed. */
+  static Jedis connect(Millrace server) {
+    return new Jedis(server.uri(), TIMEOUT_MILLIS);
+  }
+
   @Test
   void shouldServeJedisAndLettuce(Millrace server) {
-    try (Jedis jedis = new Jedis(server.uri());
+    try (Jedis jedis = connect(server);
         RedisClient lettuce = RedisClient.create(server.uri().toString())) {
       jedis.set("who", "Ada");
       assertThat(lettuce.connect().sync().get("who")).isEqualTo("Ada");
@@ -59,12 +65,12 @@ class MillraceTest {
   @Test
   void shouldFindItsDataAgain(@TempDir Path directory) {
     try (Millrace server = Millrace.in(directory).with("databases", "3").start();
-        Jedis client = new Jedis(server.uri())) {
+        Jedis client = connect(server)) {
       client.select(2);
       client.set("who", "Grace");
     }
     try (Millrace server = Millrace.in(directory).start();
-        Jedis client = new Jedis(server.uri())) {
+        Jedis client = connect(server)) {
       client.select(2);
       assertThat(client.get("who")).isEqualTo("Grace");
     }
@@ -75,11 +81,11 @@ class MillraceTest {
     Millrace.Setup saving =
         Millrace.in(directory).with("appendonly", "no").with("save", "3600", "1000");
     try (Millrace server = saving.start();
-        Jedis client = new Jedis(server.uri())) {
+        Jedis client = connect(server)) {
       client.set("who", "Hedy");
     }
     try (Millrace server = saving.start();
-        Jedis client = new Jedis(server.uri())) {
+        Jedis client = connect(server)) {
       assertThat(client.get("who")).isEqualTo("Hedy");
     }
   }
@@ -90,7 +96,7 @@ class MillraceTest {
         Millrace.in(directory).with("appendonly", "no").with("save", "3600", "1000");
     Thread.currentThread().interrupt();
     try (Millrace server = saving.start();
-        Jedis client = new Jedis(server.uri())) {
+        Jedis client = connect(server)) {
       assertThat(Thread.interrupted()).isTrue();
       client.set("who", "Hedy");
       Thread.currentThread().interrupt();
@@ -98,7 +104,7 @@ class MillraceTest {
     assertThat(Thread.interrupted()).isTrue();
 
     try (Millrace server = saving.start();
-        Jedis client = new Jedis(server.uri())) {
+        Jedis client = connect(server)) {
       assertThat(client.get("who")).isEqualTo("Hedy");
     }
   }
@@ -123,7 +129,7 @@ class MillraceTest {
   @Test
   void shouldServeTheChangeStreamFromATemporaryDirectory() {
     try (Millrace server = Millrace.with("change-stream-key", "changes").start();
-        Jedis client = new Jedis(server.uri())) {
+        Jedis client = connect(server)) {
       client.set("who", "Ada");
       await()
           .untilAsserted(
@@ -136,7 +142,7 @@ class MillraceTest {
     int httpPort = ServerProcess.freePort();
     try (Millrace server =
             Millrace.with("cluster-enabled", "yes").with("http-port", "" + httpPort).start();
-        Jedis client = new Jedis(server.uri())) {
+        Jedis client = connect(server)) {
       client.clusterAddSlotsRange(0, 16383);
       await().until(() -> client.clusterInfo().contains("cluster_state:ok"));
       assertThat(client.set("who", "Ada")).isEqualTo("OK");

@@ -117,7 +117,7 @@ class PointInTimeRecoveryTest {
   /** Two writers take turns for so many seconds. */
   private void write(LiveServer master, int count) {
     long end = System.currentTimeMillis() / 1000 + count;
-    try (Jedis second = new Jedis("127.0.0.1", master.port())) {
+    try (Jedis second = master.connect()) {
       for (long now = System.currentTimeMillis() / 1000;
           now < end;
           now = System.currentTimeMillis() / 1000) {

@@ -35,7 +35,7 @@ class CompareCommandTest {
       Thread writer =
           Thread.ofPlatform()
               .start(() -> {
-                try (Jedis client = new Jedis("127.0.0.1", master.port())) {
+                try (Jedis client = master.connect()) {
                   for (int i = 0; !over.get(); i++) {
                     client.set("moving:" + i % 50, "value " + i);
                   }

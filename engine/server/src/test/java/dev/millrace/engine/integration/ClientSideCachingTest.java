@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.RespClient;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +24,11 @@ class ClientSideCachingTest {
         RedisClient jedis =
             RedisClient.builder()
                 .hostAndPort("127.0.0.1", server.port())
-                .clientConfig(DefaultJedisClientConfig.builder().resp3().build())
+                .clientConfig(
+                    DefaultJedisClientConfig.builder()
+                        .resp3()
+                        .timeoutMillis(RespClient.TIMEOUT_MILLIS)
+                        .build())
                 .cacheConfig(CacheConfig.builder().build())
                 .build()) {
       server.client().call("SET", "k", "old");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.RespClient;
 import io.lettuce.core.Consumer;
 import io.lettuce.core.Range;
 import io.lettuce.core.RedisClient;
@@ -56,7 +57,7 @@ class TypesByStockClientsTest {
   }
 
   private Jedis jedis() {
-    return new Jedis("127.0.0.1", server.port());
+    return new Jedis("127.0.0.1", server.port(), RespClient.TIMEOUT_MILLIS);
   }
 
   @Test

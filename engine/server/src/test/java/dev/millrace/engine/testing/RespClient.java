@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the test's thread.
  */
 public final class RespClient implements AutoCloseable {
-  private static final int TIMEOUT_MILLIS = 20_000;
+  /** How long a test's client waits for a reply: generous, because build machines are busy. */
+  public static final int TIMEOUT_MILLIS = 20_000;
 
   private final Socket socket;
   private final InputStream in;
