@@ -34,12 +34,21 @@ public final class Connection implements ReplySink {
   private final AtomicLong outstanding = new AtomicLong();
   private final AtomicReference<@Nullable Waiter> waiter = new AtomicReference<>();
   private volatile boolean restricted;
-  private volatile boolean parked;
+  private volatile Parking parking = Parking.NONE;
   private volatile boolean gone;
   private volatile boolean closing;
   private final AtomicLong bytesRead = new AtomicLong();
   private @Nullable Object attachment;
   private long replyBytes;
+
+  /** Why the executor keeps a batch. */
+  public enum Parking {
+    NONE,
+    /** A blocking command waits for a key, and may then remove an element from it. */
+    FOR_KEY,
+    /** Any other blocking command, or a pause. */
+    OTHER
+  }
 
   private record Waiter(long bytes, Runnable action) {}
 
@@ -140,7 +149,7 @@ public final class Connection implements ReplySink {
   /** Bytes received that no batch has taken to the executor yet; a figure that may be stale. */
   public long inputBytes() {
     RequestBatch filling = intake.fillingNow();
-    return filling == null ? 0 : filling.filled();
+    return intake.aheadBytes() + (filling == null ? 0 : filling.filled());
   }
 
   /** Bytes received that fit the buffer there is without its growing; may be stale. */
@@ -152,7 +161,7 @@ public final class Connection implements ReplySink {
   /** Memory that {@link #inputBytes} count for; may be stale. */
   public long inputMemoryBytes() {
     RequestBatch filling = intake.fillingNow();
-    return filling == null ? 0 : filling.heldBytes();
+    return intake.aheadBytes() + (filling == null ? 0 : filling.heldBytes());
   }
 
   /** Counts bytes as outstanding that are held back before they are sent; negative: no longer. */
@@ -204,7 +213,7 @@ public final class Connection implements ReplySink {
   public void send(
       @Nullable ReplyBuffer first, @Nullable RequestBuffer completes, boolean closeAfter) {
     if (completes != null) {
-      parked = false;
+      parking = Parking.NONE;
     }
     if (first != null) {
       outstanding.addAndGet(first.chainMemoryBytes());
@@ -251,16 +260,20 @@ public final class Connection implements ReplySink {
    * lasts. From now until it gives it back, the end of the connection is reported at once and what
    * the client sent after the batch is dropped with it. Executor thread.
    */
-  public void park() {
-    parked = true;
-    // The loop reads parked after it has noted the hang-up; here it is the other way round.
-    if (intake.hasHungUp()) {
+  public void park(Parking why) {
+    parking = why;
+    // The loop reads parking after it has noted either of these; here it is the other way round.
+    if (intake.hasHungUp() || (why == Parking.FOR_KEY && intake.hasStoppedReading())) {
       mailbox.run(intake::advance);
     }
   }
 
   boolean isParked() {
-    return parked;
+    return parking != Parking.NONE;
+  }
+
+  boolean awaitsKey() {
+    return parking == Parking.FOR_KEY;
   }
 
   /**

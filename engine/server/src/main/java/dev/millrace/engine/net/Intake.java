@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * While a batch is away, the next fills up to {@link #BATCH_BYTES} or {@link #BATCH_COMMANDS}, then
- * reading stops (L7). A connection that has nothing unfinished holds no buffer.
+ * reading stops (L7), except behind a command that waits for a key ({@link ReadAhead}). A
+ * connection that has nothing unfinished holds no buffer.
  *
  * <p>Owned by: the connection's event loop.
  */
@@ -44,6 +45,10 @@ final class Intake implements Endpoint {
 
   private @Nullable RequestBatch filling;
   private @Nullable RequestBatch away;
+
+  /** The batches between {@link #away} and {@link #filling}; null until first needed. */
+  private @Nullable ReadAhead ahead;
+
   private boolean awayOffered;
   private boolean undecoded;
 
@@ -63,6 +68,9 @@ final class Intake implements Endpoint {
 
   /** Written by the loop, read by the executor when it parks the batch. */
   private volatile boolean hungUp;
+
+  /** Reading has stopped at a full batch. Written and read as {@link #hungUp} is. */
+  private volatile boolean inputFull;
 
   /** Written by the loop, read by whoever releases replies. */
   private volatile boolean outputPaused;
@@ -150,6 +158,12 @@ final class Intake implements Endpoint {
     }
   }
 
+  /** Continues after the whole commands of a batch. */
+  private void beginNext(RequestBatch complete) {
+    carryTail(complete);
+    decode();
+  }
+
   /** How long ago, in nanoseconds, this was last asked; asked for each batch. */
   long sinceLastRequest(long now) {
     long since = now - lastRequestNanos;
@@ -186,16 +200,18 @@ final class Intake implements Endpoint {
   /** Hands the next batch to the sink when it is its turn; false when the sink has no room. */
   private boolean deliver() {
     RequestBatch ready = filling;
-    if (away == null
+    if (away == null && ahead != null && !ahead.isEmpty()) {
+      if (!pauseForOutput()) {
+        away = ahead.remove();
+        awayOffered = false;
+      }
+    } else if (away == null
         && ready != null
         && (ready.count() > 0 || ready.error() != null)
         && !pauseForOutput()) {
       away = ready;
       awayOffered = false;
-      carryTail(ready);
-      if (filling != null) {
-        decode();
-      }
+      beginNext(ready);
     }
     if (away != null && !awayOffered) {
       if (!mailbox.offerToSink(away)) {
@@ -243,14 +259,43 @@ final class Intake implements Endpoint {
   }
 
   private void updateReading() {
-    RequestBatch next = filling;
-    boolean full =
-        away != null
-            && (isFull(next) || (undecoded && next != null && next.filled() >= BATCH_BYTES));
-    // The end of a blocked client must be seen, or it would be handed an element that it never
-    // reads. What lies before that end is bounded by the socket's buffer.
+    boolean full = isInputFull();
+    if (full != inputFull) {
+      inputFull = full;
+    }
+    if (full && connection().awaitsKey()) {
+      readAhead();
+      full = isInputFull();
+      inputFull = full;
+    }
+    // The end of a parked client must be seen. What lies before it is bounded by the socket's
+    // buffer.
     boolean drains = hungUp && connection().isParked();
     link.receiving(drains || !(refused || full || outputPaused || inputDropped));
+  }
+
+  private boolean isInputFull() {
+    RequestBatch next = filling;
+    return away != null
+        && (isFull(next) || (undecoded && next != null && next.filled() >= BATCH_BYTES));
+  }
+
+  private void readAhead() {
+    if (ahead == null) {
+      ahead = new ReadAhead(mailbox.readAheadBudget());
+    }
+    for (RequestBatch next = filling;
+        next != null && isFull(next) && !inputDropped && ahead.hasRoom();
+        next = filling) {
+      beginNext(next);
+      ahead.add(next);
+    }
+  }
+
+  /** The bytes of the batches that were read ahead; may be stale. Any thread. */
+  long aheadBytes() {
+    ReadAhead batches = ahead;
+    return batches == null ? 0 : batches.bytes();
   }
 
   /**
@@ -361,6 +406,10 @@ final class Intake implements Endpoint {
     return hungUp;
   }
 
+  boolean hasStoppedReading() {
+    return inputFull;
+  }
+
   /**
    * After the client's last byte. Many clients send and hang up without waiting for a reply, so
    * what it has sent is still executed. It may also be half-closed and reading: it then stays a
@@ -381,6 +430,9 @@ final class Intake implements Endpoint {
       }
       disconnectedTold = true;
       server.forget(connection());
+    }
+    while (ahead != null && !ahead.isEmpty()) {
+      mailbox.giveBatch(ahead.remove());
     }
     if (filling != null) {
       mailbox.giveBatch(filling);

@@ -31,6 +31,7 @@ final class LoopMailbox {
   private final Driver driver;
   private final Offering offering;
   private final BatchPool batches = new BatchPool();
+  private final ReadAhead.Budget readAheadBudget = new ReadAhead.Budget();
   private final CommandLookup lookup;
   private final MpscUnboundedVarHandleArrayQueue<Object> queue =
       new MpscUnboundedVarHandleArrayQueue<>(CHUNK);
@@ -60,6 +61,11 @@ final class LoopMailbox {
   /** Finds the commands of this loop's connections. On the loop. */
   CommandLookup lookup() {
     return lookup;
+  }
+
+  /** On the loop. */
+  ReadAhead.Budget readAheadBudget() {
+    return readAheadBudget;
   }
 
   /** Leaves a message; the loop sees it after the next {@link #wake}. Any thread. */

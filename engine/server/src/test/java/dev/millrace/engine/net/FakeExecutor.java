@@ -1,6 +1,7 @@
 package dev.millrace.engine.net;
 
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.net.Connection.Parking;
 import dev.millrace.engine.net.transport.TransportChoice;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.ReplyPool;
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A server with a handful of commands: a bounded ring and one thread behind it, as the real one.
- * Knows PING, ECHO, AUTH, BIG n, PARK (keeps the batch until {@link #unpark}), QUIT and NAP (waits
- * for {@link #nap}); answers anything else as an unknown command, in Redis's words.
+ * Knows PING, ECHO, AUTH, BIG n, PARK and BLPOP (keep the batch until {@link #unpark}), QUIT and
+ * NAP (waits for {@link #nap}); answers anything else as an unknown command, in Redis's words.
  */
 final class FakeExecutor implements RequestSink, AutoCloseable {
   private record Hello(Connection connection) {}
@@ -194,9 +195,9 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
           nap.await();
           client.out.ok();
         }
-        case "PARK" -> {
+        case "PARK", "BLPOP" -> {
           client.held = batch;
-          batch.connection().park();
+          batch.connection().park(name.equals("PARK") ? Parking.OTHER : Parking.FOR_KEY);
           return;
         }
         case "QUIT" -> {

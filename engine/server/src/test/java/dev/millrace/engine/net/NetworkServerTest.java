@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
@@ -454,6 +455,50 @@ class NetworkServerTest {
         client.send(PING.repeat(5 * Intake.BATCH_COMMANDS));
       }
       untilGone(server, 1);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(TransportChoice.class)
+  void shouldReportTheEndOfAClientThatWaitsForAKeyBeforeALongPipeline(TransportChoice transport)
+      throws Exception {
+    try (FakeExecutor server = FakeExecutor.on(transport)) {
+      // More clients than the loop could read ahead for, if their batches were not returned.
+      for (int i = 1; i <= 25; i++) {
+        try (RawClient client = new RawClient(server.server.port())) {
+          client.send("BLPOP\r\n" + PING.repeat(50 * Intake.BATCH_COMMANDS));
+        }
+        untilGone(server, i);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(TransportChoice.class)
+  void l7_requestsBehindAWaitForAKeyAreReadUpToALimitAndRunInOrder(TransportChoice transport)
+      throws Exception {
+    try (FakeExecutor server = FakeExecutor.on(transport);
+        RawClient client = new RawClient(server.server.port())) {
+      StringBuilder requests = new StringBuilder("BLPOP\r\n");
+      StringBuilder replies = new StringBuilder();
+      for (int i = 0; requests.length() < 3 * ReadAhead.BYTES_MAX; i++) {
+        String word = i + "x".repeat(i % 500);
+        String bulk = "$" + word.length() + "\r\n" + word + "\r\n";
+        requests.append("*2\r\n$4\r\nECHO\r\n").append(bulk);
+        replies.append(bulk);
+      }
+      FutureTask<RawClient> sending = new FutureTask<>(() -> client.send(requests.toString()));
+      new Thread(sending).start();
+      Connection connection = only(server);
+      await().until(() -> connection.inputBytes() > ReadAhead.BYTES_MAX / 4);
+      await()
+          .during(Duration.ofMillis(100))
+          .until(() -> connection.bytesRead() < 2 * ReadAhead.BYTES_MAX);
+
+      server.unpark(connection);
+
+      assertThat(client.read(replies.length()).contentEquals(replies)).isTrue();
+      sending.get();
     }
   }
 
