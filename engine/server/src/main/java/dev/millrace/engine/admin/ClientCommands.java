@@ -241,7 +241,7 @@ public final class ClientCommands implements CommandGroup {
       master.disconnect();
     }
     for (Client client : clients.all()) {
-      if (client.isClosing() || !filter.accepts(client)) {
+      if (client.isDisconnecting() || !filter.accepts(client)) {
         continue;
       }
       closed++;

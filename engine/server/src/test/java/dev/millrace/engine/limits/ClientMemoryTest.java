@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What clients take is counted, and bounded by the limits on output and on all of them. */
 @Timeout(60)
@@ -212,5 +214,21 @@ class ClientMemoryTest {
     String field = "\r\nused_memory:";
     int from = info.indexOf(field) + field.length();
     return Long.parseLong(info.substring(from, info.indexOf('\r', from)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"CLIENT KILL TYPE normal", "CONFIG SET maxmemory-clients 1mb"})
+  void l7_aClientThatQuitsWithoutReadingItsRepliesCanStillBeRemoved(String remedy) {
+    try (InProcessServer server = start();
+        RespClient silent = RespClient.connect(server.port(), 4096)) {
+      server.client().call("SET", "k", new byte[20_000]);
+      silent.call("CLIENT", "SETNAME", "silent");
+      silent.sendRaw(("GET k\r\n".repeat(1000) + "QUIT\r\n").getBytes(StandardCharsets.US_ASCII));
+      await().until(() -> line(server, "silent").contains(" flags=c "));
+
+      server.client().text((Object[]) remedy.split(" "));
+
+      await().until(() -> line(server, "silent").isEmpty());
+    }
   }
 }
