@@ -12,15 +12,27 @@ public interface Lifecycle {
    * @param now whether to go without waiting for replicas to catch up
    * @param force whether to go even if something fails
    */
-  record Shutdown(@Nullable Boolean save, boolean now, boolean force) {}
+  record Shutdown(@Nullable Boolean save, boolean now, boolean force) {
+    /** No options. */
+    public static final Shutdown DEFAULT = new Shutdown(null, false, false);
+
+    /** These options, and those of a later request, whose SAVE or NOSAVE wins. */
+    public Shutdown and(Shutdown later) {
+      return new Shutdown(
+          later.save == null ? save : later.save, now || later.now, force || later.force);
+    }
+  }
 
   /**
-   * Ends the server in order. Returns at once.
+   * Ends the server in order, or adds options to the shutdown under way. Returns at once.
    *
    * @param failed told on the executor thread when the server goes on because something failed or
    *     the shutdown was aborted
    */
   void shutdown(Shutdown how, Consumer<String> failed);
+
+  /** Whether a shutdown is under way. */
+  boolean isShuttingDown();
 
   /** Gives up a shutdown that waits; false when there is none. */
   boolean abortShutdown();

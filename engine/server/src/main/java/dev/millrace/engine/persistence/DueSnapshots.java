@@ -1,18 +1,17 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.pipeline.Periodic;
 import java.util.function.BooleanSupplier;
 
 /**
  * Begins the snapshots that nobody asks for: one at a time, and none while a dataset is being
- * loaded, be it beside the one there is.
+ * loaded or the server shuts down.
  *
  * <p>Owned by: executor thread.
  */
 final class DueSnapshots implements Periodic {
   private final Snapshots snapshots;
-  private final Loading loading;
+  private final BooleanSupplier isSuspended;
   private final BooleanSupplier isLogWanted;
   private final DueSaves saves;
   private final DueBases bases;
@@ -24,12 +23,12 @@ final class DueSnapshots implements Periodic {
    */
   DueSnapshots(
       Snapshots snapshots,
-      Loading loading,
+      BooleanSupplier isSuspended,
       BooleanSupplier isLogWanted,
       DueSaves saves,
       DueBases bases) {
     this.snapshots = snapshots;
-    this.loading = loading;
+    this.isSuspended = isSuspended;
     this.isLogWanted = isLogWanted;
     this.saves = saves;
     this.bases = bases;
@@ -37,7 +36,7 @@ final class DueSnapshots implements Periodic {
 
   @Override
   public void tick(long nowMillis) {
-    if (snapshots.isRunning() || loading.isUnderWay()) {
+    if (snapshots.isRunning() || isSuspended.getAsBoolean()) {
       return;
     }
     if (!isLogWanted.getAsBoolean() && saves.start(nowMillis)) {

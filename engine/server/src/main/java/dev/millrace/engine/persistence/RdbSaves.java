@@ -32,6 +32,7 @@ public final class RdbSaves {
   private final Supplier<RdbHeader> header;
   private final List<Consumer<Boolean>> waiting = new ArrayList<>();
   private boolean saving;
+  private SnapshotOutcome.Result lastResult = SnapshotOutcome.Result.DONE;
   private long failuresInARow;
   private long lastSaveMillis;
   private long lastDurationMillis = -1;
@@ -59,6 +60,11 @@ public final class RdbSaves {
 
   public boolean lastOk() {
     return failuresInARow == 0;
+  }
+
+  /** How the last save ended. */
+  SnapshotOutcome.Result lastResult() {
+    return lastResult;
   }
 
   /** Saves that failed since the last that succeeded. */
@@ -112,6 +118,7 @@ public final class RdbSaves {
 
   private void ended(SnapshotOutcome outcome) {
     saving = false;
+    lastResult = outcome.result();
     boolean saved = outcome.result() == SnapshotOutcome.Result.DONE;
     // One that was given up, for what it was of is deleted, says nothing about the disk.
     if (outcome.result() != SnapshotOutcome.Result.ABORTED) {

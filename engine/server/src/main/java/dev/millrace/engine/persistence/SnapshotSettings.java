@@ -3,6 +3,7 @@ package dev.millrace.engine.persistence;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.snapshot.KeySaveRest;
 import dev.millrace.engine.snapshot.SnapshotFile;
+import java.util.function.LongSupplier;
 
 /** What the directives say of how a snapshot is written. */
 public final class SnapshotSettings {
@@ -11,14 +12,19 @@ public final class SnapshotSettings {
 
   private SnapshotSettings() {}
 
-  /** As it is set now, for the next snapshot. */
-  public static SnapshotFile.Options options(PersistenceSettings settings) {
+  /**
+   * As it is set now, for the next snapshot.
+   *
+   * @param bytesPerSecond its rate limit at each step; 0 for none
+   */
+  public static SnapshotFile.Options options(
+      PersistenceSettings settings, LongSupplier bytesPerSecond) {
     return new SnapshotFile.Options(
         settings.rdbcompression.value(),
         settings.rdbchecksum.value(),
         SOFT_BYTES,
         HARD_BYTES,
-        settings.snapshotMaxRate::value,
+        bytesPerSecond,
         new KeySaveRest(settings.rdbKeySaveDelay.intValue()),
         settings.directory());
   }

@@ -14,16 +14,18 @@ import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplyGate;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Slice;
+import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /**
  * The entry of this package: the AOF, snapshots and saves of one server.
  *
  * <p>Owned by: executor thread, except where a method says otherwise.
  */
-public final class Storage implements LogAtShutdown {
+public final class Storage implements StorageAtShutdown {
   private final Core core;
   private final LogDirectories directories;
   private final StreamStore store;
@@ -43,6 +45,9 @@ public final class Storage implements LogAtShutdown {
   private final ReplyGate gate;
   private final WriteTimes writeTimes;
 
+  /** Also read by the snapshot thread. */
+  private volatile boolean shuttingDown;
+
   /**
    * Touches no file and starts no thread.
    *
@@ -61,7 +66,9 @@ public final class Storage implements LogAtShutdown {
     RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, store.stream(), position);
     snapshots =
         new Snapshots(
-            dataset.keyspace, requests, () -> SnapshotSettings.options(config.persistence));
+            dataset.keyspace,
+            requests,
+            () -> SnapshotSettings.options(config.persistence, this::snapshotRate));
     snapshots.libraries(core.scripts().libraries()::sources);
     bases = new Bases(snapshots, position::cut, headers::ofBase);
     RdbSaves saves =
@@ -219,6 +226,36 @@ public final class Storage implements LogAtShutdown {
     return unlogged.areBeingKept() || renewal.isUnderWay();
   }
 
+  @Override
+  public void shuttingDown(boolean underWay) {
+    shuttingDown = underWay;
+  }
+
+  private long snapshotRate() {
+    return shuttingDown ? 0 : core.config().persistence.snapshotMaxRate.value();
+  }
+
+  @Override
+  public boolean trySave(Consumer<SnapshotOutcome.Result> ended) {
+    if (snapshots.isRunning()) {
+      return false;
+    }
+    RdbSaves saves = saveRequests.saves();
+    saves.start(
+        core.dataset().call.changesTotal(),
+        core.clock().getAsLong(),
+        _ -> ended.accept(saves.lastResult()));
+    core.requests().wake();
+    return true;
+  }
+
+  /**
+   * Whether the next start will find every write in the AOF, if there is one. After {@link #stop}.
+   */
+  public boolean isKept() {
+    return keeper.isKept() && !(keptLog.isWanted() && renewal.isUnderWay());
+  }
+
   /** The work under way: the running snapshot, and an AOF that is being started or renewed. */
   public List<Slice> runningWork() {
     return List.of(snapshots, renewal, starter);
@@ -256,7 +293,7 @@ public final class Storage implements LogAtShutdown {
     Dataset dataset = core.dataset();
     return new DueSnapshots(
         snapshots,
-        core.loading(),
+        () -> shuttingDown || core.loading().isUnderWay(),
         settings.appendonly::value,
         new DueSaves(settings.save::value, saveRequests.saves(), dataset.call::changesTotal),
         new DueBases(

@@ -4,8 +4,6 @@ import dev.millrace.engine.admin.Lifecycle;
 import dev.millrace.engine.config.ServerSettings;
 import dev.millrace.engine.config.ShutdownMode;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -20,7 +18,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class StopSignals {
   private static final Logger LOG = LoggerFactory.getLogger(StopSignals.class);
-  private static final long SCRIPT_SECONDS = 1;
 
   /** Hands a cluster master's slots to a replica, and waits for the outcome. */
   @FunctionalInterface
@@ -33,7 +30,6 @@ public final class StopSignals {
   private final Failover failover;
   private final Lifecycle lifecycle;
   private final Consumer<Runnable> executor;
-  private final Runnable endScript;
   private final Consumer<Boolean> ending;
 
   /** From a signal until what it asked for has failed or was taken back. */
@@ -42,22 +38,19 @@ public final class StopSignals {
   /**
    * For the server of these.
    *
-   * @param executor runs something on the executor's thread, as soon as that has time
-   * @param endScript ends a script that goes on and on
+   * @param executor runs something on the executor's thread, even during a slow script
    * @param ending tells the next server whether it may wait for our directories; does file I/O
    */
   public StopSignals(
       ServerSettings settings,
       Lifecycle lifecycle,
       Consumer<Runnable> executor,
-      Runnable endScript,
       Consumer<Boolean> ending,
       Failover failover) {
     this.failover = failover;
     this.settings = settings;
     this.lifecycle = lifecycle;
     this.executor = executor;
-    this.endScript = endScript;
     this.ending = ending;
   }
 
@@ -100,7 +93,8 @@ public final class StopSignals {
   }
 
   /**
-   * Asks for the end, and waits until the executor has begun with it, for a time.
+   * Requests a shutdown. As in Redis, a signal does not change the options of one that is under
+   * way.
    *
    * @param goesOn told on the executor's thread when it does not end, after all
    */
@@ -112,24 +106,13 @@ public final class StopSignals {
             modes.contains(ShutdownMode.NOSAVE) ? Boolean.FALSE : save,
             modes.contains(ShutdownMode.NOW),
             modes.contains(ShutdownMode.FORCE));
-    CountDownLatch begun = new CountDownLatch(1);
-    executor.accept(() -> {
-      begun.countDown();
-      lifecycle.shutdown(
-          how,
-          reason -> {
-            goesOn.run();
-            // The executor must not wait for a file.
-            new Thread(() -> ending.accept(false), "goes-on").start();
-          });
-    });
-    try {
-      if (!begun.await(SCRIPT_SECONDS, TimeUnit.SECONDS)) {
-        // Most likely it is a script that goes on and on.
-        endScript.run();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    executor.accept(() ->
+        lifecycle.shutdown(
+            lifecycle.isShuttingDown() ? Lifecycle.Shutdown.DEFAULT : how,
+            reason -> {
+              goesOn.run();
+              // The executor must not wait for a file.
+              new Thread(() -> ending.accept(false), "goes-on").start();
+            }));
   }
 }

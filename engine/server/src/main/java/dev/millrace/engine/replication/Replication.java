@@ -311,6 +311,10 @@ public final class Replication implements Periodic {
     waits.answer();
   }
 
+  boolean isShuttingDown() {
+    return clients.holdsWrites(Clients.Holder.SHUTDOWN);
+  }
+
   /** The clients that wait until their writes are safe. */
   WriteWaits waits() {
     return waits;

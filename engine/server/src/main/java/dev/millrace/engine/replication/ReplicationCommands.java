@@ -170,6 +170,10 @@ public final class ReplicationCommands implements CommandGroup {
     if (!call.text(1).equalsIgnoreCase(replication.history().id().toString())) {
       throw new CommandError("ERR PSYNC FAILOVER replid must match my replid.");
     }
+    if (replication.isShuttingDown()) {
+      throw new CommandError(
+          "ERR PSYNC FAILOVER can't be sent to a replica that is shutting down.");
+    }
     role.promote();
   }
 

@@ -18,6 +18,8 @@ import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.startup.StartLoading;
 import dev.millrace.engine.startup.Startup;
 import java.io.IOException;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +39,7 @@ public final class Server {
   private final Executor executor;
   private final StartLoading loading;
   private final Runnable onFatal;
+  private final Queue<Runnable> signals = new ConcurrentLinkedQueue<>();
   private final CountDownLatch ended = new CountDownLatch(1);
   private @Nullable Thread executorThread;
 
@@ -107,10 +110,9 @@ public final class Server {
     Storage storage = subsystems.storage();
     return new ServerLifecycle(
         core.config(),
-        core.clock(),
+        System::currentTimeMillis,
         core.clients(),
         subsystems.master().replicasAtEnd(),
-        storage.persistence(),
         storage,
         core.loading(),
         supervision,
@@ -148,6 +150,22 @@ public final class Server {
       cluster.serveDuringScript();
     }
     executor.serveOthers(running, refusal);
+    runSignals();
+    if (lifecycle.isShuttingDown() && !core.scripts().engine().killUnlessItHasWritten()) {
+      lifecycle.duringScript();
+    }
+  }
+
+  /** Unlike other tasks for the executor, that of a signal also runs during a slow script. */
+  private void submitSignal(Runnable task) {
+    signals.add(task);
+    core.requests().submit(this::runSignals);
+  }
+
+  private void runSignals() {
+    for (Runnable task = signals.poll(); task != null; task = signals.poll()) {
+      task.run();
+    }
   }
 
   private void failOverBeforeShutdown() throws InterruptedException {
@@ -162,8 +180,7 @@ public final class Server {
     return new StopSignals(
         core.config().server,
         lifecycle,
-        core.requests()::submit,
-        core.scripts().engine()::end,
+        this::submitSignal,
         subsystems.storage().directories()::ending,
         this::failOverBeforeShutdown);
   }
@@ -231,7 +248,7 @@ public final class Server {
     if (thread != null) {
       thread.join();
     }
-    boolean kept = storage.keeper().isKept();
+    boolean kept = storage.isKept();
     subsystems.close();
     ended.countDown();
     return kept;

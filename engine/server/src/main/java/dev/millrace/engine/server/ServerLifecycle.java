@@ -1,26 +1,27 @@
 package dev.millrace.engine.server;
 
 import dev.millrace.engine.admin.Lifecycle;
-import dev.millrace.engine.admin.Persistence;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Loading;
-import dev.millrace.engine.persistence.LogAtShutdown;
+import dev.millrace.engine.persistence.StorageAtShutdown;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.ReplicasAtEnd;
+import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The end of the server, by SHUTDOWN or a signal. Writes are held back until every replica has
- * acknowledged everything, for {@code shutdown-timeout} at most; then the RDB file is saved, when
- * there are save points and either no AOF or a configuration under which Redis would ignore it.
+ * The end of the server, by SHUTDOWN or a signal. Writes are paused from the request on, so that
+ * none is acknowledged that the replicas or the final save lack. The server waits until every
+ * replica has acknowledged everything, for {@code shutdown-timeout} at most; then the RDB file is
+ * saved, when there are save points and either no AOF or a configuration under which Redis would
+ * ignore it.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,30 +29,39 @@ final class ServerLifecycle implements Lifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLifecycle.class);
   private static final long SECOND_MILLIS = 1000;
 
+  private enum Stage {
+    SERVING,
+    AWAITS_REPLICAS,
+    /** For a base with keys that the AOF lacks. */
+    AWAITS_BASE,
+    /** For the end of the round, and of any other snapshot, which lacks the latest writes. */
+    AWAITS_SAVE,
+    SAVING,
+    EXITING
+  }
+
   private final Config config;
   private final LongSupplier clockMillis;
   private final Clients clients;
   private final ReplicasAtEnd replicas;
-  private final Persistence persistence;
-  private final LogAtShutdown log;
+  private final StorageAtShutdown storage;
   private final Loading loading;
   private final Supervision supervision;
   private final Runnable exit;
   private final boolean hadRdbFile;
 
-  // Who wait for the end, or to hear that there is none.
+  /** The requesters, who are notified if the server goes on. */
   private final List<Consumer<String>> waiting = new ArrayList<>();
-  private @Nullable Shutdown wanted;
-  // How many have ended or were given up, so that a save knows whose it was.
-  private int attempt;
+
+  private Stage stage = Stage.SERVING;
+  private Shutdown wanted = Shutdown.DEFAULT;
   private long deadlineMillis;
-  private boolean waitsForReplicas;
-  private boolean waitsForSave;
-  private boolean waitsForBase;
+  private boolean warnedOfScript;
 
   /**
    * The end of a server.
    *
+   * @param clockMillis also advances during a script
    * @param exit begins the end on another thread and returns
    */
   ServerLifecycle(
@@ -59,8 +69,7 @@ final class ServerLifecycle implements Lifecycle {
       LongSupplier clockMillis,
       Clients clients,
       ReplicasAtEnd replicas,
-      Persistence persistence,
-      LogAtShutdown log,
+      StorageAtShutdown storage,
       Loading loading,
       Supervision supervision,
       Runnable exit) {
@@ -68,8 +77,7 @@ final class ServerLifecycle implements Lifecycle {
     this.clockMillis = clockMillis;
     this.clients = clients;
     this.replicas = replicas;
-    this.persistence = persistence;
-    this.log = log;
+    this.storage = storage;
     this.loading = loading;
     this.supervision = supervision;
     this.exit = exit;
@@ -79,92 +87,116 @@ final class ServerLifecycle implements Lifecycle {
   @Override
   public void shutdown(Shutdown how, Consumer<String> failed) {
     waiting.add(failed);
-    if (wanted == null) {
-      begin(how);
+    wanted = wanted.and(how);
+    if (stage == Stage.SERVING) {
+      begin();
+    } else if (stage == Stage.SAVING && Boolean.FALSE.equals(wanted.save())) {
+      decide();
+    }
+    advance();
+  }
+
+  private void begin() {
+    stage = Stage.AWAITS_REPLICAS;
+    clients.holdWrites(Clients.Holder.SHUTDOWN, true);
+    storage.shuttingDown(true);
+    long timeout = wanted.now() ? 0 : config.server.shutdownTimeout.value();
+    deadlineMillis = clockMillis.getAsLong() + timeout * SECOND_MILLIS;
+    if (timeout != 0) {
+      replicas.leave();
+      if (!replicas.haveAllCaughtUp()) {
+        LOG.info("Waiting for replicas before shutting down.");
+      }
     }
   }
 
-  private void begin(Shutdown how) {
-    wanted = how;
-    long timeout = config.server.shutdownTimeout.value();
-    boolean mayWait = !how.now() && timeout != 0;
-    if (mayWait) {
-      replicas.leave();
-    }
-    if (!mayWait || replicas.haveAllCaughtUp()) {
-      finish(how);
+  /** Between two rounds, where alone a save may start. */
+  void endOfRound() {
+    if (stage == Stage.SERVING) {
       return;
     }
-    LOG.info("Waiting for replicas before shutting down.");
-    deadlineMillis = clockMillis.getAsLong() + timeout * SECOND_MILLIS;
-    waitsForReplicas = true;
-    clients.holdWrites(Clients.Holder.SHUTDOWN, true);
+    advance();
+    if (stage == Stage.AWAITS_SAVE && storage.trySave(this::saveEnded)) {
+      stage = Stage.SAVING;
+    }
   }
 
   /**
-   * Between two units: goes on when the replicas have caught up or the time is over, or the save
-   * that was under way is done.
+   * In a slow script that has written. The server may exit, because the AOF has none of those
+   * writes. A snapshot would hold a part of them, so it must wait for the script.
    */
-  void endOfRound() {
-    Shutdown how = wanted;
-    if (how == null) {
-      return;
+  void duringScript() {
+    advance();
+    if ((stage == Stage.AWAITS_BASE || stage == Stage.AWAITS_SAVE) && !warnedOfScript) {
+      warnedOfScript = true;
+      LOG.warn(
+          "The shutdown cannot save the dataset until a script that has written ends. To exit"
+              + " without saving, send SHUTDOWN NOSAVE FORCE.");
     }
-    if (waitsForSave) {
-      save(how);
-    } else if (waitsForBase) {
-      finish(how);
-    } else if (!waitsForReplicas) {
-      return;
-    } else if (replicas.haveAllCaughtUp() || clockMillis.getAsLong() >= deadlineMillis) {
-      waitsForReplicas = false;
-      finish(how);
+  }
+
+  private void advance() {
+    if (stage == Stage.AWAITS_REPLICAS) {
+      if (wanted.now() || replicas.haveAllCaughtUp() || remainingMillis() == 0) {
+        replicas.tell();
+        decide();
+      }
+    } else if (stage == Stage.AWAITS_BASE || stage == Stage.AWAITS_SAVE) {
+      decide();
     }
+  }
+
+  @Override
+  public boolean isShuttingDown() {
+    return stage != Stage.SERVING;
   }
 
   /** Whether the shutdown under way was asked for with FORCE. */
   boolean isForced() {
-    return wanted != null && wanted.force();
+    return wanted.force();
   }
 
   /** How long a shutdown may still wait for replicas; -1 when there is none. */
   long remainingMillis() {
-    return wanted == null ? -1 : Math.max(0, deadlineMillis - clockMillis.getAsLong());
+    if (stage == Stage.AWAITS_REPLICAS) {
+      return Math.max(0, deadlineMillis - clockMillis.getAsLong());
+    }
+    return isShuttingDown() ? 0 : -1;
   }
 
-  private void finish(Shutdown how) {
-    replicas.tell();
+  /** Chooses the next stage by what is on disk. */
+  private void decide() {
     boolean logged = config.persistence.appendonly.value();
+    boolean checksLog = logged && !wanted.force();
     boolean isLoading = loading.isBlocking();
-    if (logged && !isLoading && !how.force() && !log.isComplete()) {
+    if (checksLog && !isLoading && !storage.isComplete()) {
       LOG.warn("Writing initial AOF, can't exit.");
       fail();
       return;
     }
-    long unwritable = logged && !how.force() ? log.unwritableBytes() : 0;
-    if (unwritable > 0 && !Boolean.FALSE.equals(how.save())) {
+    long unwritable = checksLog ? storage.unwritableBytes() : 0;
+    if (unwritable > 0 && !Boolean.FALSE.equals(wanted.save())) {
       LOG.warn(
           "The last {} bytes of writes cannot be written to the AOF, can't exit. Free disk space and"
               + " try again, or discard them with SHUTDOWN NOSAVE.",
           unwritable);
       fail();
-      return;
+    } else if (checksLog && !isLoading && storage.isBaseAwaited()) {
+      stage = Stage.AWAITS_BASE;
+    } else if (isLoading || !wantsRdbFile(logged)) {
+      // What is loaded so far must not take the place of the whole.
+      exit();
+    } else if (stage != Stage.AWAITS_SAVE) {
+      stage = Stage.AWAITS_SAVE;
+      supervision.saving();
     }
-    waitsForBase = logged && !isLoading && !how.force() && log.isBaseAwaited();
-    if (waitsForBase) {
-      return;
-    }
+  }
+
+  private boolean wantsRdbFile(boolean logged) {
+    Boolean save = wanted.save();
     boolean hasSavePoints = !config.persistence.save.value().isEmpty();
-    boolean save =
-        how.save() == null ? hasSavePoints && (!logged || redisWouldLoadRdb()) : how.save();
-    save &= config.mode().keepsData();
-    // What is loaded so far must not take the place of the whole.
-    if (!save || isLoading) {
-      exit.run();
-      return;
-    }
-    supervision.saving();
-    save(how);
+    return config.mode().keepsData()
+        && (save == null ? hasSavePoints && (!logged || redisWouldLoadRdb()) : save);
   }
 
   /**
@@ -176,25 +208,25 @@ final class ServerLifecycle implements Lifecycle {
         && (hadRdbFile || config.persistence.save.isNamed());
   }
 
-  private void save(Shutdown how) {
-    int mine = attempt;
-    Persistence.Answer answer =
-        persistence.save(
-            true,
-            saved -> {
-              if (attempt != mine) {
-                return;
-              }
-              if (saved || how.force()) {
-                exit.run();
-              } else {
-                LOG.warn("Error trying to save the DB, can't exit.");
-                supervision.staysOn();
-                fail();
-              }
-            });
-    // The one under way does not hold what came after it began.
-    waitsForSave = answer == Persistence.Answer.ALREADY;
+  private void saveEnded(SnapshotOutcome.Result result) {
+    if (stage != Stage.SAVING) {
+      // The shutdown that started this save was aborted, or no longer wants it.
+      return;
+    }
+    if (result == SnapshotOutcome.Result.ABORTED) {
+      // As a rule by a full sync, which replaces the dataset.
+      stage = Stage.AWAITS_SAVE;
+    } else if (result == SnapshotOutcome.Result.DONE || wanted.force()) {
+      exit();
+    } else {
+      LOG.warn("Error trying to save the DB, can't exit.");
+      fail();
+    }
+  }
+
+  private void exit() {
+    stage = Stage.EXITING;
+    exit.run();
   }
 
   private void fail() {
@@ -203,12 +235,14 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   private void giveUp() {
-    attempt++;
+    if (stage == Stage.AWAITS_SAVE || stage == Stage.SAVING) {
+      supervision.staysOn();
+    }
+    stage = Stage.SERVING;
+    wanted = Shutdown.DEFAULT;
+    warnedOfScript = false;
     replicas.stay();
-    wanted = null;
-    waitsForReplicas = false;
-    waitsForSave = false;
-    waitsForBase = false;
+    storage.shuttingDown(false);
     clients.holdWrites(Clients.Holder.SHUTDOWN, false);
     List<Consumer<String>> told = List.copyOf(waiting);
     waiting.clear();
@@ -217,7 +251,7 @@ final class ServerLifecycle implements Lifecycle {
 
   @Override
   public boolean abortShutdown() {
-    if (wanted == null) {
+    if (stage == Stage.SERVING || stage == Stage.EXITING) {
       return false;
     }
     LOG.info("Shutdown manually aborted.");

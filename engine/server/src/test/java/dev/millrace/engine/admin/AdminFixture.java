@@ -202,6 +202,11 @@ final class AdminFixture implements AutoCloseable {
     }
 
     @Override
+    public boolean isShuttingDown() {
+      return false;
+    }
+
+    @Override
     public boolean abortShutdown() {
       return false;
     }

@@ -92,6 +92,28 @@ class DelayedReplicaTest {
   }
 
   @Test
+  void aForcedShutdownShouldReportThatThePromotionWasNotOnDiskYet() {
+    try (InProcessServer master = InProcessServer.start();
+        LiveServer replica = LiveServer.start("--repl-apply-delay", LONG)) {
+      master.client().text("SET", "k", "v");
+      follow(replica, master.port());
+      RespClient client = replica.client();
+      client.text("MILLRACE", "APPLY", "UNTIL", master.offset());
+      master.client().text("FLUSHALL");
+      awaitJournaled(master, replica);
+      client.text("MILLRACE", "APPLY", "CATCHUP");
+      await().atMost(PATIENCE).until(() -> state(replica).equals("held"));
+      client.text("CONFIG", "SET", "rdb-key-save-delay", 600_000_000);
+      assertThat(client.text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
+
+      client.send("SHUTDOWN", "NOSAVE", "FORCE");
+      replica.awaitEnd();
+
+      assertThat(replica.log()).contains("its writes may be lost");
+    }
+  }
+
+  @Test
   @Tag("long")
   void shouldBeToldATimeToEndAtAndToGoOnAgain() throws InterruptedException {
     try (InProcessServer master = InProcessServer.start();

@@ -61,7 +61,9 @@ class ServerPersistenceTest {
     RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, on.stream, position);
     snapshots =
         new Snapshots(
-            dataset.keyspace, requests, () -> SnapshotSettings.options(on.config.persistence));
+            dataset.keyspace,
+            requests,
+            () -> SnapshotSettings.options(on.config.persistence, () -> 0));
     saves = new RdbSaves(snapshots, () -> file, () -> headers.ofFile(on.stream.offset()), 0);
     bases = new Bases(snapshots, on.stream::roll, headers::ofBase);
     LogStarter starter =

@@ -16,7 +16,7 @@ class StopSignalsTest {
   private final Config config = new Config();
   private final List<Lifecycle.Shutdown> asked = new ArrayList<>();
   private final List<Integer> failoversAfter = new ArrayList<>();
-  private int scriptsEnded;
+  private boolean shuttingDown;
   private final StopSignals signals =
       new StopSignals(
           config.server,
@@ -27,12 +27,16 @@ class StopSignalsTest {
             }
 
             @Override
+            public boolean isShuttingDown() {
+              return shuttingDown;
+            }
+
+            @Override
             public boolean abortShutdown() {
               return false;
             }
           },
           Runnable::run,
-          () -> scriptsEnded++,
           ending -> {},
           () -> failoversAfter.add(asked.size()));
 
@@ -46,7 +50,13 @@ class StopSignalsTest {
             new Lifecycle.Shutdown(null, false, false),
             new Lifecycle.Shutdown(true, true, false),
             new Lifecycle.Shutdown(false, false, true));
-    assertThat(scriptsEnded).as("the executor had time").isZero();
+  }
+
+  @Test
+  void shouldNotChangeTheOptionsOfAShutdownThatIsUnderWay() {
+    shuttingDown = true;
+    signals.end("SIGTERM", Set.of(ShutdownMode.NOSAVE, ShutdownMode.NOW));
+    assertThat(asked).containsExactly(Lifecycle.Shutdown.DEFAULT);
   }
 
   @Test

@@ -3,16 +3,16 @@ package dev.millrace.engine.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.admin.Lifecycle.Shutdown;
-import dev.millrace.engine.admin.Persistence;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.core.DatasetFixture;
 import dev.millrace.engine.core.Loading;
-import dev.millrace.engine.persistence.LogAtShutdown;
+import dev.millrace.engine.persistence.StorageAtShutdown;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.AttachedReplicas;
 import dev.millrace.engine.replication.Consensus;
 import dev.millrace.engine.replication.ReplicasAtEnd;
+import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -30,7 +30,7 @@ class ServerLifecycleTest {
   private final DatasetFixture fixture = new DatasetFixture();
   private final AttachedReplicas replicas = new AttachedReplicas();
   private final Client replica = fixture.dataset.newObeyedClient(7);
-  private final Saves saves = new Saves();
+
   private final Loading loading = new Loading();
   private final List<String> told = new ArrayList<>();
   private long nowMillis = 1_000_000;
@@ -39,20 +39,23 @@ class ServerLifecycleTest {
   private boolean baseAwaited;
   private long unwritableBytes;
   private int ends;
+  private boolean snapshotRuns;
+  private boolean hurries;
+  private int savesStarted;
+  private Consumer<Result> saveEnded = _ -> {};
   private final ServerLifecycle lifecycle =
       new ServerLifecycle(
           fixture.config,
           () -> nowMillis,
           fixture.clients,
           new ReplicasAtEnd(replicas.all, () -> streamEnd, () -> Consensus.NONE),
-          saves,
-          new Aof(),
+          new Disk(),
           loading,
           Supervision.NONE,
           () -> ends++);
 
-  /** An AOF that is as the test says. */
-  private final class Aof implements LogAtShutdown {
+  /** An AOF that is as the test says, and saves that end when it says so. */
+  private final class Disk implements StorageAtShutdown {
     @Override
     public boolean isComplete() {
       return logComplete;
@@ -67,42 +70,28 @@ class ServerLifecycleTest {
     public boolean isBaseAwaited() {
       return baseAwaited;
     }
+
+    @Override
+    public void shuttingDown(boolean underWay) {
+      hurries = underWay;
+    }
+
+    @Override
+    public boolean trySave(Consumer<Result> ended) {
+      if (snapshotRuns) {
+        return false;
+      }
+      snapshotRuns = true;
+      savesStarted++;
+      saveEnded = ended;
+      return true;
+    }
   }
 
-  /** Saves that end when the test says so. */
-  private static final class Saves implements Persistence {
-    Answer answer = Answer.STARTED;
-    int asked;
-    final List<Consumer<Boolean>> underWay = new ArrayList<>();
-
-    @Override
-    public Cancelled cancelSave() {
-      return Cancelled.NOTHING;
-    }
-
-    @Override
-    public Answer save(boolean mayWait, Consumer<Boolean> ended) {
-      assertThat(mayWait).isTrue();
-      asked++;
-      if (answer != Answer.ALREADY) {
-        underWay.add(ended);
-      }
-      return answer;
-    }
-
-    void end(boolean saved) {
-      underWay.removeFirst().accept(saved);
-    }
-
-    @Override
-    public Answer takeBase() {
-      throw new AssertionError();
-    }
-
-    @Override
-    public long lastSaveMillis() {
-      throw new AssertionError();
-    }
+  private void endSave(Result result) {
+    snapshotRuns = false;
+    saveEnded.accept(result);
+    lifecycle.endOfRound();
   }
 
   @BeforeEach
@@ -123,6 +112,7 @@ class ServerLifecycleTest {
 
   private void shutdown(Shutdown how) {
     lifecycle.shutdown(how, told::add);
+    lifecycle.endOfRound();
   }
 
   @Test
@@ -174,7 +164,8 @@ class ServerLifecycleTest {
     replicas.attach(replica, 60);
     shutdown(NOW);
     assertThat(ends).isOne();
-    assertThat(fixture.clients.holdsWrites()).isFalse();
+    assertThat(fixture.clients.holdsWrites()).isTrue();
+    assertThat(lifecycle.abortShutdown()).as("it is too late").isFalse();
   }
 
   @Test
@@ -190,9 +181,9 @@ class ServerLifecycleTest {
     set("save", "900 1");
     shutdown(AS_SET);
     lifecycle.endOfRound();
-    assertThat(saves.asked).isOne();
+    assertThat(savesStarted).isOne();
     assertThat(ends).isZero();
-    saves.end(true);
+    endSave(Result.DONE);
     assertThat(ends).isOne();
   }
 
@@ -201,31 +192,92 @@ class ServerLifecycleTest {
     set("save", "900 1");
     set("appendonly", "yes");
     shutdown(AS_SET);
-    assertThat(saves.asked).isZero();
+    assertThat(savesStarted).isZero();
     assertThat(ends).isOne();
   }
 
   @Test
   void shouldSaveOnDemandWithoutSavePoints() {
     shutdown(new Shutdown(true, false, false));
-    assertThat(saves.asked).isOne();
+    assertThat(savesStarted).isOne();
     assertThat(ends).isZero();
   }
 
   @Test
-  void shouldSaveAnewWhenTheSaveUnderWayIsDone() throws ConfigException {
+  void shouldSaveAgainAfterASnapshotThatWasUnderWay() throws ConfigException {
     set("save", "900 1");
-    saves.answer = Persistence.Answer.ALREADY;
+    snapshotRuns = true;
     shutdown(AS_SET);
-    lifecycle.endOfRound();
-    assertThat(saves.asked).isEqualTo(2);
-    assertThat(ends).isZero();
+    assertThat(savesStarted).isZero();
 
-    saves.answer = Persistence.Answer.STARTED;
-    lifecycle.endOfRound();
-    lifecycle.endOfRound();
-    assertThat(saves.asked).isEqualTo(3);
-    saves.end(true);
+    endSave(Result.DONE);
+    assertThat(savesStarted).isOne();
+    assertThat(ends).isZero();
+    endSave(Result.DONE);
+    assertThat(ends).isOne();
+  }
+
+  @Test
+  void shouldPauseWritesAndLiftTheRateLimitWhileItSaves() throws ConfigException {
+    set("save", "900 1");
+    shutdown(AS_SET);
+    assertThat(fixture.clients.holdsWrites()).isTrue();
+    assertThat(hurries).isTrue();
+
+    assertThat(lifecycle.abortShutdown()).isTrue();
+    assertThat(fixture.clients.holdsWrites()).isFalse();
+    assertThat(hurries).isFalse();
+  }
+
+  @Test
+  void shouldSaveAgainWhenAFullSyncHasReplacedTheDataset() throws ConfigException {
+    set("save", "900 1");
+    shutdown(AS_SET);
+    endSave(Result.ABORTED);
+    assertThat(savesStarted).isEqualTo(2);
+    endSave(Result.DONE);
+    assertThat(ends).isOne();
+    assertThat(told).isEmpty();
+  }
+
+  @Test
+  void shouldNotSaveAgainWhenAFullSyncHasEmptiedTheDataset() throws ConfigException {
+    set("save", "900 1");
+    shutdown(AS_SET);
+    loading.begin(Loading.Kind.BLOCKING, -1, nowMillis);
+    endSave(Result.ABORTED);
+    assertThat(savesStarted).isOne();
+    assertThat(ends).isOne();
+  }
+
+  @Test
+  void aLaterRequestShouldCutTheWaitAndTheSaveShort() throws ConfigException {
+    set("save", "900 1");
+    replicas.attach(replica, 60);
+    shutdown(AS_SET);
+    shutdown(NOW);
+    assertThat(savesStarted).isOne();
+    shutdown(new Shutdown(false, false, false));
+    assertThat(ends).isOne();
+    endSave(Result.ABORTED);
+    assertThat(ends).isOne();
+  }
+
+  @Test
+  void shouldStartNoSaveDuringAScript() throws ConfigException {
+    set("save", "900 1");
+    lifecycle.shutdown(AS_SET, told::add);
+    lifecycle.duringScript();
+    assertThat(savesStarted).isZero();
+    assertThat(ends).isZero();
+  }
+
+  @Test
+  void shouldStopWaitingForReplicasDuringAScriptToo() {
+    replicas.attach(replica, 60);
+    lifecycle.shutdown(AS_SET, told::add);
+    nowMillis += 10_000;
+    lifecycle.duringScript();
     assertThat(ends).isOne();
   }
 
@@ -238,14 +290,14 @@ class ServerLifecycleTest {
     replicas.acknowledge(replica, 100);
     lifecycle.endOfRound();
     assertThat(fixture.clients.holdsWrites()).isTrue();
-    saves.end(false);
+    endSave(Result.FAILED);
     assertThat(ends).isZero();
     assertThat(told).containsExactly(GOES_ON, GOES_ON);
     assertThat(fixture.clients.holdsWrites()).isFalse();
     assertThat(lifecycle.remainingMillis()).isEqualTo(-1);
 
     shutdown(FORCED);
-    saves.end(false);
+    endSave(Result.FAILED);
     assertThat(ends).isOne();
   }
 
@@ -270,9 +322,9 @@ class ServerLifecycleTest {
     shutdown(AS_SET);
     assertThat(lifecycle.abortShutdown()).isTrue();
     shutdown(AS_SET);
-    saves.end(true);
+    endSave(Result.DONE);
     assertThat(ends).isZero();
-    saves.end(true);
+    endSave(Result.DONE);
     assertThat(ends).isOne();
   }
 
@@ -312,7 +364,7 @@ class ServerLifecycleTest {
     set("save", "900 1");
     loading.begin(Loading.Kind.BLOCKING, -1, nowMillis);
     shutdown(AS_SET);
-    assertThat(saves.asked).isZero();
+    assertThat(savesStarted).isZero();
     assertThat(ends).isOne();
   }
 }

@@ -17,6 +17,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A server that is told to end while a replica lacks something. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
@@ -92,6 +94,87 @@ class ShutdownTest {
 
       assertThat(replica.log()).contains("is now ready to exit, bye bye...");
     }
+  }
+
+  @Test
+  void theFinalSaveShouldHoldEveryAcknowledgedWrite() throws Exception {
+    try (LiveServer server = LiveServer.start("--save", "900 1", "--appendonly", "no")) {
+      server.client().text("DEBUG", "POPULATE", "100");
+      // The rate limit would make the save last for hours, and the delay makes it last a second.
+      server.client().text("CONFIG", "SET", "snapshot-max-rate", 1, "rdb-key-save-delay", 10_000);
+      RespClient writer = server.connect();
+      long acknowledged = Long.parseLong(writer.text("INCR", "n"));
+      server.terminate();
+      try {
+        while (true) {
+          acknowledged = Long.parseLong(writer.text("INCR", "n"));
+        }
+      } catch (UncheckedIOException closed) {
+        server.awaitEnd();
+      }
+
+      server.restart();
+      assertThat(server.client().text("GET", "n")).isEqualTo(Long.toString(acknowledged));
+    }
+  }
+
+  @Test
+  void aReplicaInItsFinalSaveShouldNeitherAcknowledgeWritesNorTakeOver() throws Exception {
+    try (InProcessServer master = InProcessServer.start();
+        LiveServer replica =
+            LiveServer.start("--replicaof", "127.0.0.1", Integer.toString(master.port()))) {
+      master.client().text("SET", "k", "1");
+      await().until(() -> master.client().text("WAIT", 1, 100).equals("1"));
+      replica.client().text("CONFIG", "SET", "rdb-key-save-delay", 600_000_000);
+      replica.connect().send("SHUTDOWN", "SAVE");
+      awaitShuttingDown(replica);
+
+      master.client().text("SET", "k", "2");
+      assertThat(master.client().text("WAIT", 1, 300)).isEqualTo("0");
+      String id = replica.infoField("replication", "master_replid");
+      assertThat(replica.connect().wire("PSYNC", id, 1, "FAILOVER")).contains("is shutting down");
+
+      replica.connect().send("SHUTDOWN", "NOSAVE");
+      replica.awaitEnd();
+    }
+  }
+
+  @Test
+  void aSignalShouldNeverSaveAPartOfAScript() throws Exception {
+    try (LiveServer server =
+        LiveServer.start("--save", "900 1", "--appendonly", "no", "--busy-reply-threshold", "10")) {
+      server.client().text("SET", "k", "before");
+      server.client().text("SAVE");
+      runEndlessly(server, "redis.call('SET', 'k', 'half')");
+      server.terminate();
+      await().until(() -> server.log().contains("until a script that has written ends"));
+
+      server.connect().send("SHUTDOWN", "NOSAVE");
+      server.awaitEnd();
+      server.restart();
+      assertThat(server.client().text("GET", "k")).isEqualTo("before");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"no, GET", "yes, DEL"})
+  void aSignalShouldEndAScriptIfNothingOfItWouldBeSaved(String appendonly, String command)
+      throws Exception {
+    try (LiveServer server =
+        LiveServer.start(
+            "--save", "900 1", "--appendonly", appendonly, "--busy-reply-threshold", "10")) {
+      server.client().text("SET", "k", "before");
+      runEndlessly(server, "redis.call('" + command + "', 'k')");
+      server.terminate();
+      server.awaitEnd();
+      server.restart();
+      assertThat(server.client().text("GET", "k")).isEqualTo("before");
+    }
+  }
+
+  private static void runEndlessly(LiveServer server, String first) {
+    server.connect().send("EVAL", first + " while true do end", 0);
+    await().until(() -> server.client().wire("PING").startsWith("-BUSY"));
   }
 
   @Test

@@ -17,6 +17,7 @@ import dev.millrace.engine.script.RandomNumbers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -126,6 +127,13 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
         run.abandoned = true;
       }
     }
+    return run.killed;
+  }
+
+  /** Stops the running script as SCRIPT KILL would; false if it cannot, because it has written. */
+  public boolean killUnlessItHasWritten() {
+    ScriptRun run = Objects.requireNonNull(calls.run());
+    run.killed |= !run.wrote;
     return run.killed;
   }
 

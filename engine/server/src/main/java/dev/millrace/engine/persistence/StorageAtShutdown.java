@@ -1,0 +1,35 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.engine.snapshot.SnapshotOutcome;
+import java.util.function.Consumer;
+
+/**
+ * What a shutdown needs of the AOF and the RDB file, so that the next start finds the whole
+ * dataset.
+ *
+ * <p>Owned by: executor thread.
+ */
+public interface StorageAtShutdown {
+  /** False while the AOF lacks its first base, or after its renewal has failed. */
+  boolean isComplete();
+
+  /** Bytes of writes that exist only in memory, because the disk is full or has failed. */
+  long unwritableBytes();
+
+  /** Requests a base if the AOF lacks keys, and returns true until that base is written. */
+  boolean isBaseAwaited();
+
+  /**
+   * A shutdown has begun, or was cancelled. Writers wait for it, so meanwhile snapshots ignore
+   * {@code snapshot-max-rate} and no automatic one starts.
+   */
+  void shuttingDown(boolean underWay);
+
+  /**
+   * Starts saving the RDB file. Only between two rounds of the executor.
+   *
+   * @param ended called on the executor thread
+   * @return false if another snapshot is running: nothing was started
+   */
+  boolean trySave(Consumer<SnapshotOutcome.Result> ended);
+}
