@@ -241,7 +241,7 @@ public final class ClientCommands implements CommandGroup {
       master.disconnect();
     }
     for (Client client : clients.all()) {
-      if (client.isDisconnecting() || !filter.accepts(client)) {
+      if (Clients.isDisconnecting(client) || !filter.accepts(client)) {
         continue;
       }
       closed++;

@@ -247,16 +247,6 @@ public final class Client {
     }
   }
 
-  /**
-   * Whether its connection is closed, or about to be. A client that {@link #isClosing} after QUIT
-   * stays connected, and holds memory, for as long as it does not read its replies.
-   */
-  public boolean isDisconnecting() {
-    return connection == null
-        ? closing
-        : connection.isClosing() || (closing && !connection.isOpen());
-  }
-
   /** True once {@link #kill} was called: to others the client is gone. */
   public boolean isKilled() {
     return killed;

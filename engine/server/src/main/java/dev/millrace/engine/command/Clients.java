@@ -1,5 +1,6 @@
 package dev.millrace.engine.command;
 
+import dev.millrace.engine.net.Connection;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -227,6 +228,16 @@ public final class Clients {
       client.suspended(false);
       letGoOn(client);
     }
+  }
+
+  /**
+   * Whether a client's connection is closed, or about to be. A client that is closing after QUIT
+   * stays connected, and holds memory, for as long as it does not read its replies.
+   */
+  public static boolean isDisconnecting(Client client) {
+    Connection connection = client.connection();
+    return client.isClosing()
+        && (connection == null || connection.isClosing() || !connection.isOpen());
   }
 
   /** The next client that can go on, or null. */

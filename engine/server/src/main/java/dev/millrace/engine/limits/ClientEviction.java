@@ -141,7 +141,8 @@ final class ClientEviction implements Periodic {
   }
 
   private void count(Client client) {
-    long now = client.isDisconnecting() || client.isReplica() ? 0 : ClientMemory.totalBytes(client);
+    long now =
+        Clients.isDisconnecting(client) || client.isReplica() ? 0 : ClientMemory.totalBytes(client);
     totalBytes += now - client.countedBytes();
     client.countedBytes(now);
   }
