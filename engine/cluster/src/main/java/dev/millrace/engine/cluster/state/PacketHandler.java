@@ -63,10 +63,15 @@ final class PacketHandler {
 
   void take(Link link, Packet packet) {
     Header header = packet.header();
+    boolean isFirst =
+        link.direction() == Link.Direction.TO ? link.answers == 0 : link.node() == null;
     Node from = whoSends(link, header);
     if (from != null) {
       from.heardMillis = world.now();
       if (from.isKnown()) {
+        if (isFirst && packet.body() instanceof Body.Nodes && from.id().equals(header.sender())) {
+          RestoredPeers.check(from, header);
+        }
         noteProgress(from, link, packet);
       }
     }
