@@ -46,7 +46,8 @@ public record FileVersions(Map<Path, Map<String, Object>> attributes) {
 
   private static void add(Path file, Map<Path, Map<String, Object>> attributes) {
     try {
-      attributes.put(file, Files.readAttributes(file, "fileKey,lastModifiedTime,size"));
+      // Unlike the modification time, ctime also changes with `cp -p` onto the same file.
+      attributes.put(file, Files.readAttributes(file, "unix:fileKey,ctime,lastModifiedTime,size"));
     } catch (IOException missing) {
       // Its absence is a change too, and reading it will report the cause.
     }

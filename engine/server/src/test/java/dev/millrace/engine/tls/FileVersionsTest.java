@@ -1,0 +1,32 @@
+package dev.millrace.engine.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.config.Config;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FileVersionsTest {
+  @Test
+  void shouldSeeAFileOverwrittenWithTheSameSizeAndModificationTime(@TempDir Path directory)
+      throws Exception {
+    Config config = new Config();
+    config.set(List.of("tls-cert-file", "server.crt"), false);
+    Path file = Files.writeString(directory.resolve("server.crt"), "old");
+    FileTime written = Files.getLastModifiedTime(file);
+    FileVersions before = FileVersions.of(config.tls, directory);
+    assertThat(FileVersions.of(config.tls, directory)).isEqualTo(before);
+
+    // Repeated, because the file system's clock may not have advanced yet.
+    await()
+        .until(() -> {
+          Files.setLastModifiedTime(Files.writeString(file, "new"), written);
+          return !FileVersions.of(config.tls, directory).equals(before);
+        });
+  }
+}
