@@ -3,6 +3,7 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.persistence.LogKeeper;
 import dev.millrace.engine.replication.Replication;
 import java.io.IOException;
@@ -142,7 +143,8 @@ final class CopyTakeover {
     }
     String refusal = datasets.refusal(sources);
     if (refusal != null) {
-      return "the dataset contains a function library that cannot be loaded: " + refusal;
+      return "the dataset contains a function library that cannot be loaded: "
+          + UserData.forLog(refusal);
     }
     queue.applyAll();
     position.endDelay();

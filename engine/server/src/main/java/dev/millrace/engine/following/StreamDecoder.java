@@ -1,5 +1,6 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.pipeline.Unsupported;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
@@ -80,7 +81,9 @@ public final class StreamDecoder implements AutoCloseable {
       buffer.select(i, request);
       if (request.wireLength() == 0) {
         throw new IOException(
-            "the master sent '" + request.text(0) + "' in a non-canonical encoding");
+            "the master sent '"
+                + UserData.forLog(request.text(0))
+                + "' in a non-canonical encoding");
       }
       target.command(request);
       taken += request.wireLength();

@@ -1,6 +1,7 @@
 package dev.millrace.engine.pipeline;
 
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.protocol.Request;
 import java.util.List;
 import java.util.Locale;
@@ -107,7 +108,7 @@ public final class Unsupported {
         "the command '"
             + command.fullName().replace('|', ' ').toUpperCase(Locale.ROOT)
             + "' with arguments that this server does not support ("
-            + error.substring(0, Math.min(error.length(), ERROR_CHARS_MAX))
+            + UserData.forLog(error.substring(0, Math.min(error.length(), ERROR_CHARS_MAX)))
             + ")");
   }
 

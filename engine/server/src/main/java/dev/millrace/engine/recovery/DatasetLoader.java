@@ -8,6 +8,7 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.protocol.CommandLookup;
@@ -197,7 +198,9 @@ public final class DatasetLoader {
       bytes = reader.offset();
     } catch (CommandError e) {
       throw new IOException(
-          file + " contains a function library that cannot be loaded: " + e.reply(), e);
+          file
+              + " contains a function library that cannot be loaded: "
+              + UserData.forLog(e.reply()));
     } catch (RdbFormatException e) {
       throw new IOException(file + ": " + e.getMessage(), e);
     }

@@ -5,12 +5,16 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RespClient;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where the log goes, what its lines look like, and the file that names the process. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
@@ -112,5 +116,21 @@ class ServerLogSettingsTest {
       server.stop();
       assertThat(file).doesNotExist();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"EXPIRE|k|10|secret", "FUNCTION|LOAD|#!lua name=l\nsecret secret"})
+  void shouldHideTheArgumentsOfACommandThatItCannotLoad(String command, @TempDir Path directory)
+      throws IOException {
+    String[] words = command.split("\\|", -1);
+    StringBuilder aof = new StringBuilder("*" + words.length + "\r\n");
+    for (String word : words) {
+      aof.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
+    }
+    Files.writeString(directory.resolve("appendonly.aof"), aof);
+
+    assertThat(LiveServer.refusal(directory, "--hide-user-data-from-log", "yes"))
+        .contains("*redacted*")
+        .doesNotContain("secret");
   }
 }
