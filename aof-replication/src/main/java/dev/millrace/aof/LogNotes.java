@@ -46,4 +46,12 @@ public final class LogNotes {
   public List<OffsetTime> times() throws IOException {
     return OffsetTime.of(ledger.records());
   }
+
+  /**
+   * Waits until the ledger is fsynced, so that the current replication ID survives a crash. On a
+   * full disk it only warns.
+   */
+  public void sync() throws IOException {
+    ledger.syncWhereThereIsRoom();
+  }
 }

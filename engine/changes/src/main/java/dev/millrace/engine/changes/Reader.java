@@ -215,6 +215,7 @@ final class Reader implements AutoCloseable {
     if (log == null || (before != null && isCurrent(before))) {
       return before;
     }
+    syncHistory(log);
     ChangeStream opened = new ChangeStream(server, log, name);
     try {
       if (before == null) {
@@ -236,6 +237,18 @@ final class Reader implements AutoCloseable {
     refresh(opened);
     save(opened);
     return opened;
+  }
+
+  /** IDs carry a tag of the replication ID, which a start does not write to disk at once. */
+  private static void syncHistory(SegmentedLog log) {
+    try {
+      log.notes().sync();
+    } catch (IOException e) {
+      LOG.warn(
+          "Cannot fsync the ledger; after a crash, change stream readers may have to restart from"
+              + " ID 0: {}",
+          FileTrouble.of(e));
+    }
   }
 
   private void followMaster(ChangeStream now) {

@@ -4,6 +4,7 @@ import static dev.millrace.engine.changes.Node.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.changes.Node.Change;
+import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
@@ -263,6 +264,23 @@ class ReadersTest {
       String command = line.substring(2).replaceAll("\\d+-\\d{13}", id);
       assertThat(node.wire((Object[]) command.split(" "))).as(command).doesNotStartWith("-");
       id = node.read("0", 1).getFirst().id();
+    }
+  }
+
+  @Test
+  void shouldResumeAfterACrashInTheFirstMomentOfANewServer() {
+    try (LiveServer server =
+        LiveServer.start("--change-stream-key", KEY, "--appendfsync", "always")) {
+      server.client().text("SET", "who", "Ada");
+      String first = server.client().wire("XREAD", "BLOCK", 0, "STREAMS", KEY, 0);
+      String id = first.lines().filter(line -> line.matches("\\d+-\\d+")).findFirst().orElseThrow();
+      server.kill();
+      server.restart();
+      server.client().text("SET", "who", "Grace");
+
+      assertThat(server.client().wire("XREAD", "BLOCK", 0, "STREAMS", KEY, id))
+          .contains("Grace")
+          .doesNotContain("Ada");
     }
   }
 
