@@ -249,11 +249,9 @@ public final class Storage implements StorageAtShutdown {
     return true;
   }
 
-  /**
-   * Whether the next start will find every write in the AOF, if there is one. After {@link #stop}.
-   */
-  public boolean isKept() {
-    return keeper.isKept() && !(keptLog.isWanted() && renewal.isUnderWay());
+  /** Whether the next start would find the dataset from before a promotion in the AOF. */
+  public boolean lacksBaseOfPromotion() {
+    return keptLog.isWanted() && renewal.isUnderWay();
   }
 
   /** The work under way: the running snapshot, and an AOF that is being started or renewed. */

@@ -248,7 +248,9 @@ public final class Server {
     if (thread != null) {
       thread.join();
     }
-    boolean kept = storage.isKept();
+    // A shutdown waits for that base unless it is forced.
+    boolean skippedBase = lifecycle.isForced() && storage.lacksBaseOfPromotion();
+    boolean kept = storage.keeper().isKept() && !skippedBase;
     subsystems.close();
     ended.countDown();
     return kept;
