@@ -116,13 +116,13 @@ class MonitoringTest {
         client.text("XGROUP", "CREATE", "changes", group.getBytes(StandardCharsets.UTF_8), "$");
       }
       Node replica = start(new Node(), "replicaof 127.0.0.1 " + master.port());
-      check(replica, "redis_master_link_up 1.0", "millrace_ready 1.0", "millrace_writable 0.0");
+      check(replica, "redis_master_link_up 1", "millrace_ready 1", "millrace_writable 0");
       check(master, "slave_state=\"online\"", "{group=\"größe\"}", "{group=\"grüße\"}");
 
       try (RespClient toReplica = RespClient.connect(replica.port())) {
         toReplica.text("REPLICAOF", "127.0.0.1", newer.port());
       }
-      check(replica, "millrace_repl_stuck 1.0", "millrace_ready 0.0");
+      check(replica, "millrace_repl_stuck 1", "millrace_ready 0");
       check(master, "\nmillrace_absent_replica_resumable{");
     }
   }
@@ -133,8 +133,8 @@ class MonitoringTest {
 
     check(
         sentinel,
-        "master_name=\"main\",master_status=\"ok\"} 1.0",
-        "redis_sentinel_master_ckquorum_status{master_name=\"main\"} 0.0");
+        "master_name=\"main\",master_status=\"ok\"} 1",
+        "redis_sentinel_master_ckquorum_status{master_name=\"main\"} 0");
     assertThat(get(sentinel, "/readyz").statusCode()).isEqualTo(200);
     assertThat(get(sentinel, "/readyz?role=master").statusCode()).isEqualTo(503);
     assertThat(get(sentinel, "/state").body()).contains("\"masters\":[{\"name\":\"main\"");
@@ -142,23 +142,23 @@ class MonitoringTest {
 
   private void cluster() throws Exception {
     Node node = start(new Node(), "cluster-enabled yes\ncluster-port " + ServerProcess.freePort());
-    check(node, "redis_cluster_state 0.0", "millrace_ready 0.0");
+    check(node, "redis_cluster_state 0", "millrace_ready 0");
 
     try (RespClient client = RespClient.connect(node.port())) {
       client.text("CLUSTER", "ADDSLOTSRANGE", 0, 16_383);
     }
-    check(node, "redis_cluster_state 1.0", "redis_cluster_slots_ok 16384.0", "millrace_ready 1.0");
+    check(node, "redis_cluster_state 1", "redis_cluster_slots_ok 16384", "millrace_ready 1");
   }
 
   private void consensus() throws Exception {
     Node voter = new Node();
     String voters = "consensus-voters 127.0.0.1:" + voter.port();
     Node node = start(new Node(), voters);
-    check(node, "millrace_ready 0.0", "millrace_writable 0.0");
+    check(node, "millrace_ready 0", "millrace_writable 0");
 
     start(voter, voters, "--voter");
-    check(voter, "millrace_voter_state{state=\"leader\"} 1.0", "millrace_voter_ready 1.0");
-    check(node, "millrace_consensus_state{state=\"leading\"} 1.0", "millrace_writable 1.0");
+    check(voter, "millrace_voter_state{state=\"leader\"} 1", "millrace_voter_ready 1");
+    check(node, "millrace_consensus_state{state=\"leading\"} 1", "millrace_writable 1");
     assertThat(get(voter, "/state").body()).contains("\"voter_state\":\"leader\"");
   }
 

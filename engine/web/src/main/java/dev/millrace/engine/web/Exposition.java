@@ -16,10 +16,13 @@ import io.prometheus.metrics.model.snapshots.UnknownSnapshot.UnknownDataPointSna
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * Collects the series of one scrape for Prometheus's text format. Series stay distinct and their
@@ -28,6 +31,10 @@ import java.util.Map;
  * <p>Owned by: http thread.
  */
 final class Exposition {
+  /** Ends a line. A label cannot, because its line breaks are escaped. */
+  private static final Pattern SAMPLE_VALUE =
+      Pattern.compile("(?<= )-?\\d+\\.\\d+(?:E\\d+)?(?=\\n)");
+
   /** Per metric. More than there are commands, times the default three percentiles. */
   static final int SERIES_MAX = 2000;
 
@@ -108,7 +115,18 @@ final class Exposition {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return Response.ok(writer.getContentType(), text.toByteArray());
+    return Response.ok(writer.getContentType(), withPlainIntegers(text));
+  }
+
+  /**
+   * The client library writes 0.0 and 1.2345678E7. Released versions wrote 0 and 12345678, which
+   * shell scripts compare as text or as integers.
+   */
+  private static byte[] withPlainIntegers(ByteArrayOutputStream text) {
+    return SAMPLE_VALUE
+        .matcher(text.toString(StandardCharsets.UTF_8))
+        .replaceAll(value -> new BigDecimal(value.group()).stripTrailingZeros().toPlainString())
+        .getBytes(StandardCharsets.UTF_8);
   }
 
   private static MetricSnapshot snapshot(String name, Family family) {

@@ -35,7 +35,7 @@ class MetricsTest {
             # Server
             redis_version:7.0.15
             role:master
-            used_memory:1024
+            used_memory:12345678900
             used_memory_human:1.00K
             keyspace_hits:7
             loading:0
@@ -47,16 +47,16 @@ class MetricsTest {
 
     assertThat(scrape(new FieldMetrics(info)))
         .contains(
-            "redis_instance_info{redis_version=\"7.0.15\",role=\"master\"} 1.0",
-            "redis_memory_used_bytes 1024.0",
+            "redis_instance_info{redis_version=\"7.0.15\",role=\"master\"} 1",
+            "redis_memory_used_bytes 12345678900",
             "# TYPE redis_keyspace_hits_total counter",
-            "redis_keyspace_hits_total 7.0",
-            "redis_loading_dump_file 0.0",
-            "millrace_loading 0.0",
-            "redis_aof_last_write_status 0.0",
-            "redis_rdb_last_bgsave_status 1.0",
-            "millrace_log_durable_offset 99.0",
-            "millrace_consensus_state{state=\"leading\"} 1.0")
+            "redis_keyspace_hits_total 7",
+            "redis_loading_dump_file 0",
+            "millrace_loading 0",
+            "redis_aof_last_write_status 0",
+            "redis_rdb_last_bgsave_status 1",
+            "millrace_log_durable_offset 99",
+            "millrace_consensus_state{state=\"leading\"} 1")
         .noneMatch(line -> line.contains("human") || line.contains("aof_current_size"));
   }
 
@@ -68,7 +68,7 @@ class MetricsTest {
         .contains(
             "millrace_aof_last_fsync_seconds 0.0025",
             "millrace_last_rollback_seconds 1.5",
-            "millrace_last_rollback_milliseconds 1500.0")
+            "millrace_last_rollback_milliseconds 1500")
         .noneMatch(line -> line.startsWith("millrace_aof_last_fsync_microseconds"));
   }
 
@@ -90,19 +90,19 @@ class MetricsTest {
 
     assertThat(scrape(new CommandMetrics(info, histograms, spikes, reply(":6"), lastSlow)))
         .contains(
-            "redis_commands_total" + command + "} 3.0",
+            "redis_commands_total" + command + "} 3",
             "redis_commands_duration_seconds_total" + command + "} 0.0035",
-            "redis_commands_rejected_calls_total" + command + "} 4.0",
-            "redis_commands_failed_calls_total" + command + "} 1.0",
+            "redis_commands_rejected_calls_total" + command + "} 4",
+            "redis_commands_failed_calls_total" + command + "} 1",
             "redis_latency_percentiles_usec" + command + ",quantile=\"99.9\"} 8.031",
             "redis_commands_latencies_usec_bucket" + command + ",le=\"2.0\"} 1",
             "redis_commands_latencies_usec_bucket" + command + ",le=\"16.0\"} 3",
             "redis_commands_latencies_usec_count" + command + "} 3",
-            "redis_errors_total{err=\"OOM\"} 2.0",
-            "redis_errors_total{err=\"other\"} 6.0",
+            "redis_errors_total{err=\"OOM\"} 2",
+            "redis_errors_total{err=\"other\"} 6",
             "redis_latency_spike_duration_seconds{event_name=\"command\"} 0.25",
-            "redis_slowlog_length 6.0",
-            "redis_slowlog_last_id 41.0",
+            "redis_slowlog_length 6",
+            "redis_slowlog_last_id 41",
             "redis_last_slow_execution_duration_seconds 0.5")
         .noneMatch(line -> line.matches("(?i).*secret.*"));
   }
@@ -125,13 +125,13 @@ class MetricsTest {
         .contains(
             "redis_connected_slave_offset_bytes{"
                 + ip
-                + ",slave_port=\"1\",slave_state=\"online\",source=\"log\"} 120.0",
-            "millrace_absent_replica_missed_bytes{" + ip + ",slave_port=\"2\"} 70.0",
-            "millrace_absent_replica_left_bytes{" + ip + ",slave_port=\"2\"} 30.0",
+                + ",slave_port=\"1\",slave_state=\"online\",source=\"log\"} 120",
+            "millrace_absent_replica_missed_bytes{" + ip + ",slave_port=\"2\"} 70",
+            "millrace_absent_replica_left_bytes{" + ip + ",slave_port=\"2\"} 30",
             "millrace_absent_replica_left_seconds{" + ip + ",slave_port=\"2\"} +Inf",
-            "millrace_absent_replica_resumable{" + ip + ",slave_port=\"2\"} 1.0",
-            "millrace_absent_replica_left_seconds{slave_ip=\"::1\",slave_port=\"3\"} 0.0",
-            "millrace_absent_replica_resumable{slave_ip=\"::1\",slave_port=\"3\"} 0.0");
+            "millrace_absent_replica_resumable{" + ip + ",slave_port=\"2\"} 1",
+            "millrace_absent_replica_left_seconds{slave_ip=\"::1\",slave_port=\"3\"} 0",
+            "millrace_absent_replica_resumable{slave_ip=\"::1\",slave_port=\"3\"} 0");
   }
 
   @Test
@@ -150,9 +150,9 @@ class MetricsTest {
 
     assertThat(scrape(new ReplicationMetrics(info)))
         .contains(
-            "millrace_change_stream_pending{group=\"größe\"} 1.0",
-            "millrace_change_stream_pending{group=\"a+b=\\\"\\n%\"} 1.0",
-            "millrace_change_stream_pending{group=\"\"} 1.0");
+            "millrace_change_stream_pending{group=\"größe\"} 1",
+            "millrace_change_stream_pending{group=\"a+b=\\\"\\n%\"} 1",
+            "millrace_change_stream_pending{group=\"\"} 1");
   }
 
   @Test
@@ -178,7 +178,7 @@ class MetricsTest {
     }
 
     assertThat(scrape(new ReplicationMetrics(info(groups.toString()))))
-        .contains("millrace_dropped_series 6.0")
+        .contains("millrace_dropped_series 6")
         .filteredOn(line -> line.startsWith("millrace_change_stream_pending"))
         .hasSize(Exposition.SERIES_MAX);
   }

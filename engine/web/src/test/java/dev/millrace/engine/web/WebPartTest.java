@@ -69,7 +69,7 @@ class WebPartTest {
 
     String metrics = get("/metrics").body();
     assertThat(metrics)
-        .contains("redis_up 1.0\n", "redis_db_keys{db=\"db0\"} 1.0\n", "redis_slowlog_last_id")
+        .contains("redis_up 1\n", "redis_db_keys{db=\"db0\"} 1\n", "redis_slowlog_last_id")
         .doesNotContain("secret");
     assertThat(Files.readAllLines(Path.of("src/test/resources/released-metrics.txt")))
         .allSatisfy(name -> assertThat(metrics).containsPattern("\n" + name + "[ {]"));
