@@ -4,6 +4,7 @@ import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -195,6 +196,9 @@ public final class ScriptedMaster implements AutoCloseable {
   private void serve(Script script, Socket socket) {
     try (socket) {
       script.serve(new Link(socket, asked));
+      // Closing with unread input would send a reset, and discard what the replica has not read.
+      socket.shutdownOutput();
+      long _ = socket.getInputStream().transferTo(OutputStream.nullOutputStream());
     } catch (IOException e) {
       // The replica hung up, or the test is over.
     } catch (InterruptedException e) {
