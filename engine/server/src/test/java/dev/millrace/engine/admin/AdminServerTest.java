@@ -58,6 +58,8 @@ class AdminServerTest {
     server.start();
     one = RespClient.connect(server.port());
     two = RespClient.connect(server.port());
+    // A connection counts as a client only once the server has accepted it.
+    two.text("PING");
   }
 
   @AfterEach
