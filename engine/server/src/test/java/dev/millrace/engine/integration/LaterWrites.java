@@ -190,11 +190,28 @@ public final class LaterWrites {
     }
   }
 
-  /** The contents once all that was to expire soon has, and a first reading has deleted it. */
+  /**
+   * The contents once everything with a short time to live is gone, so that they no longer change.
+   */
   private static Map<String, String> settled(Peer master) throws InterruptedException {
     Thread.sleep(2L * RandomArguments.SOON_MILLIS);
-    Map<String, String> _ = contents(master);
+    // A digest includes expired fields until active expiry deletes them; reads only hide them.
+    await().pollInSameThread().until(() -> !storesExpiredFields(master.client()));
     return contents(master);
+  }
+
+  private static boolean storesExpiredFields(RespClient client) {
+    for (int database = 0; database < RandomArguments.DATABASES; database++) {
+      client.call("SELECT", database);
+      for (String key : texts(client.call("KEYS", "*"))) {
+        if (client.call("HKEYS", key) instanceof List<?> shown
+            && client.call("HLEN", key) instanceof Long stored
+            && stored > shown.size()) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private static Map<String, String> contents(Peer server) {
