@@ -39,6 +39,7 @@ public final class Effects implements AutoCloseable {
   private long scratchUsed;
   private boolean apart;
   private boolean renames;
+  private boolean sealed;
 
   // A script or a transaction may have millions.
   private final Longs database = new Longs();
@@ -164,12 +165,25 @@ public final class Effects implements AutoCloseable {
     apart = true;
   }
 
+  /**
+   * Ends the stream before this unit, which will never be complete. The dataset holds a part of it,
+   * so from now on nothing may be propagated, saved or acknowledged.
+   */
+  public void seal() {
+    sealed = true;
+  }
+
+  /** Whether {@link #seal} was called. */
+  public boolean isSealed() {
+    return sealed;
+  }
+
   /** Writes the unit's effects to {@code sink}, in order, and forgets them. */
   public void flushTo(Sink sink) {
     if (count() == 0) {
       return;
     }
-    boolean wrapped = count() > 1 && !apart;
+    boolean wrapped = count() > 1 && !apart && !sealed;
     if (wrapped) {
       sink.append((int) database.get(0), constants.address(), MULTI.length);
     }
@@ -185,7 +199,7 @@ public final class Effects implements AutoCloseable {
     if (count() == 0) {
       return;
     }
-    for (long i = 0; i < place.size(); i++) {
+    for (long i = 0; i < place.size() && !sealed; i++) {
       long at = place.get(i);
       long from = at >= 0 ? at : scratch.address() + ~at;
       sink.append((int) database.get(i), from, length.get(i));

@@ -1,6 +1,7 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.engine.config.SavePoint;
+import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -46,7 +47,10 @@ final class DueSaves {
       return false;
     }
     LOG.info("{} changes in {} seconds. Saving...", reached.changes(), reached.seconds());
-    saves.start(all, nowMillis, saved -> retryMillis = saved ? 0 : nowMillis + RETRY_MILLIS);
+    saves.start(
+        all,
+        nowMillis,
+        result -> retryMillis = result == Result.DONE ? 0 : nowMillis + RETRY_MILLIS);
     return true;
   }
 

@@ -5,8 +5,6 @@ import dev.millrace.engine.snapshot.RdbHeader;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
 import dev.millrace.engine.snapshot.SnapshotStore;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -30,9 +28,9 @@ public final class RdbSaves {
   private final Snapshots snapshots;
   private final Supplier<Path> target;
   private final Supplier<RdbHeader> header;
-  private final List<Consumer<Boolean>> waiting = new ArrayList<>();
+
   private boolean saving;
-  private SnapshotOutcome.Result lastResult = SnapshotOutcome.Result.DONE;
+
   private long failuresInARow;
   private long lastSaveMillis;
   private long lastDurationMillis = -1;
@@ -60,11 +58,6 @@ public final class RdbSaves {
 
   public boolean lastOk() {
     return failuresInARow == 0;
-  }
-
-  /** How the last save ended. */
-  SnapshotOutcome.Result lastResult() {
-    return lastResult;
   }
 
   /** Saves that failed since the last that succeeded. */
@@ -96,14 +89,14 @@ public final class RdbSaves {
    * Starts a save; no snapshot may be running.
    *
    * @param changes {@code Call.changesTotal()} now
-   * @param whenEnded told on the executor thread whether the file is there
+   * @param whenEnded called on the executor thread
    */
-  public void start(long changes, long nowMillis, Consumer<Boolean> whenEnded) {
+  public void start(long changes, long nowMillis, Consumer<SnapshotOutcome.Result> whenEnded) {
     assert !saving;
     saving = true;
     startedMillis = nowMillis;
     changesAtStart = changes;
-    waiting.add(whenEnded);
+
     Path file = target.get();
     // Process IDs repeat from container to container, and several may save here, each to its file.
     Path temporary =
@@ -113,12 +106,15 @@ public final class RdbSaves {
         temporary,
         header.get(),
         () -> WholeFile.replace(file, temporary),
-        this::ended);
+        outcome -> {
+          ended(outcome);
+          whenEnded.accept(outcome.result());
+        });
   }
 
   private void ended(SnapshotOutcome outcome) {
     saving = false;
-    lastResult = outcome.result();
+
     boolean saved = outcome.result() == SnapshotOutcome.Result.DONE;
     // One that was given up, for what it was of is deleted, says nothing about the disk.
     if (outcome.result() != SnapshotOutcome.Result.ABORTED) {
@@ -137,8 +133,5 @@ public final class RdbSaves {
           failure == null ? "the snapshot was cancelled" : failure.getMessage());
       LOG.debug("stack trace of the preceding error", failure);
     }
-    List<Consumer<Boolean>> told = List.copyOf(waiting);
-    waiting.clear();
-    told.forEach(each -> each.accept(saved));
   }
 }

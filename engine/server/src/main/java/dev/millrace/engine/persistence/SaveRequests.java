@@ -4,6 +4,7 @@ import dev.millrace.engine.admin.Persistence.Answer;
 import dev.millrace.engine.admin.Persistence.Cancelled;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.config.PersistenceSettings;
+import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
@@ -86,7 +87,7 @@ final class SaveRequests {
       return false;
     }
     count++;
-    saves.start(call.changesTotal(), nowMillis, next);
+    saves.start(call.changesTotal(), nowMillis, result -> next.accept(result == Result.DONE));
     return true;
   }
 

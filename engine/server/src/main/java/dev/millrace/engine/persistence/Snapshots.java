@@ -14,6 +14,7 @@ import dev.millrace.engine.snapshot.SnapshotStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,7 @@ public final class Snapshots implements Slice {
   private static final int BUCKETS_PER_SLICE = 1024;
 
   private final Keyspace keyspace;
+  private final BooleanSupplier isTorn;
   private final RequestRing ring;
   private final Supplier<SnapshotFile.Options> options;
   private @Nullable SnapshotChannel channel;
@@ -45,8 +47,18 @@ public final class Snapshots implements Slice {
   private long lastCutNanos;
   private Supplier<List<byte[]>> libraries = List::of;
 
-  public Snapshots(Keyspace keyspace, RequestRing ring, Supplier<SnapshotFile.Options> options) {
+  /**
+   * Takes snapshots of the keyspace.
+   *
+   * @param isTorn whether it holds a part of an abandoned script, which no snapshot may keep
+   */
+  public Snapshots(
+      Keyspace keyspace,
+      BooleanSupplier isTorn,
+      RequestRing ring,
+      Supplier<SnapshotFile.Options> options) {
     this.keyspace = keyspace;
+    this.isTorn = isTorn;
     this.ring = ring;
     this.options = options;
   }
@@ -125,6 +137,9 @@ public final class Snapshots implements Slice {
     walk = keyspace.startWalk(into);
     cuts++;
     lastCutNanos = System.nanoTime() - begun;
+    if (isTorn.getAsBoolean()) {
+      cancel();
+    }
   }
 
   /** Snapshots begun since the start or the last {@link #resetStatistics}. */

@@ -67,6 +67,7 @@ public final class Storage implements StorageAtShutdown {
     snapshots =
         new Snapshots(
             dataset.keyspace,
+            dataset.effects::isSealed,
             requests,
             () -> SnapshotSettings.options(config.persistence, this::snapshotRate));
     snapshots.libraries(core.scripts().libraries()::sources);
@@ -240,11 +241,7 @@ public final class Storage implements StorageAtShutdown {
     if (snapshots.isRunning()) {
       return false;
     }
-    RdbSaves saves = saveRequests.saves();
-    saves.start(
-        core.dataset().call.changesTotal(),
-        core.clock().getAsLong(),
-        _ -> ended.accept(saves.lastResult()));
+    saveRequests.saves().start(core.dataset().call.changesTotal(), core.clock().getAsLong(), ended);
     core.requests().wake();
     return true;
   }

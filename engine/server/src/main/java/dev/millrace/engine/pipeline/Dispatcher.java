@@ -430,6 +430,11 @@ public final class Dispatcher {
     return null;
   }
 
+  /** Whether the stream has ended inside a unit: see {@link Effects#seal}. */
+  boolean isSealed() {
+    return effects.isSealed();
+  }
+
   /** Writes effects that arose outside any command (expiry, eviction) to the stream. */
   public void flushEffects() {
     effects.flushEachTo(sink);

@@ -553,6 +553,10 @@ public final class Executor implements Runnable {
   private void send(Client client, long offset) {
     client.outputPending(false);
     client.releaseAside();
+    if (dispatcher.isSealed()) {
+      client.reply().truncate(0);
+      client.closeAfterReply();
+    }
     if (client.waitingBytes() > output.harmlessBytes()) {
       boolean _ = output.holdsBack(client);
     }

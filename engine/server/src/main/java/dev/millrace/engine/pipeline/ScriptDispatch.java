@@ -95,7 +95,7 @@ final class ScriptDispatch implements ScriptRunner {
   }
 
   @Override
-  public void forgetEffects(int mark) {
-    effects.truncate(mark);
+  public void abandon() {
+    effects.seal();
   }
 }

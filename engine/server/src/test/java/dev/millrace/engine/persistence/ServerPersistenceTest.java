@@ -62,6 +62,7 @@ class ServerPersistenceTest {
     snapshots =
         new Snapshots(
             dataset.keyspace,
+            dataset.effects::isSealed,
             requests,
             () -> SnapshotSettings.options(on.config.persistence, () -> 0));
     saves = new RdbSaves(snapshots, () -> file, () -> headers.ofFile(on.stream.offset()), 0);
@@ -139,6 +140,17 @@ class ServerPersistenceTest {
           .loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, source -> {});
       return other.dataset.keyspace.size();
     }
+  }
+
+  @Test
+  void shouldNotSaveADatasetThatHoldsAPartOfAnAbandonedScript() {
+    fixture.dataset.effects.seal();
+
+    assertThat(save(false, "torn")).isEqualTo(Answer.STARTED);
+    finish();
+
+    assertThat(told).containsExactly("torn not saved");
+    assertThat(file).doesNotExist();
   }
 
   @Test

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 
 /** When a server that is told to end does so, and when it goes on. */
 class ServerLifecycleTest {
-  private static final Shutdown AS_SET = new Shutdown(null, false, false);
   private static final Shutdown NOW = new Shutdown(null, true, false);
   private static final Shutdown FORCED = new Shutdown(null, false, true);
   private static final String GOES_ON = "Errors trying to SHUTDOWN. Check logs.";
@@ -119,7 +118,7 @@ class ServerLifecycleTest {
   void shouldWaitUntilEveryReplicaHasAcknowledgedAll() {
     replicas.attach(fixture.dataset.newObeyedClient(8), 100);
     replicas.attach(replica, 60);
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     lifecycle.endOfRound();
     assertThat(ends).isZero();
     assertThat(fixture.clients.holdsWrites()).isTrue();
@@ -138,7 +137,7 @@ class ServerLifecycleTest {
   void shouldWaitUntilTheLogHoldsWhatIsInNoStream() throws ConfigException {
     set("appendonly", "yes");
     baseAwaited = true;
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     lifecycle.endOfRound();
     assertThat(ends).isZero();
     baseAwaited = false;
@@ -149,7 +148,7 @@ class ServerLifecycleTest {
   @Test
   void shouldWaitNoLongerThanTheTimeout() {
     replicas.attach(replica, 60);
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     nowMillis += 9_999;
     lifecycle.endOfRound();
     assertThat(ends).isZero();
@@ -172,14 +171,14 @@ class ServerLifecycleTest {
   void shouldNotWaitForReplicasWithoutATimeout() throws ConfigException {
     replicas.attach(replica, 60);
     set("shutdown-timeout", "0");
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     assertThat(ends).isOne();
   }
 
   @Test
   void shouldEndWhenTheDatasetIsSaved() throws ConfigException {
     set("save", "900 1");
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     lifecycle.endOfRound();
     assertThat(savesStarted).isOne();
     assertThat(ends).isZero();
@@ -191,7 +190,7 @@ class ServerLifecycleTest {
   void shouldSaveOnlyOnDemandWhatTheLogHolds() throws ConfigException {
     set("save", "900 1");
     set("appendonly", "yes");
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     assertThat(savesStarted).isZero();
     assertThat(ends).isOne();
   }
@@ -207,7 +206,7 @@ class ServerLifecycleTest {
   void shouldSaveAgainAfterASnapshotThatWasUnderWay() throws ConfigException {
     set("save", "900 1");
     snapshotRuns = true;
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     assertThat(savesStarted).isZero();
 
     endSave(Result.DONE);
@@ -220,7 +219,7 @@ class ServerLifecycleTest {
   @Test
   void shouldPauseWritesAndLiftTheRateLimitWhileItSaves() throws ConfigException {
     set("save", "900 1");
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     assertThat(fixture.clients.holdsWrites()).isTrue();
     assertThat(hurries).isTrue();
 
@@ -232,7 +231,7 @@ class ServerLifecycleTest {
   @Test
   void shouldSaveAgainWhenAFullSyncHasReplacedTheDataset() throws ConfigException {
     set("save", "900 1");
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     endSave(Result.ABORTED);
     assertThat(savesStarted).isEqualTo(2);
     endSave(Result.DONE);
@@ -243,7 +242,7 @@ class ServerLifecycleTest {
   @Test
   void shouldNotSaveAgainWhenAFullSyncHasEmptiedTheDataset() throws ConfigException {
     set("save", "900 1");
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     loading.begin(Loading.Kind.BLOCKING, -1, nowMillis);
     endSave(Result.ABORTED);
     assertThat(savesStarted).isOne();
@@ -254,7 +253,7 @@ class ServerLifecycleTest {
   void aLaterRequestShouldCutTheWaitAndTheSaveShort() throws ConfigException {
     set("save", "900 1");
     replicas.attach(replica, 60);
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     shutdown(NOW);
     assertThat(savesStarted).isOne();
     shutdown(new Shutdown(false, false, false));
@@ -266,7 +265,7 @@ class ServerLifecycleTest {
   @Test
   void shouldStartNoSaveDuringAScript() throws ConfigException {
     set("save", "900 1");
-    lifecycle.shutdown(AS_SET, told::add);
+    lifecycle.shutdown(Shutdown.DEFAULT, told::add);
     lifecycle.duringScript();
     assertThat(savesStarted).isZero();
     assertThat(ends).isZero();
@@ -275,7 +274,7 @@ class ServerLifecycleTest {
   @Test
   void shouldStopWaitingForReplicasDuringAScriptToo() {
     replicas.attach(replica, 60);
-    lifecycle.shutdown(AS_SET, told::add);
+    lifecycle.shutdown(Shutdown.DEFAULT, told::add);
     nowMillis += 10_000;
     lifecycle.duringScript();
     assertThat(ends).isOne();
@@ -285,8 +284,8 @@ class ServerLifecycleTest {
   void shouldGoOnWhenTheDatasetCannotBeSaved() throws ConfigException {
     set("save", "900 1");
     replicas.attach(replica, 60);
-    shutdown(AS_SET);
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
+    shutdown(Shutdown.DEFAULT);
     replicas.acknowledge(replica, 100);
     lifecycle.endOfRound();
     assertThat(fixture.clients.holdsWrites()).isTrue();
@@ -304,7 +303,7 @@ class ServerLifecycleTest {
   @Test
   void shouldGoOnWhenItIsAbortedWhileItWaitsForReplicas() {
     replicas.attach(replica, 60);
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     assertThat(lifecycle.abortShutdown()).isTrue();
     assertThat(told).containsExactly(GOES_ON);
     assertThat(fixture.clients.holdsWrites()).isFalse();
@@ -319,9 +318,9 @@ class ServerLifecycleTest {
   @Test
   void aSaveOfAnAbortedShutdownShouldEndNothing() throws ConfigException {
     set("save", "900 1");
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     assertThat(lifecycle.abortShutdown()).isTrue();
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     endSave(Result.DONE);
     assertThat(ends).isZero();
     endSave(Result.DONE);
@@ -332,7 +331,7 @@ class ServerLifecycleTest {
   void shouldNotEndBeforeTheLogHoldsTheDataset() throws ConfigException {
     set("appendonly", "yes");
     logComplete = false;
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     assertThat(ends).isZero();
     assertThat(told).containsExactly(GOES_ON);
     shutdown(FORCED);
@@ -343,11 +342,11 @@ class ServerLifecycleTest {
   void shouldNotEndWhileAFullDiskKeepsWritesOutOfTheLog() throws ConfigException {
     set("appendonly", "yes");
     unwritableBytes = 1;
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     assertThat(ends).isZero();
     assertThat(told).containsExactly(GOES_ON);
     unwritableBytes = 0;
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     assertThat(ends).isOne();
   }
 
@@ -363,7 +362,7 @@ class ServerLifecycleTest {
   void shouldNotSaveADatasetThatIsLoadedInPart() throws ConfigException {
     set("save", "900 1");
     loading.begin(Loading.Kind.BLOCKING, -1, nowMillis);
-    shutdown(AS_SET);
+    shutdown(Shutdown.DEFAULT);
     assertThat(savesStarted).isZero();
     assertThat(ends).isOne();
   }

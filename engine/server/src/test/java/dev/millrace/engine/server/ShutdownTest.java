@@ -9,6 +9,7 @@ import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.Signals;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -172,8 +173,32 @@ class ShutdownTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"'', BGREWRITEAOF", "'MULTI\r\nSET k first\r\n', 'APPEND k last\r\nEXEC'"})
+  void nothingThatFollowsAnAbandonedScriptShouldBeKeptOrAcknowledged(String before, String after)
+      throws Exception {
+    try (LiveServer server = LiveServer.start("--busy-reply-threshold", "10")) {
+      server.client().text("SET", "k", "before");
+      RespClient caller = server.connect();
+      String script = "EVAL \"redis.call('SET', 'k', 'half') while true do end\" 0\r\n";
+      caller.sendRaw((before + script + after + "\r\n").getBytes(StandardCharsets.US_ASCII));
+      awaitBusy(server);
+
+      server.terminate();
+      server.awaitEnd();
+      server.restart();
+
+      assertThat(server.client().text("GET", "k")).isEqualTo("before");
+      assertThat(caller.isAtEnd()).isTrue();
+    }
+  }
+
   private static void runEndlessly(LiveServer server, String first) {
     server.connect().send("EVAL", first + " while true do end", 0);
+    awaitBusy(server);
+  }
+
+  private static void awaitBusy(LiveServer server) {
     await().until(() -> server.client().wire("PING").startsWith("-BUSY"));
   }
 

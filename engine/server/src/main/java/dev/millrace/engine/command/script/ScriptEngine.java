@@ -122,10 +122,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
       if (!run.killed) {
         others.serve(run.caller, run.busyText());
       }
-      if (ending) {
-        run.killed = true;
-        run.abandoned = true;
-      }
+      run.killed |= ending;
     }
     return run.killed;
   }
@@ -225,8 +222,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     Command command = call.command();
     long nowMillis = call.serverMillis();
     ScriptRunner runs = runner.get();
-    ScriptRun run =
-        new ScriptRun(client, request, name, function, flags, onlyReads, nowMillis, runs.effects());
+    ScriptRun run = new ScriptRun(client, request, name, function, flags, onlyReads, nowMillis);
     run.slot = run.mixesSlots ? -1 : runs.slot(client, request, command);
     boolean wellEnded;
     calls.begin(run, runs);
@@ -239,8 +235,8 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
       calls.end();
       call.begin(client, request, command, nowMillis);
     }
-    if (run.abandoned) {
-      runs.forgetEffects(run.effectsBefore);
+    if (ending && run.killed && run.wrote) {
+      runs.abandon();
     }
     long lua = state.main();
     if (wellEnded) {

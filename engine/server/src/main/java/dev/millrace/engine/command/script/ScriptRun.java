@@ -27,7 +27,6 @@ final class ScriptRun {
   final boolean allowOom;
   final long nowMillis;
   final long startNanos = System.nanoTime();
-  final int effectsBefore;
 
   /** The protocol of replies to its commands. */
   int protocol = 2;
@@ -50,9 +49,6 @@ final class ScriptRun {
   /** It is to end. */
   boolean killed;
 
-  /** What it did is not to be propagated: the server ends. */
-  boolean abandoned;
-
   ScriptRun(
       Client caller,
       Request request,
@@ -60,8 +56,7 @@ final class ScriptRun {
       boolean isFunction,
       @Nullable Set<ScriptFlag> flags,
       boolean onlyReads,
-      long nowMillis,
-      int effectsBefore) {
+      long nowMillis) {
     this.caller = caller;
     this.request = request;
     this.name = name;
@@ -70,7 +65,6 @@ final class ScriptRun {
     this.allowOom = flags != null && flags.contains(ScriptFlag.ALLOW_OOM);
     this.mixesSlots = flags == null || flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
     this.nowMillis = nowMillis;
-    this.effectsBefore = effectsBefore;
   }
 
   /** What other clients are answered while it is slow. */

@@ -33,8 +33,8 @@ public interface ScriptRunner {
   /** Number of effects that the unit has so far. */
   int effects();
 
-  /** Forgets the unit's effects after the first {@code mark} ones. */
-  void forgetEffects(int mark);
+  /** The server exits in the middle of a script that has written: see {@code Effects.seal}. */
+  void abandon();
 
   /** Whether other servers have some of the keys. */
   boolean isInCluster();
