@@ -192,6 +192,8 @@ class RollbackTest extends TakeoverFixture {
     hear("one");
     long fork = parts.stream.offset();
     hear("lost");
+    // Each poll of a wait for the journal would count as a look.
+    await().until(() -> log.writtenOffset() == parts.stream.offset());
     rejoin = rejoinWith();
     for (int attempt = 0; attempt < 2; attempt++) {
       CompletableFuture<Position> met = meet(successor(fork));
