@@ -34,21 +34,12 @@ public final class Connection implements ReplySink {
   private final AtomicLong outstanding = new AtomicLong();
   private final AtomicReference<@Nullable Waiter> waiter = new AtomicReference<>();
   private volatile boolean restricted;
-  private volatile Parking parking = Parking.NONE;
+  private volatile boolean parked;
   private volatile boolean gone;
   private volatile boolean closing;
   private final AtomicLong bytesRead = new AtomicLong();
   private @Nullable Object attachment;
   private long replyBytes;
-
-  /** Why the executor keeps a batch. */
-  public enum Parking {
-    NONE,
-    /** A blocking command waits for a key, and may then remove an element from it. */
-    FOR_KEY,
-    /** Any other blocking command, or a pause. */
-    OTHER
-  }
 
   private record Waiter(long bytes, Runnable action) {}
 
@@ -213,7 +204,7 @@ public final class Connection implements ReplySink {
   public void send(
       @Nullable ReplyBuffer first, @Nullable RequestBuffer completes, boolean closeAfter) {
     if (completes != null) {
-      parking = Parking.NONE;
+      parked = false;
     }
     if (first != null) {
       outstanding.addAndGet(first.chainMemoryBytes());
@@ -260,20 +251,16 @@ public final class Connection implements ReplySink {
    * lasts. From now until it gives it back, the end of the connection is reported at once and what
    * the client sent after the batch is dropped with it. Executor thread.
    */
-  public void park(Parking why) {
-    parking = why;
-    // The loop reads parking after it has noted either of these; here it is the other way round.
-    if (intake.hasHungUp() || (why == Parking.FOR_KEY && intake.hasStoppedReading())) {
+  public void park() {
+    parked = true;
+    // The loop reads parked after it has noted either of these; here it is the other way round.
+    if (intake.hasHungUp() || intake.hasStoppedReading()) {
       mailbox.run(intake::advance);
     }
   }
 
   boolean isParked() {
-    return parking != Parking.NONE;
-  }
-
-  boolean awaitsKey() {
-    return parking == Parking.FOR_KEY;
+    return parked;
   }
 
   /**

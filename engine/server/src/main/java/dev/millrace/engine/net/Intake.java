@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * While a batch is away, the next fills up to {@link #BATCH_BYTES} or {@link #BATCH_COMMANDS}, then
- * reading stops (L7), except behind a command that waits for a key ({@link ReadAhead}). A
- * connection that has nothing unfinished holds no buffer.
+ * reading stops (L7), except behind a blocked or paused command ({@link ReadAhead}). A connection
+ * that has nothing unfinished holds no buffer.
  *
  * <p>Owned by: the connection's event loop.
  */
@@ -263,7 +263,7 @@ final class Intake implements Endpoint {
     if (full != inputFull) {
       inputFull = full;
     }
-    if (full && connection().awaitsKey()) {
+    if (full && connection().isParked()) {
       readAhead();
       full = isInputFull();
       inputFull = full;

@@ -4,8 +4,9 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 
 /**
- * The full batches behind a command that waits for a key. TCP delivers the end of a connection only
- * after its data, so a server that stopped reading would hand an element to a client that is gone.
+ * The full batches behind a blocked or paused command. TCP delivers the end of a connection only
+ * after its data, so a server that stopped reading would keep a client that is gone, and run its
+ * command later.
  *
  * <p>L7: reading stops at {@link #BYTES_MAX}, or when the loop's {@link Budget} is spent.
  *

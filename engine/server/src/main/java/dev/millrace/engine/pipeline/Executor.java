@@ -13,7 +13,6 @@ import dev.millrace.engine.command.Preparation;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.net.Connection;
-import dev.millrace.engine.net.Connection.Parking;
 import dev.millrace.engine.net.RequestBatch;
 import dev.millrace.engine.pipeline.BackPressure.Held;
 import dev.millrace.engine.protocol.ProtocolError;
@@ -569,9 +568,7 @@ public final class Executor implements Runnable {
     if (finished) {
       client.batch(null);
     } else if (batch != null && client.connection() != null && isDroppedIfGone(client)) {
-      client
-          .connection()
-          .park(client.blocker() instanceof KeyWait ? Parking.FOR_KEY : Parking.OTHER);
+      client.connection().park();
     }
     gate.send(client, finished ? batch : null, offset);
   }

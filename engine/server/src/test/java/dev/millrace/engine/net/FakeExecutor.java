@@ -1,7 +1,6 @@
 package dev.millrace.engine.net;
 
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.net.Connection.Parking;
 import dev.millrace.engine.net.transport.TransportChoice;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.ReplyPool;
@@ -195,9 +194,13 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
           nap.await();
           client.out.ok();
         }
-        case "PARK", "BLPOP" -> {
+        case "HOLD" -> {
           client.held = batch;
-          batch.connection().park(name.equals("PARK") ? Parking.OTHER : Parking.FOR_KEY);
+          return;
+        }
+        case "PARK" -> {
+          client.held = batch;
+          batch.connection().park();
           return;
         }
         case "QUIT" -> {

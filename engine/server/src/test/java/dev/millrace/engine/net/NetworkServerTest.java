@@ -232,7 +232,7 @@ class NetworkServerTest {
       throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
-      client.send("PARK\r\n");
+      client.send("HOLD\r\n");
       Connection connection = only(server);
       await().until(() -> server.commands.get() == 1);
       client.socket.setSendBufferSize(1 << 16);
@@ -460,13 +460,13 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldReportTheEndOfAClientThatWaitsForAKeyBeforeALongPipeline(TransportChoice transport)
+  void shouldReportTheEndOfABlockedClientBeforeALongPipeline(TransportChoice transport)
       throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
       // More clients than the loop could read ahead for, if their batches were not returned.
       for (int i = 1; i <= 25; i++) {
         try (RawClient client = new RawClient(server.server.port())) {
-          client.send("BLPOP\r\n" + PING.repeat(50 * Intake.BATCH_COMMANDS));
+          client.send("PARK\r\n" + PING.repeat(50 * Intake.BATCH_COMMANDS));
         }
         untilGone(server, i);
       }
@@ -475,11 +475,11 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_requestsBehindAWaitForAKeyAreReadUpToALimitAndRunInOrder(TransportChoice transport)
+  void l7_requestsBehindABlockedCommandAreReadUpToALimitAndRunInOrder(TransportChoice transport)
       throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
-      StringBuilder requests = new StringBuilder("BLPOP\r\n");
+      StringBuilder requests = new StringBuilder("PARK\r\n");
       StringBuilder replies = new StringBuilder();
       for (int i = 0; requests.length() < 3 * ReadAhead.BYTES_MAX; i++) {
         String word = i + "x".repeat(i % 500);
