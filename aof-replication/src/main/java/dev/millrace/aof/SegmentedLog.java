@@ -217,6 +217,23 @@ public final class SegmentedLog implements AutoCloseable {
     return manifest.isListed();
   }
 
+  /** A file that a restart would read, but that someone has removed or moved; or null. Does I/O. */
+  public @Nullable Path missingFile() throws IOException {
+    List<BaseInfo> all = bases();
+    long from = all.isEmpty() ? 0 : all.getFirst().offset();
+    String base = new BaseName(from).fileName();
+    if (!all.isEmpty() && !store.exists(base)) {
+      return directory().resolve(base);
+    }
+    for (SegmentInfo segment : segments()) {
+      String name = segment.name().fileName();
+      if (segment.range().end() > Math.max(from, segment.range().start()) && !store.exists(name)) {
+        return directory().resolve(name);
+      }
+    }
+    return null;
+  }
+
   /** The segments, oldest first. Any thread. */
   public List<SegmentInfo> segments() {
     long end = written;

@@ -39,6 +39,7 @@ public final class PersistenceCommands implements CommandGroup {
       new CommandError("ERR Background saving is currently not in progress or scheduled");
   private static final String UNSAFE =
       "ERR SHUTDOWN SAFE refused: this node is a cluster master. Fail over to a replica first, or add FORCE.";
+  private static final byte[] ABORT = "abort".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] FAILOVER = "failover".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] NOSAVE = "nosave".getBytes(StandardCharsets.US_ASCII);
 
@@ -164,7 +165,7 @@ public final class PersistenceCommands implements CommandGroup {
 
   /** During a script, a save would hold half of its writes and a failover would wait for it. */
   private static boolean mayInterruptScript(Request shutdown) {
-    return has(shutdown, NOSAVE) && !has(shutdown, FAILOVER);
+    return has(shutdown, ABORT) || (has(shutdown, NOSAVE) && !has(shutdown, FAILOVER));
   }
 
   private static boolean has(Request shutdown, byte[] option) {

@@ -19,6 +19,7 @@ import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PluginCommands;
 import dev.millrace.engine.replication.Failover;
 import dev.millrace.engine.replication.MasterSide;
+import dev.millrace.engine.replication.ReplicasAtEnd;
 import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.Role;
 import dev.millrace.engine.tracking.Tracking;
@@ -234,6 +235,11 @@ public final class Following implements AutoCloseable {
             core.clock(),
             rollbackProgress);
     return masterSide.infoSection(role, failover, facts::write);
+  }
+
+  /** The replicas that a shutdown waits for. */
+  public ReplicasAtEnd replicasAtEnd() {
+    return masterSide.replicasAtEnd(failover);
   }
 
   /** Applies what the master has sent. */

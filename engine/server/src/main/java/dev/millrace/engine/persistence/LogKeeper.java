@@ -10,6 +10,7 @@ import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -139,6 +140,12 @@ public final class LogKeeper {
   /** Replication offset up to which clients have no disk to wait for. */
   public long durableOffset() {
     return state == State.FOR_REPLICAS ? Long.MAX_VALUE : disk.durableOffset();
+  }
+
+  /** A file that the next start needs, but that someone has removed or moved; or null. Does I/O. */
+  public @Nullable Path missingFile() throws IOException {
+    SegmentedLog log = disk.log();
+    return state == State.FOR_GOOD && log != null ? log.missingFile() : null;
   }
 
   /** Whether all is on disk that is to be there, once the journal is over. */

@@ -112,6 +112,18 @@ public final class RdbSaves {
         });
   }
 
+  /** The same for a shutdown. As in Redis, a failure does not make the server refuse writes. */
+  void startFinal(long changes, long nowMillis, Consumer<SnapshotOutcome.Result> whenEnded) {
+    long failuresBefore = failuresInARow;
+    start(
+        changes,
+        nowMillis,
+        result -> {
+          failuresInARow = Math.min(failuresInARow, failuresBefore);
+          whenEnded.accept(result);
+        });
+  }
+
   private void ended(SnapshotOutcome outcome) {
     saving = false;
 

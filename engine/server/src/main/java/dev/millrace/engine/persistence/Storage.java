@@ -218,6 +218,11 @@ public final class Storage implements StorageAtShutdown {
   }
 
   @Override
+  public boolean hasLogFailed() {
+    return keeper.stateForWrites() == JournalState.FAILED;
+  }
+
+  @Override
   public long unwritableBytes() {
     return keeper.unwritableBytes();
   }
@@ -241,7 +246,9 @@ public final class Storage implements StorageAtShutdown {
     if (snapshots.isRunning()) {
       return false;
     }
-    saveRequests.saves().start(core.dataset().call.changesTotal(), core.clock().getAsLong(), ended);
+    saveRequests
+        .saves()
+        .startFinal(core.dataset().call.changesTotal(), core.clock().getAsLong(), ended);
     core.requests().wake();
     return true;
   }

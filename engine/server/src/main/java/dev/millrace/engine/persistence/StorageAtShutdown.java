@@ -13,6 +13,9 @@ public interface StorageAtShutdown {
   /** False while the AOF lacks its first base, or after its renewal has failed. */
   boolean isComplete();
 
+  /** Whether the AOF has failed for good, so that even what was written to it may be lost. */
+  boolean hasLogFailed();
+
   /** Bytes of writes that exist only in memory, because the disk is full or has failed. */
   long unwritableBytes();
 

@@ -37,6 +37,8 @@ public final class Supervision {
   /** Whether something is under way that may take longer than systemd waits. */
   private volatile boolean busy;
 
+  private volatile boolean saveAnnounced;
+
   private Supervision(Supervised by, @Nullable NotifySocket systemd) {
     this.by = by;
     this.systemd = systemd;
@@ -135,13 +137,17 @@ public final class Supervision {
 
   /** The end has begun with a snapshot. */
   public void saving() {
+    saveAnnounced = true;
     takesTime("STATUS=Saving the final RDB snapshot");
   }
 
   /** There is no end after all. */
   public void staysOn() {
-    busy = false;
-    tell("STATUS=Error trying to save the DB, can't exit.");
+    if (saveAnnounced) {
+      saveAnnounced = false;
+      busy = false;
+      tell("STATUS=Error trying to save the DB, can't exit.");
+    }
   }
 
   /** The process ends. */

@@ -110,8 +110,9 @@ public final class MasterSide implements AutoCloseable {
   }
 
   /** The replicas that a shutdown waits for. */
-  public ReplicasAtEnd replicasAtEnd() {
-    return new ReplicasAtEnd(replication.replicas(), replication::offset, replication::consensus);
+  public ReplicasAtEnd replicasAtEnd(Failover failover) {
+    return new ReplicasAtEnd(
+        replication.replicas(), replication::offset, replication::consensus, failover::isUnderWay);
   }
 
   /**

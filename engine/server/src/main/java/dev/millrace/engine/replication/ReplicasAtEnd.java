@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -16,16 +17,24 @@ public final class ReplicasAtEnd {
   private final Replicas replicas;
   private final LongSupplier streamEnd;
   private final Supplier<Consensus> consensus;
+  private final BooleanSupplier isFailingOver;
 
   /**
    * Of these.
    *
    * @param streamEnd the offset that they are to acknowledge
+   * @param isFailingOver whether a FAILOVER is under way, which an exit would leave without a
+   *     master
    */
-  public ReplicasAtEnd(Replicas replicas, LongSupplier streamEnd, Supplier<Consensus> consensus) {
+  public ReplicasAtEnd(
+      Replicas replicas,
+      LongSupplier streamEnd,
+      Supplier<Consensus> consensus,
+      BooleanSupplier isFailingOver) {
     this.replicas = replicas;
     this.streamEnd = streamEnd;
     this.consensus = consensus;
+    this.isFailingOver = isFailingOver;
   }
 
   /** A shutdown that may wait begins. */
@@ -46,7 +55,7 @@ public final class ReplicasAtEnd {
         return false;
       }
     }
-    return consensus.get().hasLeft();
+    return consensus.get().hasLeft() && !isFailingOver.getAsBoolean();
   }
 
   /** Logs who has and who has not. */
@@ -66,6 +75,9 @@ public final class ReplicasAtEnd {
             offset - replica.ackOffset(),
             replica.state().word());
       }
+    }
+    if (isFailingOver.getAsBoolean()) {
+      LOG.warn("Shutting down before the FAILOVER has completed: check that there is a master.");
     }
     if (all > 0) {
       LOG.info("{} of {} replicas are in sync when shutting down.", inSync, all);

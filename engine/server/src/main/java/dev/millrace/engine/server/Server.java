@@ -18,6 +18,7 @@ import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.startup.StartLoading;
 import dev.millrace.engine.startup.Startup;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -112,7 +113,7 @@ public final class Server {
         core.config(),
         System::currentTimeMillis,
         core.clients(),
-        subsystems.master().replicasAtEnd(),
+        subsystems.following().replicasAtEnd(),
         storage,
         core.loading(),
         supervision,
@@ -151,7 +152,7 @@ public final class Server {
     }
     executor.serveOthers(running, refusal);
     runSignals();
-    if (lifecycle.isShuttingDown() && !core.scripts().engine().killUnlessItHasWritten()) {
+    if (lifecycle.isShuttingDown() && !core.scripts().engine().killForShutdown()) {
       lifecycle.duringScript();
     }
   }
@@ -242,6 +243,8 @@ public final class Server {
     subsystems.entrances().tls().close();
     subsystems.plugins().close();
     subsystems.following().stop();
+    // Read first: the stop also fails a journal on a full disk, which may have lost nothing.
+    boolean logFailed = storage.hasLogFailed();
     storage.stop(this::giveUpIfForced);
     executor.stop();
     Thread thread = executorThread;
@@ -250,7 +253,11 @@ public final class Server {
     }
     // A shutdown waits for that base unless it is forced.
     boolean skippedBase = lifecycle.isForced() && storage.lacksBaseOfPromotion();
-    boolean kept = storage.keeper().isKept() && !skippedBase;
+    Path missing = storage.keeper().missingFile();
+    if (missing != null) {
+      LOG.error("{} was removed or moved: the AOF is incomplete", missing);
+    }
+    boolean kept = storage.keeper().isKept() && !logFailed && missing == null && !skippedBase;
     subsystems.close();
     ended.countDown();
     return kept;

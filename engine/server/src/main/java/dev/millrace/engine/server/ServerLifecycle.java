@@ -56,7 +56,7 @@ final class ServerLifecycle implements Lifecycle {
   private Stage stage = Stage.SERVING;
   private Shutdown wanted = Shutdown.DEFAULT;
   private long deadlineMillis;
-  private boolean warnedOfScript;
+  private boolean waitsForScript;
 
   /**
    * The end of a server.
@@ -97,12 +97,10 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   private void begin() {
-    stage = Stage.AWAITS_REPLICAS;
+    awaitReplicas();
     clients.holdWrites(Clients.Holder.SHUTDOWN, true);
     storage.shuttingDown(true);
-    long timeout = wanted.now() ? 0 : config.server.shutdownTimeout.value();
-    deadlineMillis = clockMillis.getAsLong() + timeout * SECOND_MILLIS;
-    if (timeout != 0) {
+    if (timeoutMillis() != 0) {
       replicas.leave();
       if (!replicas.haveAllCaughtUp()) {
         LOG.info("Waiting for replicas before shutting down.");
@@ -110,10 +108,24 @@ final class ServerLifecycle implements Lifecycle {
     }
   }
 
+  private void awaitReplicas() {
+    stage = Stage.AWAITS_REPLICAS;
+    deadlineMillis = clockMillis.getAsLong() + timeoutMillis();
+  }
+
+  private long timeoutMillis() {
+    return wanted.now() ? 0 : config.server.shutdownTimeout.value() * SECOND_MILLIS;
+  }
+
   /** Between two rounds, where alone a save may start. */
   void endOfRound() {
-    if (stage == Stage.SERVING) {
+    if (stage == Stage.SERVING || stage == Stage.EXITING) {
       return;
+    }
+    if (waitsForScript) {
+      // The script has ended, and the replicas lack its writes.
+      waitsForScript = false;
+      awaitReplicas();
     }
     advance();
     if (stage == Stage.AWAITS_SAVE && storage.trySave(this::saveEnded)) {
@@ -122,16 +134,16 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   /**
-   * In a slow script that has written. The server may exit, because the AOF has none of those
-   * writes. A snapshot would hold a part of them, so it must wait for the script.
+   * In a slow script that has written or is part of a transaction. The server may exit, because the
+   * AOF has none of those writes. A snapshot would hold a part of them, so it must wait for the
+   * script.
    */
   void duringScript() {
     advance();
-    if ((stage == Stage.AWAITS_BASE || stage == Stage.AWAITS_SAVE) && !warnedOfScript) {
-      warnedOfScript = true;
+    if ((stage == Stage.AWAITS_BASE || stage == Stage.AWAITS_SAVE) && !waitsForScript) {
+      waitsForScript = true;
       LOG.warn(
-          "The shutdown cannot save the dataset until a script that has written ends. To exit"
-              + " without saving, send SHUTDOWN NOSAVE FORCE.");
+          "The shutdown cannot save the dataset until the running script ends, because it has written or is part of a transaction. To exit without saving, send SHUTDOWN NOSAVE FORCE.");
     }
   }
 
@@ -174,8 +186,13 @@ final class ServerLifecycle implements Lifecycle {
       fail();
       return;
     }
-    long unwritable = checksLog ? storage.unwritableBytes() : 0;
-    if (unwritable > 0 && !Boolean.FALSE.equals(wanted.save())) {
+    boolean hasFailed = checksLog && storage.hasLogFailed();
+    long unwritable = checksLog && !hasFailed ? storage.unwritableBytes() : 0;
+    if (hasFailed && wanted.save() == null) {
+      LOG.warn(
+          "The AOF has failed, can't exit: the next start may not find the dataset. Save it to the RDB file with SHUTDOWN SAVE, or exit without it with SHUTDOWN NOSAVE.");
+      fail();
+    } else if (unwritable > 0 && !Boolean.FALSE.equals(wanted.save())) {
       LOG.warn(
           "The last {} bytes of writes cannot be written to the AOF, can't exit. Free disk space and"
               + " try again, or discard them with SHUTDOWN NOSAVE.",
@@ -216,7 +233,10 @@ final class ServerLifecycle implements Lifecycle {
     if (result == SnapshotOutcome.Result.ABORTED) {
       // As a rule by a full sync, which replaces the dataset.
       stage = Stage.AWAITS_SAVE;
-    } else if (result == SnapshotOutcome.Result.DONE || wanted.force()) {
+    } else if (result == SnapshotOutcome.Result.DONE) {
+      exit();
+    } else if (wanted.force()) {
+      LOG.warn("Error trying to save the DB. Exit anyway.");
       exit();
     } else {
       LOG.warn("Error trying to save the DB, can't exit.");
@@ -235,12 +255,10 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   private void giveUp() {
-    if (stage == Stage.AWAITS_SAVE || stage == Stage.SAVING) {
-      supervision.staysOn();
-    }
+    supervision.staysOn();
     stage = Stage.SERVING;
     wanted = Shutdown.DEFAULT;
-    warnedOfScript = false;
+    waitsForScript = false;
     replicas.stay();
     storage.shuttingDown(false);
     clients.holdWrites(Clients.Holder.SHUTDOWN, false);

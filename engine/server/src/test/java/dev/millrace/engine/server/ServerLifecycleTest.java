@@ -35,6 +35,8 @@ class ServerLifecycleTest {
   private long nowMillis = 1_000_000;
   private long streamEnd = 100;
   private boolean logComplete = true;
+  private boolean logFailed;
+  private boolean failingOver;
   private boolean baseAwaited;
   private long unwritableBytes;
   private int ends;
@@ -47,7 +49,7 @@ class ServerLifecycleTest {
           fixture.config,
           () -> nowMillis,
           fixture.clients,
-          new ReplicasAtEnd(replicas.all, () -> streamEnd, () -> Consensus.NONE),
+          new ReplicasAtEnd(replicas.all, () -> streamEnd, () -> Consensus.NONE, () -> failingOver),
           new Disk(),
           loading,
           Supervision.NONE,
@@ -58,6 +60,11 @@ class ServerLifecycleTest {
     @Override
     public boolean isComplete() {
       return logComplete;
+    }
+
+    @Override
+    public boolean hasLogFailed() {
+      return logFailed;
     }
 
     @Override
@@ -364,6 +371,46 @@ class ServerLifecycleTest {
     loading.begin(Loading.Kind.BLOCKING, -1, nowMillis);
     shutdown(Shutdown.DEFAULT);
     assertThat(savesStarted).isZero();
+    assertThat(ends).isOne();
+  }
+
+  @Test
+  void shouldWaitForTheReplicasAgainAfterAScriptThatItWaitedFor() throws ConfigException {
+    set("save", "900 1");
+    replicas.attach(replica, 100);
+    lifecycle.shutdown(Shutdown.DEFAULT, told::add);
+    lifecycle.duringScript();
+    nowMillis += 60_000;
+    streamEnd = 150;
+
+    lifecycle.endOfRound();
+    assertThat(savesStarted).isZero();
+    replicas.acknowledge(replica, 150);
+    lifecycle.endOfRound();
+    assertThat(savesStarted).isOne();
+  }
+
+  @Test
+  void shouldWaitForAFailoverThatIsUnderWay() {
+    failingOver = true;
+    shutdown(Shutdown.DEFAULT);
+    assertThat(ends).isZero();
+    failingOver = false;
+    lifecycle.endOfRound();
+    assertThat(ends).isOne();
+  }
+
+  @Test
+  void shouldNotRelyOnAnAofThatHasFailed() throws ConfigException {
+    set("appendonly", "yes");
+    logFailed = true;
+    shutdown(Shutdown.DEFAULT);
+    assertThat(told).containsExactly(GOES_ON);
+
+    unwritableBytes = 1;
+    shutdown(new Shutdown(true, false, false));
+    assertThat(ends).isZero();
+    endSave(Result.DONE);
     assertThat(ends).isOne();
   }
 }

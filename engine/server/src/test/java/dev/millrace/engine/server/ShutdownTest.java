@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.aof.SegmentName;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.Signals;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -18,8 +18,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** A server that is told to end while a replica lacks something. */
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
@@ -141,65 +139,24 @@ class ShutdownTest {
   }
 
   @Test
-  void aSignalShouldNeverSaveAPartOfAScript() throws Exception {
-    try (LiveServer server =
-        LiveServer.start("--save", "900 1", "--appendonly", "no", "--busy-reply-threshold", "10")) {
-      server.client().text("SET", "k", "before");
-      server.client().text("SAVE");
-      runEndlessly(server, "redis.call('SET', 'k', 'half')");
-      server.terminate();
-      await().until(() -> server.log().contains("until a script that has written ends"));
+  void aFailedFinalSaveShouldNotStopWrites() throws Exception {
+    try (LiveServer server = LiveServer.start("--save", "900 1", "--appendonly", "no")) {
+      Files.createDirectories(server.directory().resolve("dump.rdb").resolve("obstacle"));
+      assertThat(server.client().wire("SHUTDOWN")).isEqualTo(FAILED);
+      assertThat(server.client().text("SET", "k", "v")).isEqualTo("OK");
+    }
+  }
 
+  @Test
+  void aShutdownShouldNameAnAofFileThatIsGone() throws Exception {
+    try (LiveServer server = LiveServer.start("--appendfsync", "always")) {
+      server.client().text("SET", "k", "v");
+      String segment = new SegmentName(0).fileName();
+      Files.delete(server.logDirectory().resolve(segment));
       server.connect().send("SHUTDOWN", "NOSAVE");
       server.awaitEnd();
-      server.restart();
-      assertThat(server.client().text("GET", "k")).isEqualTo("before");
+      assertThat(server.log()).contains(segment + " was removed or moved");
     }
-  }
-
-  @ParameterizedTest
-  @CsvSource({"no, GET", "yes, DEL"})
-  void aSignalShouldEndAScriptIfNothingOfItWouldBeSaved(String appendonly, String command)
-      throws Exception {
-    try (LiveServer server =
-        LiveServer.start(
-            "--save", "900 1", "--appendonly", appendonly, "--busy-reply-threshold", "10")) {
-      server.client().text("SET", "k", "before");
-      runEndlessly(server, "redis.call('" + command + "', 'k')");
-      server.terminate();
-      server.awaitEnd();
-      server.restart();
-      assertThat(server.client().text("GET", "k")).isEqualTo("before");
-    }
-  }
-
-  @ParameterizedTest
-  @CsvSource({"'', BGREWRITEAOF", "'MULTI\r\nSET k first\r\n', 'APPEND k last\r\nEXEC'"})
-  void nothingThatFollowsAnAbandonedScriptShouldBeKeptOrAcknowledged(String before, String after)
-      throws Exception {
-    try (LiveServer server = LiveServer.start("--busy-reply-threshold", "10")) {
-      server.client().text("SET", "k", "before");
-      RespClient caller = server.connect();
-      String script = "EVAL \"redis.call('SET', 'k', 'half') while true do end\" 0\r\n";
-      caller.sendRaw((before + script + after + "\r\n").getBytes(StandardCharsets.US_ASCII));
-      awaitBusy(server);
-
-      server.terminate();
-      server.awaitEnd();
-      server.restart();
-
-      assertThat(server.client().text("GET", "k")).isEqualTo("before");
-      assertThat(caller.isAtEnd()).isTrue();
-    }
-  }
-
-  private static void runEndlessly(LiveServer server, String first) {
-    server.connect().send("EVAL", first + " while true do end", 0);
-    awaitBusy(server);
-  }
-
-  private static void awaitBusy(LiveServer server) {
-    await().until(() -> server.client().wire("PING").startsWith("-BUSY"));
   }
 
   @Test

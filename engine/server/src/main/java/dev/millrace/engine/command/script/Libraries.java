@@ -61,7 +61,7 @@ public final class Libraries implements AutoCloseable {
 
   private ScriptState.Made newState() throws IOException {
     LuaState fresh =
-        engine.newState(this::look, () -> loading == null ? Scripts.KILLED : LOAD_TIMEOUT);
+        engine.newState(this::look, () -> loading == null ? engine.killText() : LOAD_TIMEOUT);
     RedisModule redis = new RedisModule(fresh, engine.calls());
     // A Valkey master's libraries must load whatever version is reported.
     LuaModule running = redis.forFunctions().alsoNamed(RedisModule.VALKEY_NAME);

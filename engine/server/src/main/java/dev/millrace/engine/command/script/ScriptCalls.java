@@ -241,6 +241,10 @@ final class ScriptCalls implements AutoCloseable {
     if (mayWrite && script.readOnly) {
       throw refused(command, READ_ONLY);
     }
+    if (mayWrite && script.killText != null) {
+      // It has caught the error with pcall, and will not reach its end.
+      throw refused(command, script.killText);
+    }
     // What began with a write is not stopped half-way.
     if (!script.wrote) {
       String refusal = Objects.requireNonNull(runner).refusal(command);

@@ -44,6 +44,9 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
   public static final long STACK_BYTES = 64L << 20;
 
   private static final int SCRIPTS_PER_COLLECTION = 50;
+  private static final String KILLED_BY_USER = "ERR Script killed by user with SCRIPT KILL...";
+  private static final String KILLED_BY_SHUTDOWN =
+      "ERR Script killed because the server is shutting down";
 
   private final ScriptCalls calls;
   private final RandomNumbers random = new RandomNumbers();
@@ -119,19 +122,29 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
             run.isFunction ? "FUNCTION" : "SCRIPT",
             run.name);
       }
-      if (!run.killed) {
+      if (run.killText == null) {
         others.serve(run.caller, run.busyText());
       }
-      run.killed |= ending;
+      if (ending) {
+        run.killText = KILLED_BY_SHUTDOWN;
+      }
     }
-    return run.killed;
+    return run.killText != null;
   }
 
-  /** Stops the running script as SCRIPT KILL would; false if it cannot, because it has written. */
-  public boolean killUnlessItHasWritten() {
+  /** The error of the script that {@link #look} has ended. */
+  String killText() {
+    return Objects.requireNonNull(Objects.requireNonNull(calls.run()).killText);
+  }
+
+  /** Stops the running script; false if it has written or is part of a transaction. */
+  public boolean killForShutdown() {
     ScriptRun run = Objects.requireNonNull(calls.run());
-    run.killed |= !run.wrote;
-    return run.killed;
+    if (run.mustFinish()) {
+      return false;
+    }
+    run.killText = KILLED_BY_SHUTDOWN;
+    return true;
   }
 
   /** SCRIPT KILL and FUNCTION KILL. */
@@ -154,7 +167,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
               + " can either wait the script termination or kill the server in a hard way using the"
               + " SHUTDOWN NOSAVE command.");
     }
-    run.killed = true;
+    run.killText = KILLED_BY_USER;
   }
 
   /** Refuses a script whose flags do not go with how it is called or how the server stands. */
@@ -235,7 +248,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
       calls.end();
       call.begin(client, request, command, nowMillis);
     }
-    if (ending && run.killed && run.wrote) {
+    if (ending && run.killText != null && run.mustFinish()) {
       runs.abandon();
     }
     long lua = state.main();

@@ -46,8 +46,8 @@ final class ScriptRun {
   /** It runs longer than others wait without an answer. */
   boolean slow;
 
-  /** It is to end. */
-  boolean killed;
+  /** The error that ends it; null unless it was killed. */
+  @Nullable String killText;
 
   ScriptRun(
       Client caller,
@@ -65,6 +65,11 @@ final class ScriptRun {
     this.allowOom = flags != null && flags.contains(ScriptFlag.ALLOW_OOM);
     this.mixesSlots = flags == null || flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
     this.nowMillis = nowMillis;
+  }
+
+  /** Whether ending it now would leave a part of it, or of its transaction, undone. */
+  boolean mustFinish() {
+    return wrote || caller.isExecuting();
   }
 
   /** What other clients are answered while it is slow. */

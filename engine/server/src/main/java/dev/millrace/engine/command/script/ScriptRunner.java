@@ -33,7 +33,7 @@ public interface ScriptRunner {
   /** Number of effects that the unit has so far. */
   int effects();
 
-  /** The server exits in the middle of a script that has written: see {@code Effects.seal}. */
+  /** The server exits in the middle of a script that had to finish: see {@code Effects.seal}. */
   void abandon();
 
   /** Whether other servers have some of the keys. */

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Scripts implements AutoCloseable {
-  static final String KILLED = "ERR Script killed by user with SCRIPT KILL...";
+
   static final String NO_DEBUGGER =
       "ERR The script debugger is not supported. Scripts of this connection are refused, not run,"
           + " until SCRIPT DEBUG NO.";
@@ -73,7 +73,7 @@ public final class Scripts implements AutoCloseable {
   }
 
   private ScriptState.Made newState() throws IOException {
-    LuaState fresh = engine.newState(engine, () -> KILLED);
+    LuaState fresh = engine.newState(engine, engine::killText);
     RedisModule redis = new RedisModule(fresh, engine.calls());
     Sandbox box = redis.sandbox(engine.random(), redis.forScripts());
     box.setGlobal("__redis__err__handler", fresh::describeError);
