@@ -28,9 +28,7 @@ public final class RdbSaves {
   private final Snapshots snapshots;
   private final Supplier<Path> target;
   private final Supplier<RdbHeader> header;
-
   private boolean saving;
-
   private long failuresInARow;
   private long lastSaveMillis;
   private long lastDurationMillis = -1;
@@ -96,7 +94,6 @@ public final class RdbSaves {
     saving = true;
     startedMillis = nowMillis;
     changesAtStart = changes;
-
     Path file = target.get();
     // Process IDs repeat from container to container, and several may save here, each to its file.
     Path temporary =
@@ -126,7 +123,6 @@ public final class RdbSaves {
 
   private void ended(SnapshotOutcome outcome) {
     saving = false;
-
     boolean saved = outcome.result() == SnapshotOutcome.Result.DONE;
     // One that was given up, for what it was of is deleted, says nothing about the disk.
     if (outcome.result() != SnapshotOutcome.Result.ABORTED) {

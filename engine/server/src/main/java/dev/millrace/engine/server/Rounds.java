@@ -6,6 +6,7 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Defragmentation;
 import dev.millrace.engine.core.ExpirySearch;
+import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.Following;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.limits.Limits;
@@ -35,14 +36,16 @@ final class Rounds {
   private final Replication replication;
   private final Following following;
   private final ServerLifecycle lifecycle;
+  private final PausedExpiry pausedExpiry;
   private final Limits limits;
   private final ExpirySearch expiry;
   private final Defragmentation defrag;
   private final Housekeeping housekeeping;
 
-  Rounds(Subsystems server, ServerLifecycle lifecycle) {
+  Rounds(Subsystems server, ServerLifecycle lifecycle, PausedExpiry pausedExpiry) {
     this.server = server;
     this.lifecycle = lifecycle;
+    this.pausedExpiry = pausedExpiry;
     Core core = server.core();
     Storage storage = server.storage();
     tracking = server.clients().tracking();
@@ -121,6 +124,7 @@ final class Rounds {
   /** A command or a transaction of a client is done. */
   private void unitEnded(Client client) {
     tracking.unitEnded(client);
+    pausedExpiry.unitEnded();
     digests.look();
   }
 

@@ -72,7 +72,8 @@ public final class Server {
     OomScore oomScore = new OomScore(OomScore.OF_THIS_PROCESS, config.server, link::isSet);
     subsystems = Subsystems.build(core, plugins, link, oomScore::roleChanged, onFatal);
     lifecycle = newLifecycle(subsystems, supervision, onShutdown);
-    Rounds rounds = new Rounds(subsystems, lifecycle);
+    PausedExpiry pausedExpiry = new PausedExpiry(core, link::isSet);
+    Rounds rounds = new Rounds(subsystems, lifecycle, pausedExpiry);
     ServerStatistics statistics = new ServerStatistics(subsystems, lifecycle, supervision);
     new CommandGroups(subsystems).declare(statistics, lifecycle, rounds.debugActions());
 
@@ -95,8 +96,6 @@ public final class Server {
     core.scripts().engine().others(this::serveDuringScript);
     dataset.dispatching.serving().checkAccess(subsystems.clients().access());
 
-    PausedExpiry pausedExpiry =
-        new PausedExpiry(core.clients(), dataset, core.loading(), link::isSet);
     core.clients().onPause(pausedExpiry::paused);
     loading =
         startup.resume(

@@ -100,6 +100,11 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     return calls;
   }
 
+  /** Whether a script is running. */
+  public boolean isRunning() {
+    return calls.run() != null;
+  }
+
   /** The script under way, or null. */
   @Nullable ScriptRun running() {
     return calls.run();

@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Scripts implements AutoCloseable {
-
   static final String NO_DEBUGGER =
       "ERR The script debugger is not supported. Scripts of this connection are refused, not run,"
           + " until SCRIPT DEBUG NO.";
