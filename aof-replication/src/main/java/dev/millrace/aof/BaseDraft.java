@@ -31,7 +31,10 @@ public final class BaseDraft implements WritableByteChannel {
   private volatile long position;
   private volatile boolean over;
 
-  /** Two drafts at one offset can be open at once, so each kind has its own {@code prefix}. */
+  /**
+   * Takes over the pin, also if it throws. Two drafts at one offset can be open at once, so each
+   * kind has its own {@code prefix}.
+   */
   BaseDraft(SegmentedLog log, String prefix, long offset, Pin pin, long expectedBytes)
       throws IOException {
     this.log = log;
@@ -39,8 +42,13 @@ public final class BaseDraft implements WritableByteChannel {
     this.pin = pin;
     this.expectedBytes = expectedBytes;
     this.temporaryName = LogFiles.TEMPORARY_PREFIX + prefix + new BaseName(offset).fileName();
-    log.store().delete(temporaryName);
-    this.file = log.store().create(temporaryName);
+    try {
+      log.store().delete(temporaryName);
+      this.file = log.store().create(temporaryName);
+    } catch (IOException e) {
+      pin.close();
+      throw e;
+    }
   }
 
   /** Where the dataset stands. */
@@ -148,13 +156,16 @@ public final class BaseDraft implements WritableByteChannel {
   /** Gives up the draft when it was not adopted; afterwards does nothing. */
   @Override
   public void close() throws IOException {
+    if (over) {
+      return;
+    }
     over = true;
     pin.close();
     SegmentFile open = file;
     file = null;
     if (open != null) {
       open.close();
-      log.store().delete(temporaryName);
     }
+    log.store().delete(temporaryName);
   }
 }

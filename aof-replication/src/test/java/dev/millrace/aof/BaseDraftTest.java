@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,5 +18,33 @@ class BaseDraftTest {
 
       assertThat(fixture.store.files()).contains(received.temporaryName());
     }
+  }
+
+  @Test
+  void l3_aDraftWhoseFileCannotBeCreatedShouldLeaveNoPinBehind() throws IOException {
+    LogFixture fixture = LogFixture.fresh();
+    fixture.store.observer =
+        operation -> {
+          throw new IOException("No space left on device");
+        };
+
+    assertThatIOException().isThrownBy(() -> fixture.log.newBase(0, 0));
+    assertThat(fixture.log.isPinned()).isFalse();
+  }
+
+  @Test
+  void aDraftThatIsCompleteAndCannotBeAdoptedShouldLeaveNoFileBehind() throws IOException {
+    LogFixture fixture = LogFixture.fresh();
+    BaseDraft draft = fixture.log.newBase(0, 0);
+    fixture.store.observer =
+        operation -> {
+          if (operation.startsWith("rename")) {
+            throw new IOException("No space left on device");
+          }
+        };
+
+    assertThatIOException().isThrownBy(draft::adopt);
+    draft.close();
+    assertThat(fixture.store.files()).doesNotContain(draft.temporaryName());
   }
 }
