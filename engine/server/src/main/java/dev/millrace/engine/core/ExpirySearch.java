@@ -22,6 +22,7 @@ public final class ExpirySearch implements Periodic, Slice {
   private final BooleanSupplier streamHasRoom;
   private final LongSupplier commands;
   private final LatencyMonitor latency;
+  private final Runnable propagate;
   private boolean wanted = true;
   private long commandsSeen;
 
@@ -30,6 +31,7 @@ public final class ExpirySearch implements Periodic, Slice {
    *
    * @param streamHasRoom whether journal and replicas can follow (L7)
    * @param commands how many have run, by which it is told whether clients want something
+   * @param propagate appends the deletions to the stream, before a snapshot can be cut without them
    */
   public ExpirySearch(
       Environment environment,
@@ -37,13 +39,15 @@ public final class ExpirySearch implements Periodic, Slice {
       Clients clients,
       BooleanSupplier streamHasRoom,
       LongSupplier commands,
-      LatencyMonitor latency) {
+      LatencyMonitor latency,
+      Runnable propagate) {
     this.environment = environment;
     this.turns = turns;
     this.clients = clients;
     this.streamHasRoom = streamHasRoom;
     this.commands = commands;
     this.latency = latency;
+    this.propagate = propagate;
   }
 
   /** Switches it on or off. */
@@ -56,6 +60,7 @@ public final class ExpirySearch implements Periodic, Slice {
     if (mayDelete(nowMillis)) {
       long started = environment.nanoTime();
       turns.begin();
+      propagate.run();
       latency.took("expire-cycle", environment.nanoTime() - started);
     }
   }
@@ -68,7 +73,9 @@ public final class ExpirySearch implements Periodic, Slice {
     long now = commands.getAsLong();
     boolean busy = now != commandsSeen;
     commandsSeen = now;
-    return turns.goOn(busy);
+    boolean hasMore = turns.goOn(busy);
+    propagate.run();
+    return hasMore;
   }
 
   /**

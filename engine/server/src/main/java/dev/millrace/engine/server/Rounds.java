@@ -68,7 +68,8 @@ final class Rounds {
             core.clients(),
             () -> storage.store().stream().hasRoom() && !storage.snapshots().isCrowded(),
             core.statistics()::commands,
-            server.observers().latency());
+            server.observers().latency(),
+            () -> core.dataset().dispatching.serving().flushEffects());
     defrag = new Defragmentation(core.dataset().keyspace.defrag(), server.observers().latency());
 
     MemoryPeak memoryPeak = limits.memoryPeak();

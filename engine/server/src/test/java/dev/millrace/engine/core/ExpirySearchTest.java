@@ -15,6 +15,7 @@ class ExpirySearchTest {
   private final DatasetFixture fixture = new DatasetFixture();
   private final long nowMillis = fixture.dataset.clock.getAsLong();
   private boolean streamHasRoom = true;
+  private long keysAtPropagation = KEYS;
   private final ExpirySearch search =
       new ExpirySearch(
           Environment.SYSTEM,
@@ -22,7 +23,8 @@ class ExpirySearchTest {
           fixture.clients,
           () -> streamHasRoom,
           () -> 0,
-          new LatencyMonitor(fixture.config.server, fixture.dataset.clock));
+          new LatencyMonitor(fixture.config.server, fixture.dataset.clock),
+          () -> keysAtPropagation = fixture.keys().size());
 
   @BeforeEach
   void fill() {
@@ -61,6 +63,12 @@ class ExpirySearchTest {
     assertThatAllStay();
     streamHasRoom = true;
     assertThatAllGo();
+  }
+
+  @Test
+  void l4_deletionsShouldBeInTheStreamBeforeOtherWorkOfTheSameTickCutsASnapshot() {
+    search.tick(nowMillis);
+    assertThat(keysAtPropagation).isZero();
   }
 
   private void assertThatAllGo() {
