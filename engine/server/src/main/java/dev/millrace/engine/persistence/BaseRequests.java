@@ -69,14 +69,16 @@ final class BaseRequests {
     return mayTakeBase.getAsBoolean();
   }
 
-  /** Whether another log is about to replace the present one, so that no segment may end. */
-  boolean isLogChanging() {
-    return keeper.isChanging();
+  /** Whether the log for the next start still lacks the base without which no start reads it. */
+  boolean isFirstBaseMissing() {
+    return keeper.state() == LogKeeper.State.FOR_GOOD
+        && !keeper.isChanging()
+        && !disk.require().isRecoverable();
   }
 
   /** Starts the one that waits, if it may; no snapshot runs. */
   void startNext(long nowMillis) {
-    if (!toCome || keeper.isChanging() || !mayTakeBase()) {
+    if (!toCome || !bases.canBegin() || !mayTakeBase()) {
       return;
     }
     toCome = false;

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -63,6 +64,7 @@ public final class Bases {
   }
 
   private final Snapshots snapshots;
+  private final BooleanSupplier isLogChanging;
   private final LongSupplier cut;
   private final LongFunction<RdbHeader> header;
   private final List<Listener> listeners = new ArrayList<>();
@@ -80,13 +82,27 @@ public final class Bases {
   /**
    * Takes bases.
    *
+   * @param isLogChanging whether another log is about to replace the present one
    * @param cut ends the segment where the dataset stands, and says where that is
    * @param header what a base taken at an offset says about itself
    */
-  public Bases(Snapshots snapshots, LongSupplier cut, LongFunction<RdbHeader> header) {
+  public Bases(
+      Snapshots snapshots,
+      BooleanSupplier isLogChanging,
+      LongSupplier cut,
+      LongFunction<RdbHeader> header) {
     this.snapshots = snapshots;
+    this.isLogChanging = isLogChanging;
     this.cut = cut;
     this.header = header;
+  }
+
+  /**
+   * Whether a base can begin. It cannot while the log is being replaced: no journal would begin its
+   * segment, and the first base of the next log would wait for it.
+   */
+  public boolean canBegin() {
+    return !snapshots.isRunning() && !isLogChanging.getAsBoolean();
   }
 
   /** True while a base is being written that others may {@link #join}. */
@@ -146,7 +162,7 @@ public final class Bases {
     listener.cut(cutOffset);
   }
 
-  /** Takes a base now. No snapshot may be running. */
+  /** Takes a base now, which {@link #canBegin} must allow. */
   public void take(SegmentedLog log, Listener listener, long nowMillis) {
     long offset = begin(nowMillis, false);
     Pin pin = log.pin(offset);
@@ -166,8 +182,8 @@ public final class Bases {
   }
 
   /**
-   * Writes the dataset as a log of one base, while no journal is at work there. No snapshot may be
-   * running.
+   * Writes the dataset as a log of one base, while no journal is at work there. {@link #canBegin}
+   * must allow it.
    */
   public void takeApart(LogOfOneBase.Opening place, ReplicationHistory history, long nowMillis) {
     long offset = begin(nowMillis, true);
@@ -205,7 +221,7 @@ public final class Bases {
   }
 
   private long begin(long nowMillis, boolean alone) {
-    assert !taking && !snapshots.isRunning();
+    assert !taking && canBegin();
     taking = true;
     apart = alone;
     givenUp = false;

@@ -12,7 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a new base when the log has grown by enough since the last one.
+ * Takes a new base when the log has grown by enough since the last one, or when its first one has
+ * failed.
  *
  * <p>Owned by: executor thread.
  */
@@ -57,9 +58,15 @@ final class DueBases {
     // A base cannot be adopted before the journal has written the stream up to it.
     if (open == null
         || open.isInMemory()
-        || requests.isLogChanging()
+        || !bases.canBegin()
+        || requests.isToCome()
         || !retry.isOver(nowMillis)
         || log.state() != JournalState.RUNNING) {
+      return;
+    }
+    if (settings.appendonly.value() && requests.isFirstBaseMissing()) {
+      LOG.info("writing the first AOF base again: without it a restart cannot load the AOF");
+      start(open, nowMillis);
       return;
     }
     long baseBytes = log.baseBytes();
@@ -68,14 +75,16 @@ final class DueBases {
         new BaseRule(
             settings.autoAofRewritePercentage.value(), settings.autoAofRewriteMinSize.value());
     long duringBytes = bases.bytesDuringNewest(open);
-    if (!rule.isDue(baseBytes, duringBytes, total, keyspace.usedBytes(), open.roomBytes())) {
-      return;
+    if (rule.isDue(baseBytes, duringBytes, total, keyspace.usedBytes(), open.roomBytes())) {
+      LOG.info(
+          "writing a new AOF base: a restart would read {} bytes, and the last base has {} bytes",
+          total,
+          baseBytes);
+      start(open, nowMillis);
     }
-    LOG.info(
-        "writing a new AOF base: a restart would read {} bytes, and the last base has"
-            + " {} bytes",
-        total,
-        baseBytes);
+  }
+
+  private void start(SegmentedLog open, long nowMillis) {
     if (requests.mayTakeBase()) {
       requests.countOne();
       bases.take(open, new RetryLater(nowMillis), nowMillis);

@@ -22,6 +22,7 @@ final class PersistenceFacts implements PersistenceStatus {
   private final BaseRequests baseRequests;
   private final LogKeeper keeper;
   private final LogStarter logStarter;
+  private final BooleanSupplier isLogRenewed;
   private final Supplier<DiskStatus> disk;
   private final BooleanSupplier replicasAwaitBase;
 
@@ -33,6 +34,7 @@ final class PersistenceFacts implements PersistenceStatus {
       BaseRequests baseRequests,
       LogKeeper keeper,
       LogStarter logStarter,
+      BooleanSupplier isLogRenewed,
       Supplier<DiskStatus> disk,
       BooleanSupplier replicasAwaitBase) {
     this.settings = settings;
@@ -44,6 +46,7 @@ final class PersistenceFacts implements PersistenceStatus {
     this.baseRequests = baseRequests;
     this.keeper = keeper;
     this.logStarter = logStarter;
+    this.isLogRenewed = isLogRenewed;
     this.disk = disk;
     this.replicasAwaitBase = replicasAwaitBase;
   }
@@ -118,12 +121,15 @@ final class PersistenceFacts implements PersistenceStatus {
   public boolean isTakingBase() {
     return bases.isUnderWay()
         || (baseRequests.isToCome() && saveRequests.isSavingFlush())
-        || (logStarter.isStartingForGood() && !snapshots.isRunning());
+        || (logStarter.isStartingForGood() && !snapshots.isRunning())
+        || isLogRenewed.getAsBoolean();
   }
 
   @Override
   public boolean isBaseScheduled() {
-    return baseRequests.isToCome() || (logStarter.isStartingForGood() && snapshots.isRunning());
+    return baseRequests.isToCome()
+        || (logStarter.isStartingForGood() && snapshots.isRunning())
+        || (isLogOn() && baseRequests.isFirstBaseMissing() && !bases.isUnderWay());
   }
 
   @Override

@@ -83,7 +83,6 @@ public final class Storage implements StorageAtShutdown {
             requests,
             () -> SnapshotSettings.options(environment, config.persistence, this::snapshotRate));
     snapshots.libraries(core.scripts().libraries()::sources);
-    bases = new Bases(snapshots, position::cut, headers::ofBase);
     RdbSaves saves =
         new RdbSaves(
             snapshots,
@@ -106,6 +105,7 @@ public final class Storage implements StorageAtShutdown {
             store.backlog(),
             store.stream(),
             () -> dataset.dispatching.serving().flushEffects());
+    bases = new Bases(snapshots, keeper::isChanging, position::cut, headers::ofBase);
     disk.reportFailuresTo(
         new JournalWatch(config.persistence, keeper::isForReplicas, requests::wake, fatal));
     renewal =
@@ -365,6 +365,7 @@ public final class Storage implements StorageAtShutdown {
             baseRequests,
             keeper,
             starter,
+            renewal::isUnderWay,
             diskWatch::status,
             replicasAwaitBase);
     return new PersistenceInfo(

@@ -79,7 +79,6 @@ public final class FullSyncs implements Slice {
   private final DiskLog log;
   private final ReplicationStream stream;
   private final Runnable startLog;
-  private final BooleanSupplier isLogChanging;
   private final BooleanSupplier mayTakeBase;
   private final List<Asked> queue = new ArrayList<>();
 
@@ -90,7 +89,6 @@ public final class FullSyncs implements Slice {
    * Full syncs from bases of {@code log}.
    *
    * @param startLog starts the log when there is none yet; it runs some time after
-   * @param isLogChanging whether another log is about to replace it
    * @param mayTakeBase whether a base of the dataset may be taken here
    */
   FullSyncs(
@@ -100,7 +98,6 @@ public final class FullSyncs implements Slice {
       DiskLog log,
       ReplicationStream stream,
       Runnable startLog,
-      BooleanSupplier isLogChanging,
       BooleanSupplier mayTakeBase) {
     this.bases = bases;
     this.inMemory = inMemory;
@@ -108,7 +105,6 @@ public final class FullSyncs implements Slice {
     this.log = log;
     this.stream = stream;
     this.startLog = startLog;
-    this.isLogChanging = isLogChanging;
     this.mayTakeBase = mayTakeBase;
   }
 
@@ -183,8 +179,7 @@ public final class FullSyncs implements Slice {
       next = isWritable ? Source.NEW_BASE : Source.MEMORY;
     }
     if (next == Source.NEW_BASE) {
-      // No journal would begin the base's segment, and the next log's first base would wait for it.
-      if (!isLogChanging.getAsBoolean()) {
+      if (bases.canBegin()) {
         bases.take(open, new BaseListener(queue.removeFirst().waiting), nowMillis);
       }
     } else if (!inMemory.isBusy()) {

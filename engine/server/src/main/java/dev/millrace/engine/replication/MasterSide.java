@@ -67,7 +67,6 @@ public final class MasterSide implements AutoCloseable {
             store.log(),
             store.stream(),
             storage::startLogForReplicas,
-            storage.keeper()::isChanging,
             store.position()::mayTakeBase);
     replication =
         new Replication(

@@ -111,6 +111,24 @@ class RestartTest {
 
   @Test
   @Simulated
+  void anAofThatIsTurnedOnWithoutSpaceForItsFirstBaseShouldGetOneLater() {
+    SimulatedServer server =
+        SimulatedServer.start("appendonly no", "save \"\"", "rdbcompression no");
+    server.client().text("SET", "large", "v".repeat(500_000));
+    server.disk.fillUpTo(200_000);
+    server.client().text("CONFIG", "SET", "appendonly", "yes");
+    eventually(() -> server.infoField("persistence", "aof_last_bgrewrite_status").equals("err"));
+    assertThat(server.infoField("persistence", "aof_rewrite_scheduled")).isEqualTo("1");
+
+    server.disk.freeForeignSpace();
+    eventually(() -> server.infoField("persistence", "aof_last_bgrewrite_status").equals("ok"));
+    server.kill();
+    server.restart("appendonly yes");
+    assertThat(server.client().call("STRLEN", "large")).isEqualTo(500_000L);
+  }
+
+  @Test
+  @Simulated
   void aStartWithoutAnAofShouldDeleteTheBaseThatAKilledRewriteLeft() {
     SimulatedServer server = SimulatedServer.start("appendonly no", "rdb-key-save-delay 1000000");
     server.client().text("DEBUG", "POPULATE", 100);

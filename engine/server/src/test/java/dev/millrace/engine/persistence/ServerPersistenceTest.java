@@ -74,7 +74,7 @@ class ServerPersistenceTest {
             requests,
             () -> SnapshotSettings.options(Environment.SYSTEM, on.config.persistence, () -> 0));
     saves = new RdbSaves(snapshots, () -> file, () -> headers.ofFile(on.stream.offset()), 0);
-    bases = new Bases(snapshots, on.stream::roll, headers::ofBase);
+    bases = new Bases(snapshots, on.keeper::isChanging, on.stream::roll, headers::ofBase);
     LogStarter starter =
         new LogStarter(
             on.keeper,
@@ -107,6 +107,7 @@ class ServerPersistenceTest {
             baseRequests,
             on.keeper,
             starter,
+            () -> false,
             () -> {
               throw new AssertionError("the disk is not asked");
             },
