@@ -7,6 +7,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A member's AOF as its disk has it, whatever the server reports. */
@@ -64,5 +65,13 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
     return byOffset("stream").headMap(newestBase()).values().stream()
         .mapToLong(SimulatedDisk.Length::bytes)
         .sum();
+  }
+
+  @Override
+  public String toString() {
+    return files.entrySet().stream()
+        .map(file ->
+            file.getKey() + " " + file.getValue().syncedBytes() + "/" + file.getValue().bytes())
+        .collect(Collectors.joining(", "));
   }
 }

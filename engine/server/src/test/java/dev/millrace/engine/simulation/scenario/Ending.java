@@ -39,6 +39,7 @@ record Ending(World world, Deployment deployment, Digests digests, Draw draw) {
     long deadlineNanos = world.nanos() + BOUND.toNanos();
     while (!condition.getAsBoolean()) {
       if (world.nanos() > deadlineNanos) {
+        deployment.members().forEach(member -> member.trace("keeps " + AofFiles.of(member)));
         throw new AssertionError("After the faults, waited in vain until " + what);
       }
       world.sleep(Duration.ofMillis(250));
@@ -101,11 +102,12 @@ record Ending(World world, Deployment deployment, Digests digests, Draw draw) {
     if (member.settings.is("appendonly", "no")) {
       return;
     }
+    await(member + " has started", () -> !member.events.isOngoing(DOWN));
     member.trace("is restarted for the last check");
     long beganNanos = world.nanos();
     member.isolate();
     member.terminate();
-    await(member + " has exited", () -> member.events.since(beganNanos, DOWN));
+    await(member + " has exited", () -> member.events.since(beganNanos + 1, DOWN));
     member.cutPower();
     await(member + " has started", () -> !member.events.isOngoing(DOWN));
     member.require(digestOf(member).equals(digest), "has other data after a restart");

@@ -222,7 +222,7 @@ final class Member {
       require(
           events.since(startedNanos, TIGHT_DISK, FILE_REMOVED),
           "exited with status " + status + " on a healthy disk");
-    } else if (events.isOngoing(FILE_REMOVED)) {
+    } else if (events.since(startedNanos, FILE_REMOVED)) {
       wipe();
     } else {
       // A full volume is a reason only if the AOF has yet to be created.

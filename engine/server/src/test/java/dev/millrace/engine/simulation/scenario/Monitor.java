@@ -6,6 +6,7 @@ import static dev.millrace.engine.simulation.scenario.Event.CLOCK_JUMP;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
+import static dev.millrace.engine.simulation.scenario.Event.FORCED_PROMOTION;
 import static dev.millrace.engine.simulation.scenario.Event.HUNG_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
 import static dev.millrace.engine.simulation.scenario.Event.PAUSE;
@@ -115,8 +116,12 @@ final class Monitor {
   private void checkAof(Info info, long askedNanos) {
     AofFiles files = AofFiles.of(member);
     boolean hasAof = !member.events.since(askedNanos, NO_AOF, FILE_REMOVED);
-    // A full sync or a rollback may have replaced a replica's files since the reply.
-    if (hasAof && info.isMaster() && !member.events.since(askedNanos, ROLE_CHANGE)) {
+    // A full sync or a rollback may have replaced a replica's files since the reply, and
+    // one that a promotion has interrupted goes on until the AOF is renewed.
+    boolean isRenewing =
+        info.is("aof_rewrite_in_progress", "1")
+            && member.events.since(member.startedNanos(), FORCED_PROMOTION);
+    if (hasAof && info.isMaster() && !isRenewing && !member.events.since(askedNanos, ROLE_CHANGE)) {
       long written = info.number("log_written_offset");
       long durable = info.number("log_durable_offset");
       member.require(

@@ -92,6 +92,7 @@ final class Workload {
         commands.add(Stream.of(template.split(" ", -1)).map(this::expand).toArray(String[]::new));
       }
     }
+    long startedNanos = master.startedNanos();
     long bytes = 0;
     for (String[] command : commands) {
       client.send(command);
@@ -103,7 +104,7 @@ final class Workload {
     }
     for (String[] command : commands) {
       if (client.read() instanceof Reply.Failure error) {
-        check(master, command[0], error.text());
+        check(master, startedNanos, command[0], error.text());
       }
     }
     return bytes;
@@ -123,10 +124,10 @@ final class Workload {
     return new ArrayList<>(List.of(set.toArray(String[]::new), delete.toArray(String[]::new)));
   }
 
-  private void check(Member master, String command, String error) {
+  private void check(Member master, long startedNanos, String command, String error) {
     boolean isExcused =
         error.startsWith("MISCONF")
-            && master.events.since(master.startedNanos(), TIGHT_DISK, FAILING_DISK, FILE_REMOVED);
+            && master.events.since(startedNanos, TIGHT_DISK, FAILING_DISK, FILE_REMOVED);
     master.require(
         isExcused
             || EXPECTED.matcher(error).lookingAt()
