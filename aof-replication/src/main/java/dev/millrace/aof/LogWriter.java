@@ -74,7 +74,8 @@ public final class LogWriter {
    * Writes all remaining bytes. From then on they survive the process, and anyone can read them.
    */
   synchronized void write(ByteBuffer bytes) throws IOException {
-    if (written == open.start() && open.isRecreated()) {
+    // If it was deleted again, the write goes to the former file, and the AOF is repaired later.
+    if (written == open.start() && open.isRecreated() && store.exists(open.fileName())) {
       file = store.open(open.fileName());
       syncer.reopened(new LogSyncer.OpenFile(open, file));
     }

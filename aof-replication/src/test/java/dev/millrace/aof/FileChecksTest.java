@@ -189,4 +189,17 @@ class FileChecksTest {
     assertThat(store.get(fileOf(5))).isEqualTo(stream.bytes(start, stream.end()));
     assertThat(store.files()).contains("appendonly.aof.manifest");
   }
+
+  @Test
+  void anEmptySegmentThatIsDeletedAgainShouldBeRepairedAndNotFailTheWrite() throws IOException {
+    fixture.writer.roll(0);
+    store.delete(fileOf(5));
+    scrub.step(0);
+    store.delete(fileOf(5));
+
+    fixture.write(stream.next());
+    scrub.step(0);
+
+    assertThat(log.checks().repairOffset()).isEqualTo(stream.end());
+  }
 }
