@@ -25,6 +25,7 @@ enum Event {
   /** A role change without {@code FAILOVER}, after which histories may diverge. */
   FORCED_PROMOTION,
   FULL_SYNC,
+  ROLLBACK,
   SHUTDOWN,
   /** With FORCE, or with NOSAVE. */
   UNSAVED_SHUTDOWN,

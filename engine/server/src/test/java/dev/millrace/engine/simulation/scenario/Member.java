@@ -66,6 +66,7 @@ final class Member {
   private @Nullable String masterAddress;
   private @Nullable Node node;
   private long startedNanos;
+  private boolean startedWithAof;
   private int logLinesRead;
   private boolean isIsolated;
 
@@ -161,6 +162,7 @@ final class Member {
     }
     FileSystem files = disk.mount();
     startedNanos = world.nanos();
+    startedWithAof = AofFiles.of(this).hasManifest();
     logLinesRead = 0;
     Node started = host.start(files.getPath("/" + DIRECTORY), lines.toArray(String[]::new));
     node = started;
@@ -226,7 +228,7 @@ final class Member {
       wipe();
     } else {
       // A full volume is a reason only if the AOF has yet to be created.
-      boolean isNew = hasLogged("dump.rdb") || !AofFiles.of(this).hasManifest();
+      boolean isNew = hasLogged("dump.rdb") || !startedWithAof;
       require(isNew && events.since(startedNanos, TIGHT_DISK), "does not start");
     }
   }

@@ -10,6 +10,7 @@ import static dev.millrace.engine.simulation.scenario.Event.LOST_TAIL;
 import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
 import static dev.millrace.engine.simulation.scenario.Event.RECONFIGURATION;
 import static dev.millrace.engine.simulation.scenario.Event.ROLE_CHANGE;
+import static dev.millrace.engine.simulation.scenario.Event.ROLLBACK;
 import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
 
 import dev.millrace.engine.simulation.machine.World;
@@ -72,6 +73,8 @@ final class ResyncRules {
       member.require(
           isRequired(member, replica, decision), "began a full sync without a cause: " + line);
       replica.events.mark(FULL_SYNC);
+    } else if (line.contains("rolling back by")) {
+      member.events.mark(ROLLBACK);
     } else if (line.contains("which the master never had")) {
       member.require(mayHaveDiverged(member), "was ahead of its master without a cause: " + line);
     }
@@ -85,6 +88,9 @@ final class ResyncRules {
     }
     return switch (decision.group(3)) {
       case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" -> mayHaveDiverged(replica);
+      // A rollback that is interrupted leaves a dataset that its AOF does not describe.
+      case "FIRST_SYNC" ->
+          replica.events.since(since, ROLLBACK) && replica.events.since(since, ROLE_CHANGE);
       case "BEFORE_BACKLOG" -> master.events.since(since, NO_AOF);
       case "GAP_TOO_COSTLY" ->
           !master.settings.is("repl-log-max-gap-percent", "0")
