@@ -419,6 +419,12 @@ final class LogRecovery {
     if (!manifest.equals(listed)) {
       late.add(() -> manifest.write(store, options.name()));
     }
+    if (!late.isFinished()) {
+      // What was recovered counts as durable from now on, and an fsync needs no space.
+      for (SegmentCheck check : checks) {
+        check.forceIfPossible();
+      }
+    }
     List<Base> bases = basesKept(files, base, now);
     ReplicationHistory history = history(end, clean, now);
     List<SegmentInfo> infos =

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.ledger.Ledger;
@@ -169,6 +170,9 @@ final class SegmentCheck {
       throws IOException {
     long start = name().startOffset();
     long from = Math.max(checksummedEnd(state), state.durable()) - start;
+    if (start + from >= Math.min(end, link.end())) {
+      return OptionalLong.empty();
+    }
     return withContent(
         store,
         new SegmentChain.Link(name(), Math.min(end, link.end())),
@@ -224,6 +228,15 @@ final class SegmentCheck {
         at += bytes.limit();
       }
       file.sync();
+    }
+  }
+
+  /** What can be done while {@link #forceAnew} waits for space. */
+  void forceIfPossible() throws IOException {
+    try {
+      store.sync(name().fileName());
+    } catch (DiskFullException e) {
+      SegmentedLog.LOGGER.warn("Cannot fsync {} until disk space is freed", name());
     }
   }
 

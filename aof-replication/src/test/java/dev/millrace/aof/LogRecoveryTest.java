@@ -553,6 +553,20 @@ class LogRecoveryTest {
     }
   }
 
+  @Test
+  void l2_whatAStartOnAFullDiskCallsDurableShouldSurviveAPowerCut() throws IOException {
+    LogFixture killed = LogFixture.threeSegments(stream);
+    killed.write(stream.next());
+    killed.store.setCapacity(killed.store.used());
+
+    assertThat(reopen(killed.store, killed.ledger.reopened()).durableOffset())
+        .isEqualTo(stream.end());
+    for (int seed = 0; seed < 10; seed++) {
+      MemoryStore left = killed.store.afterPowerCut(new SplittableRandom(seed));
+      assertThat(reopen(left, killed.ledger.reopened()).recovery().end()).isEqualTo(stream.end());
+    }
+  }
+
   /** Twice, for the first time leaves it as full; and once there is room it goes on. */
   private static void expectToBeOpenedOnAFullDisk(MemoryStore store, MemoryLedger first)
       throws IOException {
