@@ -67,6 +67,7 @@ final class Member {
   private @Nullable Node node;
   private long startedNanos;
   private boolean startedWithAof;
+  private boolean startedAfterCleanExit;
   private int logLinesRead;
   private boolean isIsolated;
 
@@ -163,6 +164,7 @@ final class Member {
     FileSystem files = disk.mount();
     startedNanos = world.nanos();
     startedWithAof = AofFiles.of(this).hasManifest();
+    startedAfterCleanExit = node != null && node.exitStatus().equals(OptionalInt.of(0));
     logLinesRead = 0;
     Node started = host.start(files.getPath("/" + DIRECTORY), lines.toArray(String[]::new));
     node = started;
@@ -256,6 +258,10 @@ final class Member {
   void cutPower() {
     kill();
     disk.cutPower(draw.random());
+    if (startedAfterCleanExit) {
+      // The ledger may end at that exit again, and then nothing says whose the later writes are.
+      events.mark(LOST_HISTORY);
+    }
     events.mark(LOST_TAIL);
     endListeners.forEach(listener -> listener.accept(End.POWER_CUT));
   }
