@@ -93,8 +93,7 @@ final class ServerHost implements Host {
 
   @Override
   public boolean isLinkUp() {
-    LinkStatus link = server().role().link();
-    return link != null && link.isConnected();
+    return server().role().isLinkUp();
   }
 
   @Override

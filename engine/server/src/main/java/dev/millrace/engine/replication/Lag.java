@@ -12,7 +12,7 @@ import dev.millrace.aof.Headroom;
  */
 record Lag(long bytes, long millis, double growthBytesPerSecond, Headroom headroom) {
   // A replica acknowledges once a second, so a shorter lag says nothing about it.
-  private static final long KEEPS_UP_MILLIS = 3000;
+  static final long KEEPS_UP_MILLIS = 3000;
   private static final long FALLS_BEHIND_MILLIS = 10_000;
 
   /** The PINGs of an idle master add less than this. */

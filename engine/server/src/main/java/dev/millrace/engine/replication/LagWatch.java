@@ -25,9 +25,6 @@ final class LagWatch {
   private static final Logger LOG = LoggerFactory.getLogger(LagWatch.class);
   private static final long SECOND_MILLIS = 1000;
 
-  /** A replica that has just resumed lags, and has had no time to acknowledge anything. */
-  private static final long SETTLING_MILLIS = 3000;
-
   /** What is remembered of one replica. */
   private static final class Trend {
     final WriteRate growth = new WriteRate();
@@ -72,7 +69,8 @@ final class LagWatch {
       if (replica.sentOffset() != Long.MAX_VALUE) {
         trend.growth.sample(lagBytes(replica), nowMillis);
       }
-      if (Math.abs(nowMillis - trend.attachedMillis) >= SETTLING_MILLIS) {
+      // A replica that has just resumed lags, and has had no time to acknowledge anything.
+      if (Math.abs(nowMillis - trend.attachedMillis) >= Lag.KEEPS_UP_MILLIS) {
         report(replica, trend, of(replica, nowMillis));
       }
     }

@@ -17,6 +17,12 @@ public interface Role {
   /** The link to the master; null when this server is a master itself. */
   @Nullable LinkStatus link();
 
+  /** Whether this is a replica that is connected to its master. */
+  default boolean isLinkUp() {
+    LinkStatus link = link();
+    return link != null && link.isConnected();
+  }
+
   /**
    * Follows another server from now on: by a partial resync when the histories allow; or, with
    * {@link ReplicaOf#AWAITED}, nobody yet.

@@ -2,7 +2,6 @@ package dev.millrace.engine.consensus.marks;
 
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.replication.LinkStatus;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -40,8 +39,7 @@ record MarkedServer(PartContext server) implements Marks.Node {
 
   @Override
   public boolean isLinkUp() {
-    LinkStatus link = server.role().link();
-    return link != null && link.isConnected();
+    return server.role().isLinkUp();
   }
 
   @Override
