@@ -36,9 +36,15 @@ final class CheckedMemory {
       return;
     }
     Shadow shadow = bytes < 0 ? null : shadowOf(address);
-    if (shadow == null || !shadow.holds(address, bytes)) {
+    if (shadow == null || !(shadow.holds(address, bytes) || isAdopted(address, bytes))) {
       fail(address, bytes, shadow);
     }
+  }
+
+  /** A simulated crash unmaps memory and leaves its shadows, and malloc may reuse the addresses. */
+  private static boolean isAdopted(long address, long bytes) {
+    Map.Entry<Long, Shadow> adopted = ADOPTED.floorEntry(address);
+    return adopted != null && adopted.getValue().holds(address, bytes);
   }
 
   private static void fail(long address, long bytes, @Nullable Shadow shadow) {
@@ -99,6 +105,7 @@ final class CheckedMemory {
   static void adopt(long address, long bytes) {
     Shadow shadow = new Shadow(null, address, Math.max(1, bytes), 1);
     shadow.allocate(address, bytes, AllocationSite.here());
+    ADOPTED.subMap(address, address + bytes).clear();
     ADOPTED.put(address, shadow);
   }
 

@@ -197,6 +197,17 @@ class CheckedMemoryTest {
   }
 
   @Test
+  void adoptedMemoryShouldReplaceWhatACrashedOwnerNeverDisowned() {
+    ByteBuffer buffer = ByteBuffer.allocateDirect(64);
+    long address = MemorySegment.ofBuffer(buffer).address();
+    Memory.adopt(address + 8, 8);
+    Memory.adopt(address, 64);
+    buffer.put(63, (byte) 42);
+    assertThat(Memory.getByte(address + 63)).isEqualTo((byte) 42);
+    Memory.disown(address);
+  }
+
+  @Test
   void shouldCatchASecondThreadUnlessTheAllocatorWasHandedOver() throws InterruptedException {
     try (SlabAllocator allocator = new SlabAllocator()) {
       long block = allocator.allocate(8);
