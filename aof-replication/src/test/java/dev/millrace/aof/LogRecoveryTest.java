@@ -17,14 +17,14 @@ import org.junit.jupiter.api.Test;
 
 /** Every way a stop can leave the directory, and every kind of damage that no stop can cause. */
 class LogRecoveryTest {
-  private static final String MANIFEST = Manifest.fileName(LogFixture.OPTIONS.name());
+  static final String MANIFEST = Manifest.fileName(LogFixture.OPTIONS.name());
 
   private static final RecoveryTerms AS_REPLICA = new RecoveryTerms(false, true);
   private static final RecoveryTerms WHOLE_OR_NOT_AT_ALL = new RecoveryTerms(true, false);
 
   private final TestStream stream = new TestStream(1);
 
-  private static SegmentedLog reopen(MemoryStore store, MemoryLedger ledger) throws IOException {
+  static SegmentedLog reopen(MemoryStore store, MemoryLedger ledger) throws IOException {
     return LogFixture.open(store, ledger, LogFixture.OPTIONS);
   }
 
@@ -48,7 +48,7 @@ class LogRecoveryTest {
         new SplittableRandom(LogFixture.SEEDS.incrementAndGet()));
   }
 
-  private static Manifest manifestOf(MemoryStore store) throws IOException {
+  static Manifest manifestOf(MemoryStore store) throws IOException {
     return Check.present(Manifest.read(store, LogFixture.OPTIONS.name()), "no manifest");
   }
 
@@ -395,7 +395,7 @@ class LogRecoveryTest {
   }
 
   /** What a crash leaves of a roll in versions that seal before they create the next segment. */
-  private static void sealWithoutSuccessor(LogFixture fixture) throws IOException {
+  static void sealWithoutSuccessor(LogFixture fixture) throws IOException {
     byte[] manifest = fixture.store.get(MANIFEST);
     fixture.writer.roll(0);
     fixture.store.delete(fixture.lastSegment());
@@ -423,7 +423,7 @@ class LogRecoveryTest {
     assertThat(written.segments()).hasSize(4);
   }
 
-  private static void crashDuring(LogFixture fixture, String operation) {
+  static void crashDuring(LogFixture fixture, String operation) {
     fixture.store.observer =
         found -> {
           if (found.startsWith(operation)) {
@@ -532,62 +532,6 @@ class LogRecoveryTest {
     assertThat(next.recovery().fresh()).isTrue();
     assertThat(next.recovery().end()).isZero();
     assertThat(next.recovery().report()).isNotEmpty();
-  }
-
-  @Test
-  void shouldBeOpenedOnAFullDiskWhateverAStopHasLeftThere() throws IOException {
-    expectToBeOpenedOnAFullDisk(new MemoryStore(), new MemoryLedger(List.of()));
-    for (String step : List.of("sealed", "create stream", "sync directory", "rename temp_")) {
-      LogFixture fixture = LogFixture.threeSegments(stream);
-      String last = fixture.lastSegment();
-      expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
-      if (step.equals("sealed")) {
-        sealWithoutSuccessor(fixture);
-      } else {
-        crashDuring(fixture, step);
-      }
-      expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
-      byte[] torn = fixture.store.get(last);
-      fixture.store.put(last, Arrays.copyOf(torn, torn.length - 1));
-      expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
-    }
-  }
-
-  @Test
-  void l2_whatAStartOnAFullDiskCallsDurableShouldSurviveAPowerCut() throws IOException {
-    LogFixture killed = LogFixture.threeSegments(stream);
-    killed.write(stream.next());
-    killed.store.setCapacity(killed.store.used());
-
-    assertThat(reopen(killed.store, killed.ledger.reopened()).durableOffset())
-        .isEqualTo(stream.end());
-    for (int seed = 0; seed < 10; seed++) {
-      MemoryStore left = killed.store.afterPowerCut(new SplittableRandom(seed));
-      assertThat(reopen(left, killed.ledger.reopened()).recovery().end()).isEqualTo(stream.end());
-    }
-  }
-
-  /** Twice, for the first time leaves it as full; and once there is room it goes on. */
-  private static void expectToBeOpenedOnAFullDisk(MemoryStore store, MemoryLedger first)
-      throws IOException {
-    MemoryLedger ledger = first;
-    // It would make room, and an empty file takes none.
-    store.delete("temp_" + MANIFEST);
-    store.setCapacity(store.used() + 1);
-    long end = -1;
-    for (int start = 0; start < 2; start++) {
-      ledger.full = true;
-      SegmentedLog log = reopen(store, ledger);
-      assertThat(end).isIn(-1L, log.recovery().end());
-      end = log.recovery().end();
-      ledger = ledger.reopened();
-    }
-    store.setCapacity(Long.MAX_VALUE);
-    LogFixture fixture = new LogFixture(store, ledger, LogFixture.OPTIONS);
-    fixture.write(TestStream.select(1));
-    fixture.writer.finish(1);
-    assertThat(manifestOf(store).segments()).hasSameSizeAs(fixture.log.segments());
-    assertThat(reopen(store, ledger.reopened()).recovery().report()).isEmpty();
   }
 
   @Test

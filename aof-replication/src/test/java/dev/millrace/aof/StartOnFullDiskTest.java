@@ -1,0 +1,75 @@
+package dev.millrace.aof;
+
+import static dev.millrace.aof.LogRecoveryTest.MANIFEST;
+import static dev.millrace.aof.LogRecoveryTest.crashDuring;
+import static dev.millrace.aof.LogRecoveryTest.manifestOf;
+import static dev.millrace.aof.LogRecoveryTest.reopen;
+import static dev.millrace.aof.LogRecoveryTest.sealWithoutSuccessor;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** Opening an AOF on a volume that has no space for the writes of a start. */
+class StartOnFullDiskTest {
+  private final TestStream stream = new TestStream(1);
+
+  @Test
+  void shouldBeOpenedOnAFullDiskWhateverAStopHasLeftThere() throws IOException {
+    expectToBeOpenedOnAFullDisk(new MemoryStore(), new MemoryLedger(List.of()));
+    for (String step : List.of("sealed", "create stream", "sync directory", "rename temp_")) {
+      LogFixture fixture = LogFixture.threeSegments(stream);
+      String last = fixture.lastSegment();
+      expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
+      if (step.equals("sealed")) {
+        sealWithoutSuccessor(fixture);
+      } else {
+        crashDuring(fixture, step);
+      }
+      expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
+      byte[] torn = fixture.store.get(last);
+      fixture.store.put(last, Arrays.copyOf(torn, torn.length - 1));
+      expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
+    }
+  }
+
+  @Test
+  void l2_whatAStartOnAFullDiskCallsDurableShouldSurviveAPowerCut() throws IOException {
+    LogFixture killed = LogFixture.threeSegments(stream);
+    killed.write(stream.next());
+    killed.store.setCapacity(killed.store.used());
+
+    assertThat(reopen(killed.store, killed.ledger.reopened()).durableOffset())
+        .isEqualTo(stream.end());
+    for (int seed = 0; seed < 10; seed++) {
+      MemoryStore left = killed.store.afterPowerCut(new SplittableRandom(seed));
+      assertThat(reopen(left, killed.ledger.reopened()).recovery().end()).isEqualTo(stream.end());
+    }
+  }
+
+  /** Twice, for the first time leaves it as full; and once there is room it goes on. */
+  private static void expectToBeOpenedOnAFullDisk(MemoryStore store, MemoryLedger first)
+      throws IOException {
+    MemoryLedger ledger = first;
+    // It would make room, and an empty file takes none.
+    store.delete("temp_" + MANIFEST);
+    store.setCapacity(store.used() + 1);
+    long end = -1;
+    for (int start = 0; start < 2; start++) {
+      ledger.full = true;
+      SegmentedLog log = reopen(store, ledger);
+      assertThat(end).isIn(-1L, log.recovery().end());
+      end = log.recovery().end();
+      ledger = ledger.reopened();
+    }
+    store.setCapacity(Long.MAX_VALUE);
+    LogFixture fixture = new LogFixture(store, ledger, LogFixture.OPTIONS);
+    fixture.write(TestStream.select(1));
+    fixture.writer.finish(1);
+    assertThat(manifestOf(store).segments()).hasSameSizeAs(fixture.log.segments());
+    assertThat(reopen(store, ledger.reopened()).recovery().report()).isEmpty();
+  }
+}
