@@ -16,8 +16,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,15 +74,19 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   int print(Location location) throws IOException {
-    List<String> gone =
-        location.shards().stream()
-            .filter(ShardList.Shard::isGone)
-            .map(ShardList.Shard::name)
-            .toList();
+    Map<String, ShardList.Shard> shards =
+        location.shards().stream().collect(Collectors.toMap(ShardList.Shard::name, shard -> shard));
     long endMillis = Long.MAX_VALUE;
     for (Timeline timeline : location.timelines()) {
+      ShardList.Shard shard = shards.get(timeline.name());
+      TimeMark first = timeline.branches().getFirst().times().first();
+      if (shard != null && shard.absentUntil() != 0 && first != null) {
+        gapBetween(shard.absentUntil(), first.millis(), shard.name() + " was not backed up yet");
+      }
       long end = describe(timeline);
-      if (!gone.contains(timeline.name())) {
+      if (shard != null && shard.isGone()) {
+        gapBetween(end, shard.goneSince(), shard.name() + " was no longer backed up");
+      } else {
         endMillis = Math.min(endMillis, end);
       }
     }
@@ -115,8 +121,8 @@ public final class StatusCommand implements Callable<Integer> {
                 + Moment.of(first.millis())
                 + " on, a restore by time uses the next branch");
       }
-      if (first != null && endMillis != 0 && first.millis() / 1000 > endMillis / 1000 + 1) {
-        gap(endMillis, first.millis(), "not backed up");
+      if (first != null) {
+        gapBetween(endMillis, first.millis(), "not backed up");
       }
       lines.add(
           "covers  "
@@ -154,6 +160,13 @@ public final class StatusCommand implements Callable<Integer> {
       endMillis = last == null ? endMillis : last.millis();
     }
     return endMillis;
+  }
+
+  /** Reports a gap if a whole second lies between two times, of which the first is known. */
+  private void gapBetween(long fromMillis, long toMillis, String why) {
+    if (fromMillis != 0 && toMillis / 1000 > fromMillis / 1000 + 1) {
+      gap(fromMillis, toMillis, why);
+    }
   }
 
   private void gap(long fromMillis, long toMillis, String why) {

@@ -154,6 +154,24 @@ class ClusterRestoreTest {
   }
 
   @Test
+  void statusShouldCountTheTimesBeforeANewShardAndAfterALostOneAsGaps() throws IOException {
+    source.seconds = 10;
+    backUp();
+    ShardList.write(
+        root.resolve("backup"),
+        List.of(
+            new ShardList.Shard(source.name, 0, (START + 20) * 1000, Set.of("id")),
+            new ShardList.Shard(target.name, (START - 5) * 1000, 0, Set.of("id"))));
+
+    assertThat(restore(15, "--dry-run").err()).contains("shard-source");
+    assertThat(CommandLineRun.of("backup", "status", root.resolve("backup")).out())
+        .contains("shard-source was no longer backed up", "shard-target was not backed up yet");
+    assertThat(
+            CommandLineRun.of("backup", "status", root.resolve("backup"), "--prometheus").lines())
+        .contains("millrace_backup_gaps 2");
+  }
+
+  @Test
   void shouldLeaveCopiesAndMarksOutOfRestoredDirectories() throws IOException {
     beginImport();
     source.at(11, "DEL|{t}a");
