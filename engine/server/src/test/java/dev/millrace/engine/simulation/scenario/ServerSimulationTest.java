@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
  */
 class ServerSimulationTest {
   private static final int DEFAULT_SEEDS = 200;
+  private static final int SEEDS_PER_REPORT = 250;
 
   static Trace run(long seed, Coverage coverage) {
     return World.run(
@@ -64,6 +65,9 @@ class ServerSimulationTest {
         failures.add(failure);
       }
       coverage.reached().forEach(mechanism -> runs.merge(mechanism, 1, Integer::sum));
+      if ((seed + 1 - first) % SEEDS_PER_REPORT == 0) {
+        System.out.println("Up to seed " + seed + ", " + failures.size() + " have failed");
+      }
     }
     System.out.println("Of " + count + " runs, so many reached each mechanism: " + runs);
     if (!failures.isEmpty()) {
