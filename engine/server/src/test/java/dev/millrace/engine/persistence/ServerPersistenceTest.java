@@ -189,6 +189,19 @@ class ServerPersistenceTest {
   }
 
   @Test
+  void noBaseShouldBeginWhileTheLogIsBeingReplaced() throws IOException {
+    LogKeeper.Change change = on.keeper.begin(LogKeeper.State.FOR_REPLICAS);
+    persistence.takeBase();
+    assertThat(bases.canBegin()).isFalse();
+    assertThat(bases.isUnderWay()).isFalse();
+
+    change.complete(() -> on.inMemory(change.offset()));
+    change.ended(true);
+    nextRound();
+    assertThat(bases.isUnderWay()).isTrue();
+  }
+
+  @Test
   void shouldTakeOneSnapshotAtATime() throws IOException {
     assertThat(save(false, "first")).isEqualTo(Answer.STARTED);
     assertThat(save(true, "second")).isEqualTo(Answer.ALREADY);
