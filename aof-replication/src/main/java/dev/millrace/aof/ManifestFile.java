@@ -53,14 +53,15 @@ final class ManifestFile {
 
   /**
    * Lists a base and the segments from its offset on; a manifest is kept from now on. If the
-   * manifest cannot be written, the base's file is deleted unless the old manifest lists it too.
+   * manifest cannot be written, the base's file is deleted unless a manifest lists it: the old one,
+   * or the new one if only its fsync has failed.
    */
   void setBase(BaseName base, Segment[] segments) throws IOException {
     Manifest with = LogFiles.manifestOf(manifest, base, segments);
     try {
       write(with);
     } catch (IOException e) {
-      if (!base.equals(manifest.base())) {
+      if (!base.equals(manifest.base()) && !isListedOnDisk(base)) {
         store.delete(base.fileName());
       }
       throw e;
@@ -68,6 +69,15 @@ final class ManifestFile {
     if (!listed) {
       listed = true;
       store.delete(LogFiles.REPLICAS_ONLY);
+    }
+  }
+
+  private boolean isListedOnDisk(BaseName base) throws IOException {
+    try {
+      Manifest onDisk = Manifest.read(store, logName);
+      return onDisk != null && base.equals(onDisk.base());
+    } catch (IllegalArgumentException unreadable) {
+      return false;
     }
   }
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Bases that are being written. */
@@ -46,5 +48,25 @@ class BaseDraftTest {
     assertThatIOException().isThrownBy(draft::adopt);
     draft.close();
     assertThat(fixture.store.files()).doesNotContain(draft.temporaryName());
+  }
+
+  @Test
+  void aBaseShouldStayIfItsManifestIsInPlaceAndOnlyTheLastFsyncHasFailed() throws IOException {
+    LogFixture fixture = LogFixture.fresh();
+    List<String> done = new ArrayList<>();
+    fixture.store.observer =
+        operation -> {
+          if (operation.equals("sync directory") && done.getLast().startsWith("rename temp_")) {
+            throw new IOException("Input/output error");
+          }
+          done.add(operation);
+        };
+    try (BaseDraft draft = fixture.log.newBase(0, 0)) {
+      assertThatIOException().isThrownBy(draft::adopt);
+    }
+
+    SegmentedLog restarted =
+        LogFixture.open(fixture.store.copy(), fixture.ledger.reopened(), LogFixture.OPTIONS);
+    assertThat(restarted.bases()).hasSize(1);
   }
 }
