@@ -36,7 +36,20 @@ public final class FileSegmentStore implements SegmentStore {
     if (parent != null && !Files.isDirectory(parent)) {
       throw new NoSuchFileException(directory.toString());
     }
+    if (mayCreate && parent != null && isEmptyDirectory(directory)) {
+      // Whoever created it may have ended before its name was durable.
+      syncDirectory(parent);
+    }
     requireDirectory();
+  }
+
+  private static boolean isEmptyDirectory(Path path) throws IOException {
+    if (!Files.isDirectory(path)) {
+      return false;
+    }
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
+      return !entries.iterator().hasNext();
+    }
   }
 
   private synchronized void requireDirectory() throws IOException {
