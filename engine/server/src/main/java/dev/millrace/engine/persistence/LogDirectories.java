@@ -117,27 +117,27 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Deletes the base that a killed BGREWRITEAOF was writing with {@code appendonly no}. No recovery
-   * opens that AOF, so nothing else would. The same goes for a segment that was being compressed
-   * before the AOF was turned off.
+   * Deletes the temporary files of an AOF that a start with {@code appendonly no} does not open,
+   * such as the base of a killed BGREWRITEAOF. Nothing else would.
    */
-  public void deleteUnfinishedBases(Path logDirectory) {
-    try (DirectoryStream<Path> bases =
+  public void deleteTemporaryFiles(Path logDirectory) {
+    try (DirectoryStream<Path> files =
         Files.newDirectoryStream(
             logDirectory,
             file ->
                 String.valueOf(file.getFileName())
-                    .matches("temp-(.*base-\\d+\\.rdb|compressing\\.zst)"))) {
-      for (Path base : bases) {
+                    .matches(
+                        "temp-(.*base-\\d+\\.rdb|compressing\\.zst|(rollback|expanding)\\.aof)"))) {
+      for (Path file : files) {
         try (DirectoryLock _ =
             DirectoryLock.take(environment, logDirectory, owner, Duration.ZERO)) {
-          Files.deleteIfExists(base);
+          Files.deleteIfExists(file);
         }
       }
     } catch (NoSuchFileException | DirectoryInUseException e) {
       // There is no AOF, or it is another server's.
     } catch (IOException | DirectoryIteratorException e) {
-      LOG.warn("Cannot remove unfinished bases from {}: {}", logDirectory, e.toString());
+      LOG.warn("Cannot remove temporary files from {}: {}", logDirectory, e.toString());
     }
   }
 

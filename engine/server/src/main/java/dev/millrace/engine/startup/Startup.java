@@ -115,7 +115,7 @@ public record Startup(
       throw new IOException(lackOfLog);
     }
     if (!config.persistence.appendonly.value()) {
-      directories.deleteUnfinishedBases(config.persistence.logDirectory());
+      directories.deleteTemporaryFiles(config.persistence.logDirectory());
       return ofRdb(environment, config);
     }
     Files.createDirectories(config.persistence.directory());
