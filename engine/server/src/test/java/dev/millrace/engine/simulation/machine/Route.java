@@ -28,6 +28,9 @@ public final class Route {
   /** Limits each direction of each connection. {@link Long#MAX_VALUE} means no limit. */
   public void bandwidth(long limitBytesPerSecond) {
     bytesPerSecond = limitBytesPerSecond;
+    if (limitBytesPerSecond == Long.MAX_VALUE) {
+      sockets.forEach(SimulatedSocket::hurry);
+    }
   }
 
   /** Sets how many bytes a socket may have written that its peer has not read. */

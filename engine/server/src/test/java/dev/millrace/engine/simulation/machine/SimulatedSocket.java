@@ -4,6 +4,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -157,6 +158,14 @@ public final class SimulatedSocket {
     long dueNanos = sendingUntilNanos + route.delayNanos();
     underWay.add(new Packet(dueNanos, bytes));
     scheduler.after(dueNanos - nowNanos, this::deliver);
+  }
+
+  /** The route has become fast: what waits to be sent leaves now. */
+  void hurry() {
+    sendingUntilNanos = scheduler.nanos();
+    List<Packet> waiting = List.copyOf(underWay);
+    underWay.clear();
+    waiting.forEach(packet -> send(packet.bytes));
   }
 
   /** Hands the packets that are due to the peer, in order. */
