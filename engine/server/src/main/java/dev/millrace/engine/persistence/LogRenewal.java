@@ -76,11 +76,6 @@ public final class LogRenewal implements Slice {
     return dueMillis != NOT_WANTED || change != null;
   }
 
-  /** Whether another journal may begin at any time. */
-  boolean isAtWork() {
-    return change != null && !hasFailed();
-  }
-
   /** Whether it could not be done, and is tried again later. */
   boolean hasFailed() {
     return change != null && dueMillis != NOT_WANTED;

@@ -36,7 +36,8 @@ final class LogStarter implements Slice {
   private @Nullable Runnable wantedForGood; // told when it has begun
   private final Cooldown retryForGood = new Cooldown(RETRY_MILLIS);
   private boolean wantedForReplicas;
-  private long mayReplaceMillis;
+  private final Cooldown replacement = new Cooldown(RETRY_MILLIS);
+  private boolean hasEnded;
 
   /**
    * Starts logs.
@@ -60,7 +61,7 @@ final class LogStarter implements Slice {
 
   /** Starts the log for replicas, if none is running or starting. */
   void startForReplicas() {
-    if (keeper.state() != LogKeeper.State.NONE) {
+    if (hasEnded || keeper.state() != LogKeeper.State.NONE) {
       return;
     }
     // The stream is about to go on elsewhere: a log that began here would not reach there.
@@ -100,19 +101,14 @@ final class LogStarter implements Slice {
     return log != null && log.isRecoverable() && !isStartingForGood();
   }
 
-  /** Whether another journal may begin at any time. */
-  boolean isAtWork() {
-    return starting != null;
-  }
-
-  /** The server stops: what fails now stays so. */
+  /** The server stops: no log starts any more, and one that fails is not replaced. */
   void end() {
-    mayReplaceMillis = Long.MAX_VALUE;
+    hasEnded = true;
   }
 
   @Override
   public boolean run(long nowMillis) {
-    if (keeper.isChanging()) {
+    if (hasEnded || keeper.isChanging()) {
       return false;
     }
     if (wantedForReplicas) {
@@ -132,12 +128,12 @@ final class LogStarter implements Slice {
               wanted.run();
             });
       }
-    } else if (mayReplaceMillis <= nowMillis
+    } else if (replacement.isOver(nowMillis)
         && keeper.state() == LogKeeper.State.FOR_REPLICAS
         && keeper.isFailing()
         && !isDatasetBusy.getAsBoolean()) {
       // Nobody's writes wait for a disk that only replicas use.
-      mayReplaceMillis = nowMillis + RETRY_MILLIS;
+      replacement.start(nowMillis);
       disk.giveUp();
       start(LogKeeper.State.FOR_REPLICAS, () -> {});
     }

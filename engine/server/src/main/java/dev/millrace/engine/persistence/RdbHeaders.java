@@ -3,7 +3,6 @@ package dev.millrace.engine.persistence;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.pipeline.Clock;
-import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.snapshot.RdbHeader;
 import org.jspecify.annotations.Nullable;
 
@@ -16,14 +15,12 @@ import org.jspecify.annotations.Nullable;
 final class RdbHeaders {
   private final Clock clock;
   private final Keyspace keyspace;
-  private final ReplicationStream stream;
   private final DatasetPosition position;
 
   /** For files of {@code keyspace}. */
-  RdbHeaders(Clock clock, Keyspace keyspace, ReplicationStream stream, DatasetPosition position) {
+  RdbHeaders(Clock clock, Keyspace keyspace, DatasetPosition position) {
     this.clock = clock;
     this.keyspace = keyspace;
-    this.stream = stream;
     this.position = position;
   }
 
@@ -41,9 +38,10 @@ final class RdbHeaders {
   }
 
   private RdbHeader.ReplicationPoint pointAt(long offset) {
-    // Our own stream selects the database again at a base; a master's does not know of our bases.
-    int database = stream.isFollowing() ? position.database() : 0;
-    return new RdbHeader.ReplicationPoint(position.history().id().toString(), offset, database);
+    // Also on a master: a server that loads the file may continue in the stream of a successor,
+    // which knows nothing of this file and does not select the database again.
+    return new RdbHeader.ReplicationPoint(
+        position.history().id().toString(), offset, position.database());
   }
 
   private RdbHeader header(RdbHeader.@Nullable ReplicationPoint point, boolean isBase) {

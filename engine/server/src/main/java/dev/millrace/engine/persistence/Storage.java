@@ -75,7 +75,7 @@ public final class Storage implements StorageAtShutdown {
     DatasetPosition position = store.position();
     DiskLog disk = store.log();
 
-    RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, store.stream(), position);
+    RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, position);
     snapshots =
         new Snapshots(
             dataset.keyspace,
@@ -407,7 +407,7 @@ public final class Storage implements StorageAtShutdown {
     executor.run(starter::end);
     checker.close();
     compression.close();
-    while (executor.call(() -> renewal.isAtWork() || starter.isAtWork())) {
+    while (executor.call(this::mayAnotherJournalBegin)) {
       if (store.log().state() == JournalState.DISK_FULL) {
         // No space will appear while we wait.
         store.log().giveUp();
@@ -418,6 +418,11 @@ public final class Storage implements StorageAtShutdown {
     writeTimes.awaitWritten();
     executor.run(keeper::end);
     store.awaitDrained(executor::submit, whileWaiting);
+  }
+
+  /** Also by the thread of a former master's link, which may be in the middle of a full sync. */
+  private boolean mayAnotherJournalBegin() {
+    return keeper.isChanging() && !renewal.hasFailed();
   }
 
   /** What the AOF lacks after {@link #stop}. On the same thread, once the executor has ended. */

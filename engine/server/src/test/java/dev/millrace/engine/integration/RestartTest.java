@@ -129,6 +129,28 @@ class RestartTest {
 
   @Test
   @Simulated
+  void l5_aFormerMasterThatResumesFromItsRdbFileShouldContinueInTheSelectedDatabase() {
+    SimulatedServer former =
+        SimulatedServer.start("appendonly no", "repl-ping-replica-period 3600");
+    SimulatedServer successor = SimulatedServer.start("appendonly no");
+    successor.follow(former);
+    former.client().text("SELECT", 3);
+    former.client().text("SET", "saved", "1");
+    former.client().text("SAVE");
+    former.client().text("SET", "later", "2");
+    former.client().text("WAIT", 1, 0);
+    former.kill();
+    successor.client().text("REPLICAOF", "NO", "ONE");
+
+    former.restart(successor.replicaOf());
+    eventually(() -> former.infoField("replication", "master_link_status").equals("up"));
+    eventually(() -> former.offset() == successor.offset());
+    assertThat(successor.infoNumber("stats", "sync_full")).isZero();
+    assertThat(former.digest()).isEqualTo(successor.digest());
+  }
+
+  @Test
+  @Simulated
   void aStartWithoutAnAofShouldDeleteTheBaseThatAKilledRewriteLeft() {
     SimulatedServer server = SimulatedServer.start("appendonly no", "rdb-key-save-delay 1000000");
     server.client().text("DEBUG", "POPULATE", 100);

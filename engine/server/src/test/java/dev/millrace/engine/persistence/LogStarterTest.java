@@ -62,6 +62,15 @@ class LogStarterTest {
   }
 
   @Test
+  void noLogShouldStartOnceTheServerStops() {
+    starter.end();
+    starter.startForGood(() -> begun++);
+    starter.startForReplicas();
+    round(0);
+    assertThat(on.keeper.state()).isEqualTo(State.NONE);
+  }
+
+  @Test
   void aLogForGoodShouldTakeThePlaceOfTheOneForReplicas() {
     starter.startForReplicas();
     round(0);

@@ -66,7 +66,7 @@ class ServerPersistenceTest {
     DatasetPosition position =
         new DatasetPosition(Environment.SYSTEM, on.stream, new ReplicaCondition(new Loading()));
     position.history(StreamOnDisk.HISTORY);
-    RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, on.stream, position);
+    RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, position);
     snapshots =
         new Snapshots(
             dataset.keyspace,
