@@ -387,7 +387,8 @@ final class LogRecovery {
     List<SegmentName> unsealed = ProvisionalSegments.of(files, listed).unsealed();
     long durable = state.durable();
     for (SegmentCheck check : checks.subList(0, checks.size() - 1)) {
-      if (unsealed.contains(check.name()) && check.fileEnd() > durable) {
+      // Without a manifest, any segment may have been provisional.
+      if ((listed == null || unsealed.contains(check.name())) && check.fileEnd() > durable) {
         late.add(() -> check.forceAnew(durable, check.fileEnd()));
       }
       Segment segment = sealed(check.name(), check.fileEnd(), check.wholeCrc(), now);

@@ -413,6 +413,21 @@ class LogRecoveryTest {
   }
 
   @Test
+  void l2_aStartWithoutAManifestShouldFsyncTheSegmentsThatWereProvisional() throws IOException {
+    LogFixture killed = LogFixture.threeSegments(stream);
+    killed.write(stream.next());
+    killed.store.create(new SegmentName(stream.end()).fileName()).close();
+    killed.store.delete(MANIFEST);
+    reopen(killed.store, killed.ledger.reopened());
+
+    for (int seed = 0; seed < 10; seed++) {
+      MemoryStore left = killed.store.afterPowerCut(new SplittableRandom(seed));
+      assertThat(LogFixture.replayed(reopen(left, killed.ledger.reopened()), 0))
+          .isEqualTo(stream.bytes());
+    }
+  }
+
+  @Test
   void shouldListASegmentThatTheManifestDoesNotListYet() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     crashDuring(fixture, "rename temp_");
