@@ -206,8 +206,12 @@ public final class FullSyncs implements Slice {
 
   private boolean serveNewest(Waiting waiting, boolean evenIfOld) {
     List<BaseInfo> all = bases();
+    // A log that is being replaced may no longer lead to the dataset.
+    if (all.isEmpty() || !bases.canBegin()) {
+      return false;
+    }
     // In memory a base goes with whoever it was taken for.
-    if (all.isEmpty() || log.require().isInMemory() || log.require().checks().needsRepair()) {
+    if (log.require().isInMemory() || log.require().checks().needsRepair()) {
       return false;
     }
     BaseInfo newest = all.get(0);
