@@ -28,6 +28,7 @@ import java.nio.charset.StandardCharsets;
  * <p>Runs on: executor thread.
  */
 public final class ReplicationCommands implements CommandGroup {
+  private static final CommandError INVALID_PORT = new CommandError("ERR Invalid master port");
   private static final byte[] NO = word("no");
   private static final byte[] ONE = word("one");
   private static final byte[] LISTENING_PORT = word("listening-port");
@@ -272,9 +273,9 @@ public final class ReplicationCommands implements CommandGroup {
       call.reply().ok();
       return;
     }
-    long port = call.longArgument(2);
+    long port = call.longArgument(2, INVALID_PORT);
     if (port < 0 || port > 65535) {
-      throw new CommandError("ERR Invalid master port");
+      throw INVALID_PORT;
     }
     ReplicaOf master = new ReplicaOf(call.text(1), (int) port);
     if (role.link() != null && role.master().equals(master)) {

@@ -277,6 +277,9 @@ public final class ClientCommands implements CommandGroup {
       throw NEGATIVE_TIMEOUT;
     }
     long until = call.serverMillis() + millis;
+    if (until < 0 && !call.repliesAsRedis70()) {
+      throw new CommandError("ERR timeout is out of range");
+    }
     clients.pauses().pause(until < 0 ? Long.MAX_VALUE : until, writesOnly, call.serverMillis());
     call.reply().ok();
   }
