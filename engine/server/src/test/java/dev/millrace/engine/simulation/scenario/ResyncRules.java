@@ -70,6 +70,8 @@ final class ResyncRules {
     Matcher decision = FULL.matcher(line);
     if (decision.find()) {
       Member replica = deployment.at(decision.group(1));
+      // Their logs may name the cause.
+      deployment.members().stream().filter(other -> !other.equals(member)).forEach(Member::readLog);
       member.require(
           isRequired(member, replica, decision), "began a full sync without a cause: " + line);
       replica.events.mark(FULL_SYNC);
