@@ -28,6 +28,9 @@ public interface Persistence {
    */
   Answer save(boolean mayWait, Consumer<Boolean> ended);
 
+  /** The same for SAVE, which may wait. As in Redis, its failure does not stop writes. */
+  Answer saveInForeground(Consumer<Boolean> ended);
+
   /**
    * Takes a new base for the log; waits for a save under way. Where no log runs that a restart
    * would read, one of that base alone is written.

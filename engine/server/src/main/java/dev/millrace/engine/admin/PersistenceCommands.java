@@ -88,7 +88,7 @@ public final class PersistenceCommands implements CommandGroup {
       throw NOT_HERE;
     }
     SaveReply reply = new SaveReply();
-    Persistence.Answer answer = persistence.save(true, reply::ended);
+    Persistence.Answer answer = persistence.saveInForeground(reply::ended);
     if (answer == Persistence.Answer.ALREADY) {
       throw SAVING;
     }

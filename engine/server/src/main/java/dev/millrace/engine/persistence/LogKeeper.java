@@ -123,6 +123,14 @@ public final class LogKeeper {
     return state() == State.FOR_REPLICAS;
   }
 
+  /**
+   * Whether it is the log for the next start, and {@code appendonly} has not been turned off. Any
+   * thread.
+   */
+  boolean isNeededByClients() {
+    return state == State.FOR_GOOD && config.persistence.appendonly.value();
+  }
+
   /** True from the end of one log until the next carries the stream. */
   public boolean isChanging() {
     return underWay != null;

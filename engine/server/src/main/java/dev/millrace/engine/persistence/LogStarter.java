@@ -7,6 +7,8 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Slice;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -16,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Says when a server that had no log gets one: for its first replica with {@code appendonly no}, or
  * for good when {@code appendonly} is set to yes. The latter takes the place of the former, for
- * replicas as well; and one for replicas whose disk fails is replaced by one in memory. {@link
- * LogKeeper} has the steps, which a thread of its own takes here.
+ * replicas as well; and with {@code appendonly no}, one whose disk fails is replaced by one in
+ * memory. {@link LogKeeper} has the steps, which a thread of its own takes here.
  *
  * <p>Owned by: executor thread.
  */
@@ -129,13 +131,13 @@ final class LogStarter implements Slice {
             });
       }
     } else if (replacement.isOver(nowMillis)
-        && keeper.state() == LogKeeper.State.FOR_REPLICAS
         && keeper.isFailing()
+        && !keeper.isNeededByClients()
         && !isDatasetBusy.getAsBoolean()) {
       // Nobody's writes wait for a disk that only replicas use.
       replacement.start(nowMillis);
-      disk.giveUp();
       start(LogKeeper.State.FOR_REPLICAS, () -> {});
+      disk.giveUp();
     }
     return false;
   }
@@ -171,12 +173,19 @@ final class LogStarter implements Slice {
 
   private static boolean put(
       LogKeeper.Change change, LogKeeper.Next next, LogPlaces.Beginning here) {
+    List<SegmentedLog> opened = new ArrayList<>();
     try {
       try {
-        change.complete(next);
+        change.complete(() -> {
+          opened.add(next.open());
+          return opened.getFirst();
+        });
         return true;
       } catch (IOException | RuntimeException e) {
         change.undo();
+        for (SegmentedLog unused : opened) {
+          unused.close();
+        }
         throw e;
       }
     } catch (IOException | RuntimeException e) {

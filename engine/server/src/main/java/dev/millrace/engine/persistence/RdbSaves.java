@@ -114,8 +114,10 @@ public final class RdbSaves {
         });
   }
 
-  /** The same for a shutdown. As in Redis, a failure does not make the server refuse writes. */
-  void startFinal(long changes, long nowMillis, Consumer<SnapshotOutcome.Result> whenEnded) {
+  /**
+   * The same for SAVE or a shutdown. As in Redis, a failure does not make the server refuse writes.
+   */
+  void startInForeground(long changes, long nowMillis, Consumer<SnapshotOutcome.Result> whenEnded) {
     long failuresBefore = failuresInARow;
     start(
         changes,

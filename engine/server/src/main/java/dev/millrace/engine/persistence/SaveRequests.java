@@ -18,11 +18,19 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class SaveRequests {
+  enum Kind {
+    FOREGROUND,
+    BACKGROUND
+  }
+
+  /** A SAVE or a BGSAVE; {@code ended} is told whether the file was written. */
+  record Request(Kind kind, Consumer<Boolean> ended) {}
+
   private final PersistenceSettings settings;
   private final Call call;
   private final Snapshots snapshots;
   private final RdbSaves saves;
-  private final Deque<Consumer<Boolean>> toCome = new ArrayDeque<>();
+  private final Deque<Request> toCome = new ArrayDeque<>();
   private long count;
 
   /** FLUSHALL commands that call for a save, counted since the start. */
@@ -41,7 +49,7 @@ final class SaveRequests {
   }
 
   /** See {@link dev.millrace.engine.admin.Persistence#save}. */
-  Answer add(boolean mayWait, Consumer<Boolean> ended, long nowMillis) {
+  Answer add(boolean mayWait, Request request, long nowMillis) {
     boolean inTransaction = call.client().isExecuting();
     if (isAsked()) {
       return Answer.ALREADY;
@@ -50,7 +58,7 @@ final class SaveRequests {
       return Answer.BUSY;
     }
     boolean atOnce = !snapshots.isRunning() && !inTransaction;
-    toCome.add(ended);
+    toCome.add(request);
     if (atOnce) {
       startNext(nowMillis);
     }
@@ -60,7 +68,7 @@ final class SaveRequests {
   /** Cancels a requested save, but never the one that follows a FLUSHALL. */
   Cancelled cancel() {
     if (!toCome.isEmpty()) {
-      toCome.removeLast().accept(false);
+      toCome.removeLast().ended().accept(false);
       return Cancelled.SCHEDULED;
     }
     if (!isRequestedSaveRunning()) {
@@ -90,12 +98,16 @@ final class SaveRequests {
       saves.start(call.changesTotal(), nowMillis, _ -> flushesEnded = flushesBegun);
       return true;
     }
-    Consumer<Boolean> next = toCome.poll();
+    Request next = toCome.poll();
     if (next == null) {
       return false;
     }
     count++;
-    saves.start(call.changesTotal(), nowMillis, result -> next.accept(result == Result.DONE));
+    Consumer<Result> ended = result -> next.ended().accept(result == Result.DONE);
+    switch (next.kind()) {
+      case FOREGROUND -> saves.startInForeground(call.changesTotal(), nowMillis, ended);
+      case BACKGROUND -> saves.start(call.changesTotal(), nowMillis, ended);
+    }
     return true;
   }
 

@@ -2,6 +2,8 @@ package dev.millrace.engine.persistence;
 
 import dev.millrace.engine.admin.Persistence;
 import dev.millrace.engine.command.Call;
+import dev.millrace.engine.persistence.SaveRequests.Kind;
+import dev.millrace.engine.persistence.SaveRequests.Request;
 import dev.millrace.engine.pipeline.Slice;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -41,7 +43,12 @@ final class ServerPersistence implements Persistence, Slice {
 
   @Override
   public Answer save(boolean mayWait, Consumer<Boolean> ended) {
-    return saveRequests.add(mayWait, ended, clockMillis.getAsLong());
+    return saveRequests.add(mayWait, new Request(Kind.BACKGROUND, ended), clockMillis.getAsLong());
+  }
+
+  @Override
+  public Answer saveInForeground(Consumer<Boolean> ended) {
+    return saveRequests.add(true, new Request(Kind.FOREGROUND, ended), clockMillis.getAsLong());
   }
 
   @Override

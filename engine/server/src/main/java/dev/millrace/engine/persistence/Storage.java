@@ -107,7 +107,8 @@ public final class Storage implements StorageAtShutdown {
             () -> dataset.dispatching.serving().flushEffects());
     bases = new Bases(snapshots, keeper::isChanging, position::cut, headers::ofBase);
     disk.reportFailuresTo(
-        new JournalWatch(config.persistence, keeper::isForReplicas, requests::wake, fatal));
+        new JournalWatch(
+            config.persistence, () -> !keeper.isNeededByClients(), requests::wake, fatal));
     renewal =
         new LogRenewal(
             keeper,
@@ -281,7 +282,7 @@ public final class Storage implements StorageAtShutdown {
     }
     saveRequests
         .saves()
-        .startFinal(core.dataset().call.changesTotal(), core.clock().getAsLong(), ended);
+        .startInForeground(core.dataset().call.changesTotal(), core.clock().getAsLong(), ended);
     core.requests().wake();
     return true;
   }

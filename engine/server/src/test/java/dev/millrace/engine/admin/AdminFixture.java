@@ -199,6 +199,10 @@ final class AdminFixture implements AutoCloseable {
   }
 
   private final class FakePersistence implements Persistence {
+    @Override
+    public Answer saveInForeground(Consumer<Boolean> ended) {
+      return save(true, ended);
+    }
 
     @Override
     public Cancelled cancelSave() {

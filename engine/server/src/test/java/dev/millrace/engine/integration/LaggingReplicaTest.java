@@ -208,8 +208,8 @@ class LaggingReplicaTest {
     try (InProcessServer master = InProcessServer.start("--appendonly", "no", "--save", "900 1")) {
       master.client().text("SET", "k", "v");
       Files.createDirectories(master.directory().resolve("dump.rdb").resolve("in-the-way"));
-      assertThat(master.client().wire("SAVE")).startsWith("-ERR");
-      assertThat(master.client().wire("PING")).startsWith("-MISCONF");
+      master.client().text("BGSAVE");
+      await().until(() -> master.client().wire("PING").startsWith("-MISCONF"));
       assertThat(master.connect().wire("PING")).startsWith("-ERR").contains("MISCONF");
 
       try (RealRedis replica = Followers.stock(master.port())) {

@@ -151,6 +151,26 @@ class RestartTest {
 
   @Test
   @Simulated
+  void turningTheAofOffShouldEndTheRefusalOfWritesOnAFullDisk() {
+    SimulatedServer server = SimulatedServer.start("save \"\"");
+    server.disk.fillUpTo(0);
+    eventually(() ->
+        RespClient.render(server.client().call("SET", "k", "v".repeat(10_000)))
+            .contains("MISCONF"));
+
+    server.client().text("CONFIG", "SET", "appendonly", "no");
+    eventually(() -> RespClient.render(server.client().call("SET", "k", "later")).contains("OK"));
+
+    server.disk.freeForeignSpace();
+    server.client().text("CONFIG", "SET", "appendonly", "yes");
+    eventually(() -> server.infoField("persistence", "aof_rewrite_in_progress").equals("0"));
+    server.stop();
+    server.restart();
+    assertThat(server.client().text("GET", "k")).isEqualTo("later");
+  }
+
+  @Test
+  @Simulated
   void aStartWithoutAnAofShouldDeleteTheBaseThatAKilledRewriteLeft() {
     SimulatedServer server = SimulatedServer.start("appendonly no", "rdb-key-save-delay 1000000");
     server.client().text("DEBUG", "POPULATE", 100);
@@ -203,12 +223,13 @@ class RestartTest {
 
   @Test
   @Simulated
-  void aSaveThatFailsShouldStopWritesUntilOneSucceeds() {
+  void aBackgroundSaveThatFailsShouldStopWritesUntilOneSucceeds() {
     SimulatedServer server = SimulatedServer.start("appendonly no", "save 3600 1");
     RespClient client = server.client();
     client.text("SET", "k", "v");
     server.disk.fillUpTo(0);
-    assertThat(RespClient.render(client.call("SAVE"))).startsWith("-ERR");
+    client.text("BGSAVE");
+    eventually(() -> server.infoField("persistence", "rdb_last_bgsave_status").equals("err"));
     assertThat(RespClient.render(client.call("SET", "k", "w")))
         .startsWith("-MISCONF Redis is configured to save RDB snapshots, but it's currently");
     assertThat(RespClient.render(client.call("EVAL", "#!lua\nreturn 1", "0")))

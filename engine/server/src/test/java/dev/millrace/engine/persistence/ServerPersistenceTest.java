@@ -143,6 +143,16 @@ class ServerPersistenceTest {
     assertThat(due.retry(saves.endedMillis() + 3_600_000)).isFalse();
   }
 
+  @Test
+  void aFailedSaveInTheForegroundShouldNotStopWrites() {
+    file = directory.resolve("missing").resolve("dump.rdb");
+    persistence.saveInForeground(saved -> told.add("saved: " + saved));
+    finish();
+
+    assertThat(told).containsExactly("saved: false");
+    assertThat(saveRequests.forbidWrites()).isFalse();
+  }
+
   private void set(String directive, String value) throws ConfigException {
     on.config.set(List.of(directive, value), false);
   }
