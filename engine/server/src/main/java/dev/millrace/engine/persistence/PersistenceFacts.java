@@ -29,7 +29,6 @@ final class PersistenceFacts implements PersistenceStatus {
   PersistenceFacts(
       PersistenceSettings settings,
       Dataset dataset,
-      Snapshots snapshots,
       SaveRequests saveRequests,
       BaseRequests baseRequests,
       LogKeeper keeper,
@@ -39,7 +38,7 @@ final class PersistenceFacts implements PersistenceStatus {
       BooleanSupplier replicasAwaitBase) {
     this.settings = settings;
     this.dataset = dataset;
-    this.snapshots = snapshots;
+    this.snapshots = saveRequests.snapshots();
     this.saves = saveRequests.saves();
     this.saveRequests = saveRequests;
     this.bases = baseRequests.bases();

@@ -156,6 +156,10 @@ final class SaveRequests {
     return count;
   }
 
+  Snapshots snapshots() {
+    return snapshots;
+  }
+
   /** What carries the requests out. */
   RdbSaves saves() {
     return saves;

@@ -361,7 +361,6 @@ public final class Storage implements StorageAtShutdown {
         new PersistenceFacts(
             core.config().persistence,
             core.dataset(),
-            snapshots,
             saveRequests,
             baseRequests,
             keeper,

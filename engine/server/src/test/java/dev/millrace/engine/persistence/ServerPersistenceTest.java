@@ -102,7 +102,6 @@ class ServerPersistenceTest {
         new PersistenceFacts(
             on.config.persistence,
             dataset,
-            snapshots,
             saveRequests,
             baseRequests,
             on.keeper,
