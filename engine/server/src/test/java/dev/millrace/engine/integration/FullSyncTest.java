@@ -234,6 +234,7 @@ class FullSyncTest {
           }
           link.send("\n\n");
           link.sendDataset(sound);
+          link.send("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n");
           link.send("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n*1\r\n$4\r\nPING\r\n");
           Thread.sleep(1500);
         };

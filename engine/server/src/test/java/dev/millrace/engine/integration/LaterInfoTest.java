@@ -8,6 +8,7 @@ import dev.millrace.engine.testing.RespClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -79,9 +80,12 @@ class LaterInfoTest {
   void shouldCountFailedSavesUntilOneSucceeds() throws IOException {
     // A file cannot replace a directory that is not empty.
     Files.createDirectories(server.directory().resolve("dump.rdb/obstacle"));
-    run("SAVE");
-    run("SAVE");
-    assertThat(server.infoNumber("persistence", "rdb_saves_consecutive_failures")).isEqualTo(2);
+    for (int failures : List.of(1, 2)) {
+      run("BGSAVE");
+      await()
+          .until(
+              () -> server.infoNumber("persistence", "rdb_saves_consecutive_failures") == failures);
+    }
 
     run("CONFIG SET stop-writes-on-bgsave-error no");
     Files.move(server.directory().resolve("dump.rdb"), server.directory().resolve("moved"));
