@@ -99,6 +99,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} lacks over a minute of the writes on {{ $labels.instance }}.'
+      - alert: MillraceReplicaDataStale
+        expr: millrace_master_data_age_seconds and on (job, instance) millrace_master_data_stale == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The data of the replica {{ $labels.instance }} is {{ if lt $value 0.0 }}of unknown age{{ else }}up to {{ $value | humanizeDuration }} old{{ end }}, so a failover may skip it.'
+      - alert: MillraceReplicaNotCatchingUp
+        expr: millrace_master_catch_up_seconds == -1 and on (job, instance) millrace_master_data_stale == 1 and on (job, instance) redis_master_link_up == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The stale replica {{ $labels.instance }} does not gain on its master.'
       - alert: MillraceLaggingReplicaAtRisk
         expr: millrace_replica_left_seconds < 900
         for: 1m

@@ -110,3 +110,21 @@ tests:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 10m
         exp_samples: [{labels: '{instance="a"}', value: 4}]
+
+  - name: a stale replica alerts also if its age is unknown (b) or it does not gain (b), and a delayed one (c) does not
+    interval: 1m
+    input_series:
+      - {series: 'millrace_master_data_age_seconds{job="millrace",instance="a"}', values: 3600-60x15}
+      - {series: 'millrace_master_data_stale{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_master_catch_up_seconds{job="millrace",instance="a"}', values: 3600-60x15}
+      - {series: 'redis_master_link_up{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_master_data_age_seconds{job="millrace",instance="b"}', values: -1+0x15}
+      - {series: 'millrace_master_data_stale{job="millrace",instance="b"}', values: 1+0x15}
+      - {series: 'millrace_master_catch_up_seconds{job="millrace",instance="b"}', values: -1+0x15}
+      - {series: 'redis_master_link_up{job="millrace",instance="b"}', values: 1+0x15}
+      - {series: 'millrace_master_data_age_seconds{job="millrace",instance="c"}', values: 3600+0x15}
+      - {series: 'millrace_master_data_stale{job="millrace",instance="c"}', values: 0+0x15}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{instance="a"}', value: 1}, {labels: '{instance="b"}', value: 2}]

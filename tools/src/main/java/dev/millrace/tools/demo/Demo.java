@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.HdrHistogram.Histogram;
 
 /**
@@ -37,6 +39,7 @@ final class Demo {
   private static final long RETENTION_BYTES_MIN = 1L << 30;
   private static final int SETTLE_SECONDS = 1;
   private static final double MEGABYTE = 1e6;
+  private static final Pattern LAG_SECONDS = Pattern.compile("lag_seconds=(\\d+)");
 
   /**
    * How big everything is.
@@ -292,7 +295,7 @@ final class Demo {
     return offset;
   }
 
-  private void missWrites(RespConnection toMaster) throws IOException {
+  private void missWrites(RespConnection toMaster) throws IOException, InterruptedException {
     screen.say(
         format(
             ROOT,
@@ -308,8 +311,19 @@ final class Demo {
       awaitOk(toMaster, PIPELINE);
       written += (long) PIPELINE * writes.commandBytes();
       screen.progress(written, sizes.missedBytes(), rate(written, began));
+      pace(written, began);
     }
     screen.progressDone();
+  }
+
+  /**
+   * A replica gains on its master in time only if the stream is sent faster than it was written.
+   */
+  private void pace(long writtenBytes, long beganNanos) throws InterruptedException {
+    if (sizes.transferBytesPerSecond() > 0) {
+      double dueSeconds = 2.0 * writtenBytes / sizes.transferBytesPerSecond();
+      TimeUnit.MICROSECONDS.sleep((long) ((dueSeconds - secondsSince(beganNanos)) * 1e6));
+    }
   }
 
   private Outcome comeBack(
@@ -379,16 +393,18 @@ final class Demo {
     long seen = leftAt;
     while (true) {
       // The master's end first: the replica is level when it has all that was there before.
-      long end = toMaster.info("replication").number("master_repl_offset");
+      InfoText master = toMaster.info("replication");
+      long end = master.number("master_repl_offset");
       InfoText replica = toReplica.info("replication");
       long at = Math.max(leftAt, replica.number("slave_repl_offset"));
       String text =
           format(
               ROOT,
-              "%.1f of %.1f MB  %s",
+              "%.1f of %.1f MB  %s%s",
               (at - leftAt) / MEGABYTE,
               (end - leftAt) / MEGABYTE,
-              rate(at - leftAt, began));
+              rate(at - leftAt, began),
+              age(master, replica));
       screen.progress(at - leftAt, end - leftAt, text);
       if (at >= end && replica.text("master_link_status").equals("up")) {
         screen.progressDone();
@@ -402,6 +418,16 @@ final class Demo {
       }
       TimeUnit.MILLISECONDS.sleep(WATCH_MILLIS);
     }
+  }
+
+  /** A stock replica does not know the age of its data, so its master's figure stands in. */
+  private static String age(InfoText master, InfoText replica) {
+    String own = replica.text("master_data_age_ms");
+    if (own.matches("\\d+")) {
+      return format(ROOT, "  data %d s old", Long.parseLong(own) / 1000);
+    }
+    Matcher lag = LAG_SECONDS.matcher(master.text("slave0"));
+    return lag.find() ? "  data " + lag.group(1) + " s old" : "";
   }
 
   private static String megabytes(long bytes) {

@@ -36,6 +36,13 @@ public final class ReplicationSettings {
   public final TextDirective masterauth;
   public final BooleanDirective replicaReadOnly;
   public final BooleanDirective replicaServeStaleData;
+
+  /** Ours: seconds of lag beyond which a replica is stale; 0: only the state of the link counts. */
+  public final NumberDirective replicaMaxStaleness;
+
+  /** Ours: how many datasets that an unrelated master's full sync replaced are kept as files. */
+  public final NumberDirective replKeepReplacedDatasets;
+
   public final NumberDirective replicaPriority;
   public final TextDirective replicaAnnounceIp;
   public final NumberDirective replicaAnnouncePort;
@@ -101,6 +108,8 @@ public final class ReplicationSettings {
     masterauth = declare.text("masterauth", "", SENSITIVE);
     replicaReadOnly = declare.bool("replica-read-only|slave-read-only", true);
     replicaServeStaleData = declare.bool("replica-serve-stale-data|slave-serve-stale-data", true);
+    replicaMaxStaleness = declare.integer("replica-max-staleness", 10, 0, INT_MAX);
+    replKeepReplacedDatasets = declare.integer("repl-keep-replaced-datasets", 3, 0, INT_MAX);
     replicaPriority = declare.integer("replica-priority|slave-priority", 100, 0, INT_MAX);
     replicaAnnounceIp = declare.text("replica-announce-ip|slave-announce-ip", "");
     replicaAnnouncePort = declare.integer("replica-announce-port|slave-announce-port", 0, 0, 65535);

@@ -50,7 +50,9 @@ public record Core(
         dataset,
         new Scripting(config, commands, dataset),
         loading,
-        new ReplicaCondition(loading),
+        new ReplicaCondition(
+            loading,
+            new DataAge(environment::nanoTime, config.replication.replicaMaxStaleness::value)),
         new CommitOffset(),
         new ShutdownProgress(),
         new RequestRing(environment, RequestRing.BATCHES),

@@ -41,6 +41,7 @@ public final class ReplicaCondition {
   }
 
   private final Loading loading;
+  private final DataAge age;
   private Match match = Match.AT_OFFSET;
   private Origin origin = Origin.ALL_KEYS;
   private long failedForMissingKeys;
@@ -48,8 +49,14 @@ public final class ReplicaCondition {
   private @Nullable Memory memory;
 
   /** The condition of a complete dataset. */
-  public ReplicaCondition(Loading loading) {
+  public ReplicaCondition(Loading loading, DataAge age) {
     this.loading = loading;
+    this.age = age;
+  }
+
+  /** How far behind its master the dataset is in time. */
+  public DataAge age() {
+    return age;
   }
 
   /** Call before the first master is followed. */
@@ -158,6 +165,7 @@ public final class ReplicaCondition {
 
   /** The dataset is a new state of the stream: after a start, a full sync or a rollback. */
   public void replaced(Origin from) {
+    age.datasetReplaced();
     advanced();
     match = Match.AT_OFFSET;
     origin = from;
@@ -170,6 +178,7 @@ public final class ReplicaCondition {
    * @param awaitsBase whether the AOF holds another dataset until {@link #baseWritten}
    */
   public void promoted(boolean awaitsBase) {
+    age.forget();
     replaced(Origin.ALL_KEYS);
     if (awaitsBase) {
       diverged();

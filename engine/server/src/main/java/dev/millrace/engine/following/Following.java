@@ -9,12 +9,14 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PluginCommands;
@@ -25,6 +27,7 @@ import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.Role;
 import dev.millrace.engine.tracking.Tracking;
 import java.io.IOException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,10 +40,15 @@ public final class Following implements AutoCloseable {
    * What a change of role or of dataset reaches outside this package.
    *
    * @param tracking invalidates the clients' caches when the dataset is replaced
+   * @param writeObstacle says why this replica could not accept writes as a master, or null
    * @param roleChanged called after each change of role
    * @param fatal ends the server
    */
-  public record Listeners(Tracking tracking, Runnable roleChanged, Runnable fatal) {}
+  public record Listeners(
+      Tracking tracking,
+      Supplier<@Nullable String> writeObstacle,
+      Runnable roleChanged,
+      Runnable fatal) {}
 
   private final Core core;
   private final Storage storage;
@@ -55,6 +63,8 @@ public final class Following implements AutoCloseable {
   private final RollbackProgress rollbackProgress;
   private final ReplicaRole role;
   private final Failover failover;
+  private final AgeWatch ageWatch;
+private final ObstacleReport obstacles;
   private final StuckFile stuckFile;
   private final ApplyLimitFile limitFile;
 
@@ -82,6 +92,7 @@ public final class Following implements AutoCloseable {
     Replication replication = masterSide.replication();
     executor = new ExecutorCalls(core.requests());
     rollbackProgress = new RollbackProgress(core.environment());
+    ageWatch = new AgeWatch(config, core.condition().age(), storage, link, linkSettings, executor, core.clock());
     stuckFile =
         new StuckFile(
             core.environment(),
@@ -150,8 +161,9 @@ public final class Following implements AutoCloseable {
             position,
             core.loading(),
             lostMaster,
-            listeners.roleChanged());
-    failover = new Failover(replication, role, clients, dataset.clock);
+            listeners);
+    failover = masterSide.newFailover(role);
+obstacles = new ObstacleReport(link, role);
   }
 
   /** Wires the two ways in which a link replaces the dataset: a full sync and a rollback. */
@@ -212,6 +224,8 @@ public final class Following implements AutoCloseable {
         new FullSyncStarter(
             config, executor, takeover, dataset.keyspace, disk, switching, lostMaster),
         new Rejoin(executor, replication::history, rollback),
+        ageWatch,
+        new FormerDataset(config, dataset.keyspace, storage, lostMaster, executor),
         executor);
   }
 
@@ -238,6 +252,7 @@ public final class Following implements AutoCloseable {
             ? ApplyLimit.NONE
             : ApplyLimitFile.read(core.config().persistence.logDirectory());
     limitFile.found(saved);
+    ageWatch.start(isReplica && log != null);
     if (isReplica && log != null && DelayAtStart.isWanted(core.config())) {
       delay.beginAt(offset, database, DelayAtStart.arrivals(log, core.clock().getAsLong()), saved);
     } else {
@@ -257,15 +272,8 @@ public final class Following implements AutoCloseable {
   public InfoSection infoSection() {
     MasterFacts facts =
         new MasterFacts(
-            core.config(),
-            link,
-            queue,
-            core.condition(),
-            delay,
-            storage.store().stream(),
-            core.clock(),
-            rollbackProgress);
-    return masterSide.infoSection(role, failover, facts::write);
+            core.config(), link, queue, core.condition(), delay, storage.store().stream(), core.clock(), rollbackProgress, ageWatch);
+    return masterSide.infoSection(role, failover, out -> { facts.write(out); obstacles.write(out); });
   }
 
   /** The replicas that a shutdown waits for. */
@@ -278,10 +286,19 @@ public final class Following implements AutoCloseable {
     return queue;
   }
 
+  /** The job that watches this replica's age, and tells its master if it could not replace it. */
+  public Periodic ownWatch() {
+    return nowMillis -> {
+      ageWatch.tick(nowMillis);
+      obstacles.tick(nowMillis);
+    };
+  }
+
   /** Reports the durable offset to the master, and advances a FAILOVER. */
   public void endOfRound() {
     link.acknowledgeDurable(storage.keptLog());
     failover.endOfRound();
+    ageWatch.update();
     stuckFile.writeIfDue();
     // Until a promotion has its base, a restart finds the AOF that the limit was set for.
     if (!storage.renewal().isUnderWay()) {
@@ -297,6 +314,7 @@ public final class Following implements AutoCloseable {
   /** Ends the link, because the server stops. Any thread but the executor. */
   public void stop() throws InterruptedException {
     role.stop(executor);
+    executor.run(ageWatch::stop);
   }
 
   /** Releases the memory; the executor has ended. */
@@ -305,6 +323,7 @@ public final class Following implements AutoCloseable {
     applier.close();
     delay.close();
     trial.close();
+    ageWatch.close();
     stuckFile.close();
     limitFile.close();
   }

@@ -2,8 +2,11 @@ package dev.millrace.engine.following;
 
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.link.PositionQuery;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -22,6 +25,8 @@ final class LinkFollower implements MasterLink.Follower {
   private final ReplicaPosition position;
   private final FullSyncStarter copies;
   private final Rejoin rejoin;
+  private final AgeWatch ageWatch;
+  private final FormerDataset former;
   private final ExecutorCalls executor;
 
   // Set and called on the executor thread.
@@ -35,6 +40,8 @@ final class LinkFollower implements MasterLink.Follower {
       ReplicaPosition position,
       FullSyncStarter copies,
       Rejoin rejoin,
+      AgeWatch ageWatch,
+      FormerDataset former,
       ExecutorCalls executor) {
     this.settings = settings;
     this.stream = stream;
@@ -43,6 +50,8 @@ final class LinkFollower implements MasterLink.Follower {
     this.position = position;
     this.copies = copies;
     this.rejoin = rejoin;
+    this.former = former;
+    this.ageWatch = ageWatch;
     this.executor = executor;
   }
 
@@ -61,6 +70,15 @@ final class LinkFollower implements MasterLink.Follower {
           ? stream.wantedOfReplica()
           : stream.wanted(settings.replSyncLess.value());
     });
+  }
+
+  @Override
+  public void measure(MasterLink from, MasterLink.Position here, MasterConnection open)
+      throws IOException {
+    DataAge.Sample sample = new PositionQuery(open, executor.environment()).ask(here.offset());
+    if (sample != null) {
+      executor.submit(() -> ageWatch.connecting(from, sample));
+    }
   }
 
   @Override
@@ -97,6 +115,7 @@ final class LinkFollower implements MasterLink.Follower {
   @Override
   public MasterLink.Copy copy(MasterLink from, ReplicationId id, long offset, long bytes)
       throws IOException, InterruptedException {
+    former.release(from, id, rejoin.toldBy(id));
     return copies.begin(new CopyOffer(from, id, offset, bytes));
   }
 

@@ -44,24 +44,38 @@ final class LostMaster {
    * @param keys how many it has
    */
   @Nullable String refusal(MasterLink from, long keys) {
+    if (keys * KEYS_FOR_ONE >= keyspace.size()) {
+      refused = null;
+      return null;
+    }
+    return awaitsFailover(from)
+        ? "the master restarted without its data ("
+            + keys
+            + " keys there, "
+            + keyspace.size()
+            + " here); waiting for a Sentinel to fail over"
+        : null;
+  }
+
+  /** The same for a server that is known to have another dataset, however many keys that has. */
+  @Nullable String refusalOfStranger(MasterLink from) {
+    return awaitsFailover(from)
+        ? "the master restarted without its data, or another server has its address (no replication ID is shared); waiting for a Sentinel to fail over"
+        : null;
+  }
+
+  private boolean awaitsFailover(MasterLink from) {
     long now = clockMillis.getAsLong();
     boolean hasComeBack = from.downSinceMillis() > 0;
     boolean isWatched = sentinel != 0 && clients.byId(sentinel) != null;
-    if (!hasComeBack || !isWatched || keys * KEYS_FOR_ONE >= keyspace.size()) {
+    if (!hasComeBack || !isWatched) {
       refused = null;
-      return null;
+      return false;
     }
     if (refused != from) {
       refused = from;
       refusedSince = now;
     }
-    if (now - refusedSince > patienceMillis) {
-      return null;
-    }
-    return "the master restarted without its data ("
-        + keys
-        + " keys there, "
-        + keyspace.size()
-        + " here); waiting for a Sentinel to fail over";
+    return now - refusedSince <= patienceMillis;
   }
 }

@@ -1,14 +1,19 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.link.PositionProbe;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a replica's INFO REPLICATION tells of its master, and of how far it follows.
@@ -25,25 +30,21 @@ final class MasterFacts {
   private final ReplicationStream stream;
   private final LongSupplier clockMillis;
   private final RollbackProgress rollback;
+  private final AgeWatch ageWatch;
+  
 
-  MasterFacts(
-      Config config,
-      CurrentLink current,
-      MasterStreamQueue queue,
-      ReplicaCondition condition,
-      Delay delay,
-      ReplicationStream stream,
-      LongSupplier clockMillis,
-      RollbackProgress rollback) {
-    this.settings = config.replication;
-    this.version = config.server.redisVersion.value();
-    this.current = current;
+  MasterFacts(Config config, CurrentLink current, MasterStreamQueue queue, ReplicaCondition condition, Delay delay, ReplicationStream stream, LongSupplier clockMillis, RollbackProgress rollback, AgeWatch ageWatch) {
+this.settings = config.replication;
+this.version = config.server.redisVersion.value();
+this.current = current;
     this.queue = queue;
     this.condition = condition;
     this.delay = delay;
     this.stream = stream;
     this.clockMillis = clockMillis;
     this.rollback = rollback;
+    this.ageWatch = ageWatch;
+    
   }
 
   /** Writes the fields that only a replica has. */
@@ -52,7 +53,9 @@ final class MasterFacts {
     if (link == null) {
       return;
     }
+    ageWatch.update();
     writeLink(out, settings.replicaof.value(), link);
+    ageWatch.write(out);
     if (!version.isRedis70()) {
       link.history().write(out, clockMillis.getAsLong());
       out.field("replica_full_sync_buffer_size", link.streamAheadBytes());
@@ -100,13 +103,33 @@ final class MasterFacts {
       out.field("master_sync_stream_ahead_bytes", link.streamAheadBytes());
       out.field("master_sync_last_io_seconds_ago", link.silentSeconds());
     }
+    long absentSeconds = Math.max(downSeconds(link), staleSeconds(link));
+    if (!current.isConnected() || absentSeconds >= 0) {
+      out.field("master_link_down_since_seconds", absentSeconds);
+    }
     if (!current.isConnected()) {
-      long since = link.downSinceMillis();
-      long seconds = since == 0 ? -1 : (clockMillis.getAsLong() - since) / 1000;
-      out.field("master_link_down_since_seconds", seconds);
+      out.field("master_link_was_up", link.downSinceMillis() != 0);
       if (!link.downReason().isEmpty()) {
         out.field("master_link_down_reason", link.downReason());
       }
     }
+  }
+
+  private long downSeconds(MasterLink link) {
+    long since = link.downSinceMillis();
+    return current.isConnected() || since == 0 ? -1 : (clockMillis.getAsLong() - since) / 1000;
+  }
+
+  /**
+   * The age of the data as a time without a link, because that is what every Sentinel tests,
+   * whatever {@code master_link_status} says; -1 while the age is not to count.
+   */
+  private long staleSeconds(MasterLink link) {
+    long millis = condition.age().stalenessMillis();
+    if (millis == DataAge.UNKNOWN || (!condition.age().isStale() && downSeconds(link) < 0)) {
+      return -1;
+    }
+    // A current replica is up to one sample old. Without a bound it is as old as Unix time.
+    return Math.clamp(millis - PositionProbe.PERIOD_MILLIS, 0, clockMillis.getAsLong()) / 1000;
   }
 }

@@ -3,6 +3,7 @@ package dev.millrace.engine.following;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.core.ReplicaCondition.Origin;
@@ -34,13 +35,9 @@ final class ReplicaRole implements Role {
 
   private final LostMaster lostMaster;
 
-  private final Runnable changed;
+  private final Following.Listeners listeners;
 
-  /**
-   * A master's, until told to follow one.
-   *
-   * @param changed is told of each change
-   */
+  /** A master's, until told to follow one. */
   ReplicaRole(
       ReplicationSettings settings,
       StreamOwnership stream,
@@ -50,7 +47,7 @@ final class ReplicaRole implements Role {
       ReplicaPosition position,
       Loading loading,
       LostMaster lostMaster,
-      Runnable changed) {
+      Following.Listeners listeners) {
     this.settings = settings;
     this.stream = stream;
     this.links = links;
@@ -62,7 +59,7 @@ final class ReplicaRole implements Role {
 
     this.lostMaster = lostMaster;
 
-    this.changed = changed;
+    this.listeners = listeners;
   }
 
   @Override
@@ -101,7 +98,7 @@ final class ReplicaRole implements Role {
     queue.restart();
 
     link.set(started);
-    changed.run();
+    listeners.roleChanged().run();
     if (master.equals(ReplicaOf.AWAITED)) {
       LOG.info("replica at offset {}, waiting for a master to be assigned", stream.end());
       return;
@@ -122,7 +119,7 @@ final class ReplicaRole implements Role {
 
     settings.replicaof.value(ReplicaOf.NO_ONE);
     stream.takeOver();
-    changed.run();
+    listeners.roleChanged().run();
     LOG.info("MASTER MODE enabled at offset {}: {}", stream.end(), stream.history());
   }
 
@@ -164,6 +161,16 @@ final class ReplicaRole implements Role {
   @Override
   public boolean mayBePromoted() {
     return condition.mayBePromoted();
+  }
+
+  @Override
+  public DataAge age() {
+    return condition.age();
+  }
+
+  @Override
+  public @Nullable String writeObstacle() {
+    return listeners.writeObstacle().get();
   }
 
   @Override

@@ -4,6 +4,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.pipeline.Gatekeeper;
@@ -48,6 +49,13 @@ public final class RoleGuard implements Gatekeeper {
         && !settings.replicaServeStaleData.value()
         && !command.has(CommandFlag.STALE)) {
       return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+    }
+    // Its stream is sound, so backups and Millrace replicas may go on reading it.
+    if (!settings.replicaServeStaleData.value()
+        && !command.has(CommandFlag.STALE)
+        && !command.has(CommandFlag.ADMIN)
+        && condition.age().isStale()) {
+      return DataAge.STALE_ERROR;
     }
     return null;
   }

@@ -21,9 +21,10 @@ import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.OutputBound;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
-import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.replication.MinReplicas;
 import dev.millrace.engine.tracking.Tracking;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entry of this package: what refuses commands, and what keeps memory and clients within their
@@ -37,6 +38,7 @@ public final class Limits {
   private final HeapGuard heap;
   private final MemoryGuard memory;
   private final Guards guards;
+  private final WriteFitness fitness;
   private final MemoryFacts memoryFacts;
   private final MemoryPeak memoryPeak;
 
@@ -49,7 +51,7 @@ public final class Limits {
       Core core,
       ProcessMemory process,
       Storage storage,
-      Replication replication,
+      MinReplicas minReplicas,
       CurrentLink link,
       Tracking tracking) {
     this.core = core;
@@ -87,12 +89,10 @@ public final class Limits {
         new WriteGuard(
             storage.keeper()::stateForWrites,
             storage::lastSaveForbidsWrites,
-            now ->
-                replication.refuseForReplicas(
-                    settings.minReplicasToWrite.intValue(),
-                    settings.minReplicasMaxLag.intValue(),
-                    now),
+            minReplicas::refusal,
             dataset.clock);
+    fitness =
+        new WriteFitness(writes::refusalForDisk, storage::diskStatus, memory::wouldRefuseAsMaster);
     guards =
         new Guards(
             new RoleGuard(link, core.condition(), core.loading(), settings), writes, memory, heap);
@@ -110,6 +110,11 @@ public final class Limits {
   /** Is asked before each command. */
   public Gatekeeper gatekeeper() {
     return guards;
+  }
+
+  /** Why this replica could not accept writes if it were promoted; null if it could. */
+  public @Nullable String writeObstacle() {
+    return fitness.obstacle();
   }
 
   /** How many clients may be connected now: none more while the Java heap is full. */

@@ -84,6 +84,12 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
         && client.transaction().memoryBytes() < QUEUE_BYTES_MAX_WHEN_FULL;
   }
 
+  /** Whether this replica, which may ignore {@code maxmemory}, would refuse writes as a master. */
+  boolean wouldRefuseAsMaster() {
+    return keyspace.evictionPolicy() == EvictionPolicy.NOEVICTION
+        && countedBytes() > room.bytesAsMaster();
+  }
+
   /** {@code maxmemory} was set. */
   void limitChanged() {
     long bytes = room.bytes();

@@ -49,8 +49,16 @@ final class MemoryRoom {
     return beside(clients.countAgain(running));
   }
 
+  /** What a replica would have after its promotion. */
+  long bytesAsMaster() {
+    return within(config.memory.maxmemory.value(), clients.countedBytes());
+  }
+
   private long beside(long clientBytes) {
-    long limit = limitBytes();
+    return within(limitBytes(), clientBytes);
+  }
+
+  private long within(long limit, long clientBytes) {
     return limit == 0 ? Long.MAX_VALUE : Math.max(0, limit - clientBytes - otherBytes.getAsLong());
   }
 

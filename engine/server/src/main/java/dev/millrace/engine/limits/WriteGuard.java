@@ -63,7 +63,7 @@ final class WriteGuard implements Gatekeeper {
     return refusal != null ? refusal : replicas.refusal(clockMillis.getAsLong());
   }
 
-  private @Nullable String refusalForDisk() {
+  @Nullable String refusalForDisk() {
     JournalState state = journal.get();
     if (state == JournalState.DISK_FULL) {
       return "MISCONF Errors writing to the AOF file: No space left on device";

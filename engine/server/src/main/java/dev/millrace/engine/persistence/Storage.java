@@ -5,6 +5,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.Persistence;
+import dev.millrace.engine.admin.info.DiskStatus;
 import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.admin.info.PersistenceInfo;
 import dev.millrace.engine.command.Client;
@@ -54,6 +55,7 @@ public final class Storage implements StorageAtShutdown {
   private final DiskWatch diskWatch;
   private final ReplyGate gate;
   private final WriteTimes writeTimes;
+  private final ReplacedDatasets replacedDatasets;
 
   /** Owned by the thread that stops the server. */
   private boolean failedBeforeStop;
@@ -89,6 +91,7 @@ public final class Storage implements StorageAtShutdown {
             config.persistence::rdbFile,
             () -> headers.ofFile(position.offset()),
             core.startedMillis());
+    replacedDatasets = new ReplacedDatasets(config, snapshots, position, headers);
     digests =
         new DigestsAtOffset(
             environment,
@@ -305,6 +308,15 @@ public final class Storage implements StorageAtShutdown {
   /** Holds replies until their writes are on disk, where that is configured. */
   public ReplyGate replyGate() {
     return gate;
+  }
+
+  /** How well the disk keeps up with the AOF. */
+  public DiskStatus diskStatus() {
+    return diskWatch.status();
+  }
+
+  public ReplacedDatasets replacedDatasets() {
+    return replacedDatasets;
   }
 
   /** The job that warns of a slow disk. */

@@ -4,6 +4,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.Pauses;
 import dev.millrace.engine.config.ReplicaOf;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -49,14 +50,20 @@ public final class Failover {
   private final Role role;
   private final Clients clients;
   private final LongSupplier clockMillis;
+  private final HandoverRule rule;
   private State state = State.NONE;
   private @Nullable ReplicaOf target;
   // 0 for none.
   private long deadlineMillis;
   private boolean forced;
 
-  /** None is in progress. */
-  public Failover(Replication replication, Role role, Clients clients, LongSupplier clockMillis) {
+  Failover(
+      Replication replication,
+      Role role,
+      Clients clients,
+      LongSupplier clockMillis,
+      HandoverRule rule) {
+    this.rule = rule;
     this.replication = replication;
     this.role = role;
     this.clients = clients;
@@ -100,6 +107,9 @@ public final class Failover {
       if (replica.state() != Replica.State.ONLINE) {
         throw new CommandError("ERR FAILOVER target replica is not online.");
       }
+      rule.require(List.of(replica), force);
+    } else {
+      rule.require(replication.replicas().attached(), false);
     }
     LOG.info("FAILOVER requested to {}", wanted == null ? "any replica" : name(wanted));
     target = wanted;
@@ -157,13 +167,18 @@ public final class Failover {
       return;
     }
     if (deadlineMillis != 0 && clockMillis.getAsLong() >= deadlineMillis) {
-      ReplicaOf wanted = target;
-      if (forced && wanted != null) {
-        LOG.info("FAILOVER to {} time out exceeded, failing over.", name(wanted));
-        handOver(wanted);
+      ReplicaOf late = target;
+      if (forced && late != null) {
+        LOG.info("FAILOVER to {} time out exceeded, failing over.", name(late));
+        handOver(late);
       } else {
         abort("no replica has caught up in time");
       }
+      return;
+    }
+    Replica wanted = target == null ? null : replication.replicas().at(target);
+    if (wanted != null && !wanted.isWritable()) {
+      abort("the target cannot accept writes; see replica_write_obstacle in its INFO");
       return;
     }
     ReplicaOf caughtUp = caughtUp();
@@ -177,6 +192,8 @@ public final class Failover {
     for (Replica replica : replication.replicas().attached()) {
       ReplicaOf address = replica.announced();
       if (replica.state() == Replica.State.ONLINE
+          && replica.isServer()
+          && replica.isWritable()
           && replica.ackOffset() == offset
           && (target == null || target.equals(address))) {
         return address;

@@ -5,11 +5,15 @@ import dev.millrace.aof.Headroom;
 import dev.millrace.aof.SegmentInfo;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.ResyncPolicy;
+import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.InfoWriter;
+import dev.millrace.engine.core.StreamPosition;
+import dev.millrace.engine.core.StreamTimes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,18 +40,23 @@ final class LagWatch {
     }
   }
 
+  private final Environment environment;
   private final Replication replication;
   private final LongSupplier backlogBytes;
   private final StreamTimes times = new StreamTimes();
   private final Map<Replica, Trend> trends = new HashMap<>();
   private @Nullable ReplicationId timesId;
 
+  /** From this offset on, the times are the monotonic clock's; earlier ones are estimates. */
+  private long measuredFrom;
+
   /**
    * Watches the replicas of {@code replication}.
    *
    * @param backlogBytes {@code repl-backlog-size}
    */
-  LagWatch(Replication replication, LongSupplier backlogBytes) {
+  LagWatch(Environment environment, Replication replication, LongSupplier backlogBytes) {
+    this.environment = environment;
     this.replication = replication;
     this.backlogBytes = backlogBytes;
   }
@@ -55,9 +64,9 @@ final class LagWatch {
   /** Ten times a second. */
   void tick(long nowMillis) {
     if (!replication.history().id().equals(timesId)) {
-      restartTimes();
+      restartTimes(nowMillis);
     }
-    times.reached(replication.offset(), nowMillis);
+    times.add(replication.offset(), environment.nanoTime());
     if (replication.replicas().isEmpty() && trends.isEmpty()) {
       return;
     }
@@ -77,14 +86,17 @@ final class LagWatch {
   }
 
   /** After a start or a full sync, only the segments tell when the earlier stream was written. */
-  private void restartTimes() {
+  private void restartTimes(long nowMillis) {
     timesId = replication.history().id();
-    times.restart();
+    times.forgetFrom(0);
+    measuredFrom = replication.offset();
+    long nowNanos = environment.nanoTime();
     SegmentedLog log = replication.log().log();
     if (log != null) {
       for (SegmentInfo segment : log.segments()) {
-        if (segment.sealed() && segment.range().end() <= replication.offset()) {
-          times.reached(segment.range().end(), segment.sealedMillis());
+        if (segment.sealed() && segment.range().end() <= measuredFrom) {
+          long ageMillis = Math.max(1, nowMillis - segment.sealedMillis());
+          times.add(segment.range().end(), nowNanos - TimeUnit.MILLISECONDS.toNanos(ageMillis));
         }
       }
     }
@@ -92,6 +104,20 @@ final class LagWatch {
 
   private long lagBytes(Replica replica) {
     return Math.max(0, replication.offset() - replica.reachedOffset());
+  }
+
+  /** The age of the oldest write that it has not acknowledged. */
+  long lagMillis(Replica replica) {
+    long reached = replication.offset() - lagBytes(replica);
+    return TimeUnit.NANOSECONDS.toMillis(times.nanosAtLeast(reached, environment.nanoTime()));
+  }
+
+  /** A master's reply to {@code REPLCONF position}. */
+  StreamPosition position(long askedOffset) {
+    ReplicationId id = replication.history().id();
+    boolean isMeasured = id.equals(timesId) && askedOffset >= measuredFrom;
+    long ageNanos = isMeasured ? times.nanosAtMost(askedOffset, environment.nanoTime()) : -1;
+    return new StreamPosition(id, replication.offset(), 0, StreamPosition.millisAtMost(ageNanos));
   }
 
   Lag of(Replica replica, long nowMillis) {
@@ -104,7 +130,7 @@ final class LagWatch {
     Trend trend = trends.get(replica);
     return new Lag(
         bytes,
-        times.ageMillis(end - bytes, nowMillis),
+        lagMillis(replica),
         trend == null ? 0 : trend.growth.bytesPerSecond(bytes, nowMillis),
         onDisk != null
             ? onDisk
@@ -117,7 +143,7 @@ final class LagWatch {
       return;
     }
     trend.reported = state;
-    String name = replica.isServer() ? replica.announced().text() : replica.remoteAddress();
+    String name = replica.name();
     if (state == Lag.State.KEEPING_UP) {
       LOG.info("Replica {} has caught up.", name);
       return;

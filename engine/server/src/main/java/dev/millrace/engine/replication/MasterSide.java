@@ -10,6 +10,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.StreamPosition;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.Periodic;
@@ -36,6 +37,7 @@ public final class MasterSide implements AutoCloseable {
   private final BackgroundThread saver;
   private final AbsenceWatch absences;
   private final LagWatch lags;
+  private final MinReplicas minReplicas;
 
   /** Serves the stream of {@code storage}, which has not started yet. */
   public MasterSide(Core core, Storage storage) {
@@ -80,7 +82,8 @@ public final class MasterSide implements AutoCloseable {
             new ReplicationDirectives(settings, config.persistence),
             core.clock());
     feederPacing = new FeederPacing(feeder, pace, store, written, replication);
-    lags = new LagWatch(replication, settings.replBacklogSize::value);
+    lags = new LagWatch(core.environment(), replication, settings.replBacklogSize::value);
+    minReplicas = new MinReplicas(replication.replicas(), lags::lagMillis, settings);
     saver = new BackgroundThread(core.environment(), core.requests()::submit);
     absences =
         new AbsenceWatch(
@@ -109,6 +112,17 @@ public final class MasterSide implements AutoCloseable {
 
   public Replication replication() {
     return replication;
+  }
+
+  public MinReplicas minReplicas() {
+    return minReplicas;
+  }
+
+  /** The FAILOVER of a server in that role. */
+  public Failover newFailover(Role role) {
+    HandoverRule rule =
+        new HandoverRule(lags::lagMillis, core.config().replication.replicaMaxStaleness::value);
+    return new Failover(replication, role, core.clients(), core.clock(), rule);
   }
 
   /** Finds a base for each replica that waits for a full sync. */
@@ -149,7 +163,8 @@ public final class MasterSide implements AutoCloseable {
       Role role, Failover failover, Supplier<@Nullable ApplyControl> delayed) {
     return table ->
         table.addAll(
-            new ReplicationCommands(replication, role, failover, core.shutdown()),
+            new ReplicationCommands(
+                replication, role, failover, core.shutdown(), offset -> position(role, offset)),
             new MillraceCommand(
                 replication,
                 role,
@@ -161,6 +176,12 @@ public final class MasterSide implements AutoCloseable {
                 core.scripts().once()));
   }
 
+  private StreamPosition position(Role role, long askedOffset) {
+    return role.link() == null
+        ? lags.position(askedOffset)
+        : role.age().position(replication.history().id(), replication.offset(), askedOffset);
+  }
+
   /**
    * The Replication section of INFO.
    *
@@ -169,14 +190,7 @@ public final class MasterSide implements AutoCloseable {
   public InfoSection infoSection(Role role, Failover failover, InfoSection.Fields ofReplica) {
     ReplicationFacts facts =
         new ReplicationFacts(
-            replication,
-            absences,
-            lags,
-            failover,
-            storage.store().log(),
-            role,
-            ofReplica,
-            core.clock());
+            replication, absences, lags, minReplicas, failover, role, ofReplica, core.clock());
     return new ReplicationInfo(facts, core.config().replication).section();
   }
 

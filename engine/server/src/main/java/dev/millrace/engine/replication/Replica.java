@@ -84,6 +84,7 @@ public final class Replica {
   private boolean acknowledges = true;
   private @Nullable ReplicationId followedId;
   private boolean isPositionKnown;
+  private boolean isWritable = true;
   private long ackOffset;
   private long durableOffset = -1;
   private long ackMillis;
@@ -159,6 +160,20 @@ public final class Replica {
   /** Where it serves clients of its own. */
   public ReplicaOf announced() {
     return new ReplicaOf(address(), listeningPort);
+  }
+
+  /** What the server log calls it. */
+  String name() {
+    return isServer() ? announced().text() : remoteAddress();
+  }
+
+  /** Whether it could accept writes if it were promoted, by its last acknowledgement. */
+  boolean isWritable() {
+    return isWritable;
+  }
+
+  void writable(boolean value) {
+    isWritable = value;
   }
 
   /** Address and port of the peer's socket. */

@@ -169,16 +169,4 @@ public final class Replicas {
     }
     return count;
   }
-
-  /** How many online replicas were heard of within {@code lagSeconds}: min-replicas-max-lag. */
-  public int good(long nowMillis, int lagSeconds) {
-    int count = 0;
-    for (Replica replica : attached) {
-      if (replica.state() == Replica.State.ONLINE
-          && nowMillis - replica.ackMillis() <= lagSeconds * 1000L) {
-        count++;
-      }
-    }
-    return count;
-  }
 }

@@ -400,11 +400,4 @@ public final class Replication implements Periodic {
     return replica.acknowledges()
         && nowMillis - replica.ackMillis() > settings.timeoutSeconds() * SECOND_MILLIS;
   }
-
-  /** The reason why a write may not run for want of replicas, or null. */
-  public @Nullable String refuseForReplicas(int wanted, int lagSeconds, long nowMillis) {
-    return wanted > 0 && lagSeconds > 0 && replicas.good(nowMillis, lagSeconds) < wanted
-        ? "NOREPLICAS Not enough good replicas to write."
-        : null;
-  }
 }

@@ -19,8 +19,10 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.core.ShutdownProgress;
+import dev.millrace.engine.core.StreamPosition;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.function.LongFunction;
 
 /**
  * The commands of replication: a replica's handshake and requests, REPLICAOF, ROLE and WAIT.
@@ -39,6 +41,8 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] FAILOVER = word("failover");
   private static final byte[] ACK = word("ack");
   private static final byte[] FACK = word("fack");
+  private static final byte[] WRITABLE = word("writable");
+  private static final byte[] POSITION = word("position");
   private static final byte[] GETACK = word("getack");
   private static final byte[] SET_RDB_CLIENT_ID = word("set-rdb-client-id");
   private static final byte[] VERSION = word("version");
@@ -55,14 +59,24 @@ public final class ReplicationCommands implements CommandGroup {
   private final Role role;
   private final Failover failover;
   private final ShutdownProgress shutdown;
+  private final LongFunction<StreamPosition> position;
 
-  /** The commands of parts that exist when the first of them runs. */
+  /**
+   * The commands of parts that exist when the first of them runs.
+   *
+   * @param position gives the reply to {@code REPLCONF position}
+   */
   public ReplicationCommands(
-      Replication replication, Role role, Failover failover, ShutdownProgress shutdown) {
+      Replication replication,
+      Role role,
+      Failover failover,
+      ShutdownProgress shutdown,
+      LongFunction<StreamPosition> position) {
     this.replication = replication;
     this.role = role;
     this.failover = failover;
     this.shutdown = shutdown;
+    this.position = position;
   }
 
   private static byte[] word(String text) {
@@ -175,6 +189,11 @@ public final class ReplicationCommands implements CommandGroup {
       throw new CommandError(
           "ERR PSYNC FAILOVER can't be sent to a replica that is shutting down.");
     }
+    String obstacle = role.writeObstacle();
+    if (obstacle != null) {
+      throw new CommandError(
+          "ERR PSYNC FAILOVER can't be sent to a replica that cannot accept writes: " + obstacle);
+    }
     role.promote();
   }
 
@@ -202,6 +221,10 @@ public final class ReplicationCommands implements CommandGroup {
       // For a replica to obey; a master has nobody to acknowledge to, nor has one that replays its
       // log, in which every WAIT has left one of these.
       role.acknowledge();
+      return;
+    }
+    if (call.argc() == 3 && call.is(1, POSITION)) {
+      call.reply().simple(position.apply(call.longArgument(2)).text());
       return;
     }
     Replica replica = replication.replicas().of(call.client());
@@ -237,6 +260,8 @@ public final class ReplicationCommands implements CommandGroup {
         // Never answered: the peer does not read replies once it follows the stream.
         boolean saysDurable = i + 3 < call.argc() && call.is(i + 2, FACK);
         long durable = saysDurable ? call.longArgument(i + 3) : -1;
+        replica.writable(
+            !call.is(call.argc() - 2, WRITABLE) || call.longArgument(call.argc() - 1) != 0);
         replication.acknowledged(replica, call.longArgument(i + 1), durable, call.serverMillis());
         return;
       } else if (call.is(i, RDB_FILTER_ONLY)) {

@@ -8,7 +8,6 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.admin.info.ReplicationStatus;
-import dev.millrace.engine.persistence.DiskLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -25,7 +24,7 @@ final class ReplicationFacts implements ReplicationStatus {
   private final AbsenceWatch absences;
   private final LagWatch lags;
   private final Failover failover;
-  private final DiskLog log;
+  private final MinReplicas minReplicas;
   private final Role role;
   private final InfoSection.Fields master;
   private final LongSupplier clockMillis;
@@ -34,8 +33,8 @@ final class ReplicationFacts implements ReplicationStatus {
       Replication replication,
       AbsenceWatch absences,
       LagWatch lags,
+      MinReplicas minReplicas,
       Failover failover,
-      DiskLog log,
       Role role,
       InfoSection.Fields master,
       LongSupplier clockMillis) {
@@ -43,7 +42,7 @@ final class ReplicationFacts implements ReplicationStatus {
     this.absences = absences;
     this.lags = lags;
     this.failover = failover;
-    this.log = log;
+    this.minReplicas = minReplicas;
     this.role = role;
     this.master = master;
     this.clockMillis = clockMillis;
@@ -98,6 +97,11 @@ final class ReplicationFacts implements ReplicationStatus {
   }
 
   @Override
+  public int goodReplicas() {
+    return minReplicas.isOn() ? minReplicas.good(clockMillis.getAsLong()) : -1;
+  }
+
+  @Override
   public String failoverState() {
     return failover.state().word();
   }
@@ -138,7 +142,7 @@ final class ReplicationFacts implements ReplicationStatus {
   public void writeLog(InfoWriter out) {
     ReplicationCounters sent = replication.counters();
     out.field(ReplicationStatus.IDS_FIELD, 1 + replication.history().earlier().size());
-    SegmentedLog open = log.log();
+    SegmentedLog open = replication.segments();
     if (open != null) {
       OffsetRange held = open.held();
       out.field("log_first_byte_offset", held.start() + 1);

@@ -2,6 +2,7 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.core.DataAge;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,12 @@ public interface Role {
 
   /** Whether a failover may choose this server: see {@code ReplicaCondition}. */
   boolean mayBePromoted();
+
+  /** How old this replica's data is. */
+  DataAge age();
+
+  /** Why this replica could not accept writes if it were promoted; null if it could. */
+  @Nullable String writeObstacle();
 
   /** Tells the master, soon, how far its stream was applied. */
   void acknowledge();

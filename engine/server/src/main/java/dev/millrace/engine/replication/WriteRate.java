@@ -1,13 +1,13 @@
 package dev.millrace.engine.replication;
 
 /**
- * How fast the replication stream, or the lag of a replica, grows: the higher of its averages over
- * the last five seconds and the last minute, so that a write peak counts at once and a short pause
- * does not.
+ * How fast the replication stream, or the lag of a replica, grows (or, negated, shrinks): the
+ * higher of its averages over the last five seconds and the last minute, so that a write peak
+ * counts at once and a short pause does not.
  *
  * <p>Owned by: executor thread.
  */
-final class WriteRate {
+public final class WriteRate {
   private static final int SHORT_SECONDS = 5;
   private static final int LONG_SECONDS = 60;
   private static final int SAMPLES = LONG_SECONDS + 1;
@@ -18,7 +18,7 @@ final class WriteRate {
   private long count;
 
   /** Notes the present value; takes one sample per second, however often it is called. */
-  void sample(long offset, long nowMillis) {
+  public void sample(long offset, long nowMillis) {
     if (count > 0 && nowMillis < millis[back(0)]) {
       restart();
     }
@@ -30,12 +30,12 @@ final class WriteRate {
   }
 
   /** Forgets the samples: the offsets that follow may belong to another stream. */
-  void restart() {
+  public void restart() {
     count = 0;
   }
 
   /** The rate up to now, when the value is {@code offset}; 0 if it is falling. */
-  double bytesPerSecond(long offset, long nowMillis) {
+  public double bytesPerSecond(long offset, long nowMillis) {
     return count == 0
         ? 0
         : Math.max(

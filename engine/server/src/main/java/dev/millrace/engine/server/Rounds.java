@@ -82,6 +82,7 @@ final class Rounds {
                         storage.diskWatch(),
                         server.master().feederPacing(),
                         server.master().replicaWatch(following.role()),
+                        following.ownWatch(),
                         expiry,
                         defrag,
                         limits.roomCheck())),

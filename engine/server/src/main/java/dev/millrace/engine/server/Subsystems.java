@@ -57,7 +57,7 @@ record Subsystems(
     Storage storage = new Storage(core, machine.bounds(), fatal);
     MasterSide master = new MasterSide(core, storage);
     Limits limits =
-        new Limits(core, machine.memory(), storage, master.replication(), link, clients.tracking());
+        new Limits(core, machine.memory(), storage, master.minReplicas(), link, clients.tracking());
     dataset.dispatching.serveBy(
         plugins.guided(
             new Dispatcher(
@@ -79,7 +79,7 @@ record Subsystems(
             new LinkSettings(
                 config, entrances, master.replication()::consensus, plugins.masterCheck()),
             plugins,
-            new Following.Listeners(clients.tracking(), roleChanged, fatal));
+            new Following.Listeners(clients.tracking(), limits::writeObstacle, roleChanged, fatal));
     return new Subsystems(
         core, plugins, clients, observers, storage, master, following, limits, entrances);
   }

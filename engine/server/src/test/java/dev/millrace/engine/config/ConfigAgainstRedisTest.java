@@ -64,7 +64,7 @@ class ConfigAgainstRedisTest {
           "repl-rdb-channel",
           "repl-apply-delay",
           "repl-apply-until",
-          "repl-sync-less",
+          "repl-sync-less", "replica-max-staleness", "repl-keep-replaced-datasets",
           "repl-transfer-max-rate",
           "repl-compression",
           "snapshot-max-rate",

@@ -8,7 +8,8 @@ import org.junit.jupiter.api.Test;
 /** What may be done with a replica's dataset after each thing that can happen to it. */
 class ReplicaConditionTest {
   private final Loading loading = new Loading();
-  private final ReplicaCondition condition = new ReplicaCondition(loading);
+  private final ReplicaCondition condition =
+      new ReplicaCondition(loading, new DataAge(() -> 0, () -> 10));
 
   private String allowed() {
     return (condition.mayServe() ? "serve" : "")

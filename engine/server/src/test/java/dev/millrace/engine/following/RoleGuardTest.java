@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.pipeline.Gatekeeper.Asked;
@@ -20,7 +21,8 @@ class RoleGuardTest {
   private final Config config = new Config();
 
   private final Loading loading = new Loading();
-  private final ReplicaCondition condition = new ReplicaCondition(loading);
+  private final ReplicaCondition condition =
+      new ReplicaCondition(loading, new DataAge(() -> 0, () -> 10));
   private final CurrentLink link = new CurrentLink(condition);
   private final RoleGuard guard = new RoleGuard(link, condition, loading, config.replication);
 

@@ -62,7 +62,7 @@ class LostMasterTest {
           .atMost(Followers.PATIENCE)
           .untilAsserted(() ->
               assertThat(replica.info("replication").get("master_link_down_reason"))
-                  .contains("the master restarted without its data (0 keys there, 100 here)"));
+                  .contains("the master restarted without its data", "waiting for a Sentinel"));
       assertThat(keys()).isEqualTo("100");
 
       replica.client().text("REPLICAOF", "NO", "ONE");

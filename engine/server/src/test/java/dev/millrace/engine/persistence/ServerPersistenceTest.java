@@ -9,6 +9,7 @@ import dev.millrace.engine.admin.Persistence.Answer;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.ConfigException;
+import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.DatasetFixture;
 import dev.millrace.engine.core.Loading;
@@ -64,7 +65,10 @@ class ServerPersistenceTest {
     fixture.fill(KEYS);
     Dataset dataset = fixture.dataset;
     DatasetPosition position =
-        new DatasetPosition(Environment.SYSTEM, on.stream, new ReplicaCondition(new Loading()));
+        new DatasetPosition(
+            Environment.SYSTEM,
+            on.stream,
+            new ReplicaCondition(new Loading(), new DataAge(() -> 0, () -> 10)));
     position.history(StreamOnDisk.HISTORY);
     RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, position);
     snapshots =

@@ -18,7 +18,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * A master that says what the test has written for it: each connection is served by the next of the
- * scripts given, and further ones are closed at once. A script ends when the replica hangs up.
+ * scripts given, and further ones are closed, as are those that only ask for the position. A script
+ * ends when the replica hangs up.
  *
  * <p>Threads: one of its own accepts, one per connection serves; the test's gives scripts and asks
  * what was said.
@@ -37,8 +38,12 @@ public final class ScriptedMaster implements AutoCloseable {
     private final List<String> asked;
 
     Link(Socket socket, List<String> asked) throws IOException {
+      this(socket, new BufferedInputStream(socket.getInputStream()), asked);
+    }
+
+    private Link(Socket socket, InputStream in, List<String> asked) {
       this.socket = socket;
-      this.in = new BufferedInputStream(socket.getInputStream());
+      this.in = in;
       this.asked = asked;
     }
 
@@ -59,6 +64,15 @@ public final class ScriptedMaster implements AutoCloseable {
           send("+OK\r\n");
         }
       }
+    }
+
+    /** Whether the first command asks for the master's position. It is not consumed. */
+    private boolean isProbe() throws IOException {
+      in.mark(4096);
+      Link ahead = new Link(socket, in, new ArrayList<>());
+      boolean isProbe = ahead.command().startsWith("REPLCONF position");
+      in.reset();
+      return isProbe;
     }
 
     /** The next command, its words with a blank between. */
@@ -179,23 +193,22 @@ public final class ScriptedMaster implements AutoCloseable {
     while (!listening.isClosed()) {
       try {
         Socket socket = listening.accept();
-        Script script = scripts.poll();
-        if (script == null) {
-          socket.close();
-        } else {
-          open.add(socket);
-          serving.add(
-              Thread.ofPlatform().daemon().name("scripted").start(() -> serve(script, socket)));
-        }
+        open.add(socket);
+        serving.add(Thread.ofPlatform().daemon().name("scripted").start(() -> serve(socket)));
       } catch (IOException e) {
         // The test is over.
       }
     }
   }
 
-  private void serve(Script script, Socket socket) {
+  private void serve(Socket socket) {
     try (socket) {
-      script.serve(new Link(socket, asked));
+      Link link = new Link(socket, asked);
+      Script script = link.isProbe() ? null : scripts.poll();
+      if (script == null) {
+        return;
+      }
+      script.serve(link);
       // Closing with unread input would send a reset, and discard what the replica has not read.
       socket.shutdownOutput();
       long _ = socket.getInputStream().transferTo(OutputStream.nullOutputStream());

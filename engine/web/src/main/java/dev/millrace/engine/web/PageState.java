@@ -24,6 +24,7 @@ record PageState(
       "role tcp_port uptime_in_seconds master_host master_port master_link_status"
           + " instantaneous_ops_per_sec connected_clients used_memory aof_enabled"
           + " log_plain_bytes log_stored_bytes"
+          + " master_data_age_ms master_data_stale master_catch_up_seconds"
           + " voter_state voter_count voter_raft_term voter_lag_entries";
 
   Response response(History history) {

@@ -93,8 +93,15 @@ final class Readiness {
               + info.text("consensus_state")
               + ").");
     }
-    return info.text("master_link_status").equals("down")
-        ? Optional.of("This replica has no link to its master.")
+    if (info.text("master_link_status").equals("down")) {
+      return Optional.of("This replica has no link to its master.");
+    }
+    // The voters' record proves more about an in-sync replica than a sample does.
+    return info.text("master_data_stale").equals("1") && !info.has(IN_SYNC)
+        ? Optional.of(
+            "This replica lags by more than replica-max-staleness (master_data_age_ms:"
+                + info.text("master_data_age_ms")
+                + ").")
         : Optional.empty();
   }
 

@@ -38,4 +38,19 @@ class ReadinessTest {
         .contains("consensus_state:following");
     assertThat(Readiness.asMember(info("master_link_status:up", "consensus_in_sync:1"))).isEmpty();
   }
+
+  @Test
+  void aStaleReplicaIsNoMemberAlthoughItsLinkIsUp() {
+    assertThat(
+            Readiness.asMember(
+                info("master_link_status:up", "master_data_stale:1", "master_data_age_ms:53000")))
+        .get()
+        .asString()
+        .contains("53000");
+    assertThat(
+            Readiness.asMember(
+                info("master_link_status:up", "master_data_stale:0", "master_data_age_ms:3600000")))
+        .as("a delayed replica")
+        .isEmpty();
+  }
 }

@@ -1,5 +1,7 @@
 package dev.millrace.engine.cluster.state;
 
+import dev.millrace.backlog.Cooldown;
+import dev.millrace.engine.core.DataAge;
 import java.util.HashSet;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -22,6 +24,7 @@ final class Candidacy {
   private static final long LIMIT_MILLIS_LEAST = 2_000;
   private static final int LIMIT_TIMEOUTS = 2;
   private static final int RETRY_LIMITS = 2;
+  private static final long LOG_AGAIN_MILLIS = 60_000;
 
   private enum Stage {
     WAITING,
@@ -37,6 +40,7 @@ final class Candidacy {
   private final Handover handover;
   private final Roles roles;
   private final Set<Node> voters = new HashSet<>();
+  private final Cooldown refusalLog = new Cooldown(LOG_AGAIN_MILLIS);
   private Stage stage = Stage.WAITING;
   private long startMillis = NEVER;
   private long epoch;
@@ -137,8 +141,17 @@ final class Candidacy {
   private boolean isFreshEnough() {
     long factor = settings.replicaValidityFactor();
     // A node is found to have failed only after so long.
-    long age = host.silenceOfMaster() - settings.nodeTimeout();
-    return factor == 0 || age <= settings.replicaPingPeriod() + settings.nodeTimeout() * factor;
+    long age = Math.max(host.silenceOfMaster(), host.ageOfData());
+    long limit = settings.replicaPingPeriod() + settings.nodeTimeout() * factor;
+    if (factor == 0 || age - settings.nodeTimeout() <= limit) {
+      return true;
+    }
+    if (refusalLog.restartIfOver(world.now())) {
+      LOG.warn(
+          "Currently unable to failover: the data of this replica is {}, which is more than cluster-replica-validity-factor allows. CLUSTER FAILOVER FORCE promotes it anyway, and discards the writes that it lacks.",
+          DataAge.describe(age));
+    }
+    return false;
   }
 
   private void begin() {

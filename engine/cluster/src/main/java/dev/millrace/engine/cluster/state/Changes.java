@@ -149,6 +149,15 @@ public final class Changes {
     if (how != Failover.TAKEN && known.masterData.hasOrphanedKeys()) {
       throw refused(known.masterData.fault());
     }
+    String obstacle = how == Failover.AGREED ? host.handoverObstacle() : null;
+    if (obstacle != null) {
+      String refusal =
+          "This replica is not ready to replace its master: "
+              + obstacle
+              + ". CLUSTER FAILOVER FORCE promotes it anyway";
+      LOG.warn("Manual failover refused. {}", refusal);
+      throw refused(refusal);
+    }
     LOG.info("Manual failover user request accepted: {}", how);
     candidacy.forget();
     switch (how) {

@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
+import org.jspecify.annotations.Nullable;
 
 /** What the cluster has from the server that is its node, and asks of it. */
 public interface Host {
@@ -13,6 +14,12 @@ public interface Host {
 
   /** For how long a replica has heard nothing from its master, in milliseconds. */
   long silenceOfMaster();
+
+  /** The age of this replica's data in milliseconds; negative if it is unknown or not to count. */
+  long ageOfData();
+
+  /** Why a planned failover should not hand over to this replica now; null if it may. */
+  @Nullable String handoverObstacle();
 
   /** Whether this replica's offset describes its dataset, and it could serve all of that. */
   boolean mayBePromoted();

@@ -1,6 +1,7 @@
 package dev.millrace.engine.cluster.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.cluster.wire.PacketType;
@@ -86,5 +87,36 @@ class CandidacyTest {
     member.votes.asked(cousin, Member.request(cousin, 4, true));
     member.durable.run();
     assertThat(member.sentTo(cousin)).doesNotContain(PacketType.VOTE);
+  }
+
+  @Test
+  void shouldNotReplaceItsMasterWithDataBeyondTheValidityFactorUnlessForced() {
+    member.host.ageMillis = 3_600_000;
+    member.candidacy.votedBy(voter, 4);
+    member.candidacy.votedBy(other, 4);
+    assertThat(member.self.isReplica()).isTrue();
+
+    member.changes.failover(Changes.Failover.FORCED);
+    member.candidacy.votedBy(voter, 5);
+    member.candidacy.votedBy(other, 5);
+    assertThat(member.self.isMaster()).isTrue();
+  }
+
+  @Test
+  void shouldAllowForTheTimeThatItsMasterHasBeenDown() {
+    member.host.ageMillis = 15_000;
+    member.candidacy.votedBy(voter, 4);
+    member.candidacy.votedBy(other, 4);
+
+    assertThat(member.self.isMaster()).isTrue();
+  }
+
+  @Test
+  void shouldRefuseAPlannedFailoverWhileItIsStaleOrCannotAcceptWrites() {
+    master.set(NodeFlag.FAILED, false);
+    member.host.obstacle = "its disk is full";
+
+    assertThatThrownBy(() -> member.changes.failover(Changes.Failover.AGREED))
+        .hasMessageContaining("its disk is full. CLUSTER FAILOVER FORCE");
   }
 }

@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Address;
 import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
 
 /** A server whose keys and stream a test sets, and that keeps what it was told. */
 final class FakeHost extends QuietHost {
@@ -10,6 +11,8 @@ final class FakeHost extends QuietHost {
   long offset;
   long replicasOffset;
   long silenceMillis;
+  long ageMillis = -1;
+  @Nullable String obstacle;
   boolean holdsWrites;
   boolean stuck;
   boolean linkUp = true;
@@ -36,6 +39,16 @@ final class FakeHost extends QuietHost {
   @Override
   public long silenceOfMaster() {
     return silenceMillis;
+  }
+
+  @Override
+  public long ageOfData() {
+    return ageMillis;
+  }
+
+  @Override
+  public @Nullable String handoverObstacle() {
+    return obstacle;
   }
 
   @Override

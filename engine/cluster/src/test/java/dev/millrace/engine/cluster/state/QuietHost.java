@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
+import org.jspecify.annotations.Nullable;
 
 /** A server without keys, clients and listeners. */
 class QuietHost implements Host {
@@ -15,6 +16,16 @@ class QuietHost implements Host {
   @Override
   public long replicasAt(long offset) {
     return 0;
+  }
+
+  @Override
+  public long ageOfData() {
+    return -1;
+  }
+
+  @Override
+  public @Nullable String handoverObstacle() {
+    return null;
   }
 
   @Override

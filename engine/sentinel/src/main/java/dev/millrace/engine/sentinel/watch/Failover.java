@@ -30,7 +30,9 @@ final class Failover {
     NOT_ASKED,
     ASKED,
     AGREED,
-    REFUSED
+    REFUSED,
+    /** It knows that the replica is stale or cannot accept writes, so the failover is aborted. */
+    VETOED
   }
 
   /** Why it was begun. */

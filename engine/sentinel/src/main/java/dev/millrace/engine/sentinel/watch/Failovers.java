@@ -65,6 +65,7 @@ final class Failovers {
       throw new Refusal("-NOGOODPRIMARY The master is down, so it cannot coordinate a failover");
     }
     if (!promotion.isPossible(master, cause)) {
+      promotion.explainRefusal(master);
       throw new Refusal("-NOGOODSLAVE No suitable replica to promote");
     }
     world.log(Level.WARNING, "Executing user requested FAILOVER of '" + master.name() + "'");

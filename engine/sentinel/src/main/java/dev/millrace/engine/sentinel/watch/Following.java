@@ -9,6 +9,9 @@ import java.util.Map;
  * @param offset up to where it has applied its master's writes
  * @param isAnnounced whether clients may be told of it
  * @param isStuck whether it has stopped at a command that it cannot execute
+ * @param age what it knows of its data's age
+ * @param isWritable false if it says that it could not accept writes as a master
+ * @param wasNeverLinked true if it says that it has not been connected to its present master
  */
 record Following(
     String host,
@@ -17,9 +20,23 @@ record Following(
     int priority,
     long offset,
     boolean isAnnounced,
-    boolean isStuck) {
+    boolean isStuck,
+    Age age,
+    boolean isWritable,
+    boolean wasNeverLinked) {
+  /** What a replica knows of its data's age. */
+  enum Age {
+    /** It is a stock server, or cannot tell: only its master's report says whether it lags. */
+    UNKNOWN,
+    /** The time that it reports as {@code master_link_down_since_seconds} covers its age. */
+    KNOWN,
+    /** The same, and it exceeds the replica's {@code replica-max-staleness}. */
+    STALE
+  }
+
   /** What is taken for true until a replica tells. */
-  static final Following UNKNOWN = new Following("", 0, false, 100, 0, true, false);
+  static final Following UNKNOWN =
+      new Following("", 0, false, 100, 0, true, false, Age.UNKNOWN, true, false);
 
   /** Reads the fields of INFO; what is missing stays as it was. */
   static Following read(Map<String, String> fields, Following before) {
@@ -30,7 +47,17 @@ record Following(
         (int) number(fields, "slave_priority", before.priority),
         number(fields, "slave_repl_offset", before.offset),
         number(fields, "replica_announced", before.isAnnounced ? 1 : 0) != 0,
-        fields.containsKey("repl_stuck"));
+        fields.containsKey("repl_stuck"),
+        age(fields),
+        !fields.containsKey("replica_write_obstacle"),
+        "0".equals(fields.get("master_link_was_up")));
+  }
+
+  private static Age age(Map<String, String> fields) {
+    if ("1".equals(fields.get("master_data_stale"))) {
+      return Age.STALE;
+    }
+    return number(fields, "master_data_age_ms", -1) < 0 ? Age.UNKNOWN : Age.KNOWN;
   }
 
   private static String host(String text) {

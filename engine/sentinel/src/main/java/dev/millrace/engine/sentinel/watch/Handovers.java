@@ -15,6 +15,8 @@ final class Handovers {
 
   private static final long MAX_ANSWER = 2_000;
 
+  private static final String TARGET_NOT_READY = "ERR FAILOVER target replica is not ready";
+
   private final Clock clock;
   private final Events events;
   private final Orders orders;
@@ -57,6 +59,9 @@ final class Handovers {
           }
           if (reply instanceof Reply.Failure(String why)) {
             refuse(master, failover, why);
+            if (why.startsWith(TARGET_NOT_READY)) {
+              failover.handover = Handover.VETOED;
+            }
           } else {
             failover.handover = Handover.AGREED;
             events.tell(Level.NOTICE, "+handover", replica);
@@ -92,8 +97,13 @@ final class Handovers {
     if (failover.handover == Handover.AGREED) {
       orders.settle(master);
       orders.settle(failover.chosen());
-    } else if (orders.follow(master, failover.chosen().address)) {
+    } else if (mayConvertAtOnce(master) && orders.follow(master, failover.chosen().address)) {
       events.tell(Level.NOTICE, "+convert-to-slave", master);
     }
+  }
+
+  /** A new process there may have got keys of its own since its last report; the next one tells. */
+  private static boolean mayConvertAtOnce(Master master) {
+    return master.restart == null || master.report.origin().savesReplacedData();
   }
 }

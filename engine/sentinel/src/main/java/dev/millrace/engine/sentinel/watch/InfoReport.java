@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param runId the ID of its process; empty when it is not told
  * @param role null when it is not told
  * @param replicas those that a master lists
+ * @param absent those that a Millrace master lists as disconnected
  * @param following what it told last as a replica
  * @param linkDownMillis for how long a replica has had no connection to its master
  * @param durableOffset up to where its writes are on its disk, which Millrace tells
@@ -29,6 +30,7 @@ record InfoReport(
     @Nullable Role role,
     boolean isLoading,
     List<Listed> replicas,
+    List<Listed> absent,
     Following following,
     long linkDownMillis,
     History history,
@@ -44,6 +46,7 @@ record InfoReport(
           null,
           false,
           List.of(),
+          List.of(),
           Following.UNKNOWN,
           0,
           History.UNKNOWN,
@@ -53,13 +56,18 @@ record InfoReport(
 
   private static final int MAX_TEXT = 64 * 1024;
 
-  /** A replica, where its master sees it. */
-  record Listed(String host, int port) {}
+  /**
+   * A replica, as its master sees it.
+   *
+   * @param lagMillis for how long it has lacked writes, which only a Millrace master tells
+   */
+  record Listed(String host, int port, long lagMillis) {}
 
   /** Reads INFO; what only a replica tells stays as it was when this is a master's. */
   static InfoReport read(String text, InfoReport before) {
     Map<String, String> fields = new HashMap<>();
     List<Listed> replicas = new ArrayList<>();
+    List<Listed> absent = new ArrayList<>();
     long keys = text.contains("# Keyspace") ? 0 : -1;
     for (String line : text.split("\r\n", -1)) {
       int colon = line.indexOf(':');
@@ -70,7 +78,9 @@ record InfoReport(
       String value = line.substring(colon + 1);
       fields.put(name, value);
       if (isNumbered(name, "slave") && replicas.size() < Roster.LIMIT) {
-        addListed(value, replicas);
+        addListed(value, "lag_seconds=", replicas);
+      } else if (isNumbered(name, "absent_replica") && absent.size() < Roster.LIMIT) {
+        addListed(value, "absent_seconds=", absent);
       } else if (isNumbered(name, "db") && keys >= 0) {
         keys += Numbers.leading(part(value, "keys="));
       }
@@ -84,6 +94,7 @@ record InfoReport(
         role,
         "1".equals(fields.get("loading")),
         List.copyOf(replicas),
+        List.copyOf(absent),
         isReplica ? Following.read(fields, before.following) : before.following,
         number(fields, "master_link_down_since_seconds") * 1000,
         new History(
@@ -105,6 +116,7 @@ record InfoReport(
         role,
         isLoading,
         replicas,
+        absent,
         following,
         linkDownMillis,
         history,
@@ -151,7 +163,7 @@ record InfoReport(
   }
 
   /** Of {@code ip=…,port=…,…}, or of {@code …,port,state} as old servers have it. */
-  private static void addListed(String value, List<Listed> to) {
+  private static void addListed(String value, String lagName, List<Listed> to) {
     String[] parts = value.split(",", -1);
     boolean isOld = !value.contains("ip=");
     if (isOld && parts.length < 3) {
@@ -161,7 +173,8 @@ record InfoReport(
     String port = isOld ? parts[1] : part(value, "port=");
     // Port 0 is a backup or another reader of the stream, which cannot be promoted.
     if (!host.isEmpty() && host.length() <= Address.MAX_HOST && !port.equals("0")) {
-      to.add(new Listed(host, Numbers.leadingInt(port)));
+      to.add(
+          new Listed(host, Numbers.leadingInt(port), Numbers.leading(part(value, lagName)) * 1000));
     }
   }
 

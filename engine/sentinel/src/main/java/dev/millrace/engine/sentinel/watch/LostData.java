@@ -1,10 +1,12 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.World.Level;
+import java.util.Collections;
 
 /**
- * Notices a master that has come back without its data. Its replicas would soon be emptied, too, so
- * it counts as down at once, and one of them takes its place.
+ * Notices a master that has come back without its data, or another server in its place. Its
+ * replicas would soon be emptied, too, so it counts as down at once, and one of them takes its
+ * place.
  */
 final class LostData {
   private final Clock clock;
@@ -45,7 +47,12 @@ final class LostData {
     if (replica.isDown || !holdsOld || now.history().continues(its.history())) {
       return false;
     }
-    // A stock master that has loaded its log has its data, but begins a history all the same.
+    // Whatever it has is another dataset. Only a stock server that loaded its AOF cannot prove
+    // that.
+    boolean losesIds = !now.isMillrace() && now.origin().mayBeFromDisk();
+    if (!losesIds && its.keys() > 0 && Collections.disjoint(now.historyIds(), its.historyIds())) {
+      return true;
+    }
     boolean tellKeys = now.keys() >= 0 && its.keys() >= 0;
     return tellKeys ? now.keys() * 2 < its.keys() : now.history().offset() < its.history().offset();
   }

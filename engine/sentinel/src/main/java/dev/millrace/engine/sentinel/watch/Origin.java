@@ -11,6 +11,7 @@ import java.util.Map;
  * @param mayBeFromDisk false if it certainly loaded no keys when it started
  * @param uptimeMillis for how long its process has run; -1 if it is not told
  * @param startedEmpty whether all of its data is known to have been written since then
+ * @param savesReplacedData whether it saves its data to a file before another master replaces it
  * @param hasMoreIds whether it has had more replication IDs than the two in INFO
  * @param earlierIds all of them, once it has been asked
  */
@@ -19,9 +20,10 @@ record Origin(
     boolean mayBeFromDisk,
     long uptimeMillis,
     boolean startedEmpty,
+    boolean savesReplacedData,
     boolean hasMoreIds,
     List<String> earlierIds) {
-  static final Origin UNKNOWN = new Origin("", false, -1, false, false, List.of());
+  static final Origin UNKNOWN = new Origin("", false, -1, false, false, false, List.of());
 
   private static final int IDS_IN_INFO = 2;
   private static final int IDS_MAX = 100;
@@ -38,6 +40,7 @@ record Origin(
         uptime == null ? -1 : Numbers.leading(uptime) * 1000,
         // A Millrace master that loads its AOF continues under a second ID.
         !mayBeFromDisk || (loadedNoRdb && ids == 1),
+        Numbers.leading(fields.getOrDefault("repl_keep_replaced_datasets", "")) > 0,
         ids > IDS_IN_INFO,
         List.of());
   }
@@ -51,6 +54,7 @@ record Origin(
             .filter(id -> id.length() == Self.ID_LENGTH)
             .limit(IDS_MAX)
             .toList();
-    return new Origin(configFile, mayBeFromDisk, uptimeMillis, startedEmpty, hasMoreIds, ids);
+    return new Origin(
+        configFile, mayBeFromDisk, uptimeMillis, startedEmpty, savesReplacedData, hasMoreIds, ids);
   }
 }

@@ -34,13 +34,7 @@ final class Promotion {
     }
     Replica best = choice.best(master, failover.cause);
     if (best == null) {
-      for (Replica stale : choice.stale(master)) {
-        events.tell(
-            Level.WARNING,
-            "-stale-slave",
-            stale,
-            "#it lacks this master's writes; start the master, or run SENTINEL FAILOVER to discard them");
-      }
+      explainRefusal(master);
       abort(master, "-failover-abort-no-good-slave");
       return;
     }
@@ -50,11 +44,22 @@ final class Promotion {
     events.tell(Level.NOTICE, "+failover-state-send-slaveof-noone", best);
   }
 
+  /** Logs why each replica that answers is not promoted. */
+  void explainRefusal(Master master) {
+    for (Replica replica : master.replicas) {
+      String objection = choice.objection(replica);
+      if (objection != null) {
+        events.tell(Level.WARNING, "-stale-slave", replica, "#" + objection);
+      }
+    }
+  }
+
   void order(Master master, Failover failover) {
     if (handovers.isOpen(master, failover)) {
       return;
     }
-    if (failover.cause == Failover.Cause.COORDINATED && failover.handover != Handover.AGREED) {
+    if (failover.handover == Handover.VETOED
+        || (failover.cause == Failover.Cause.COORDINATED && failover.handover != Handover.AGREED)) {
       abort(master, "-failover-abort-no-handover");
       return;
     }

@@ -30,9 +30,11 @@ final class Recognition {
     } else if (server.report.keys() == 0 && !replicatesElsewhere(server)) {
       // It has nothing to lose. That is not recorded, because it may be about to get its first key.
       server.kinship = Kinship.OURS;
-    } else if (hasOnlyStrayWrites(server) && !replicatesElsewhere(server)) {
-      // Left alone it would keep those clients. Its history is not recorded: it is not the
-      // master's.
+    } else if (hasOnlyStrayWrites(server)
+        && server.report.origin().savesReplacedData()
+        && !replicatesElsewhere(server)) {
+      // Left alone it would keep those clients. They may also be another application's, hence the
+      // file. Its history is not recorded: it is not the master's.
       server.kinship = Kinship.OURS;
     } else {
       server.kinship = server.master().lineage.isKnown() ? Kinship.UNRELATED : Kinship.UNKNOWN;
@@ -64,9 +66,13 @@ final class Recognition {
         || resemblesRestartedStockServer(server);
   }
 
-  /** Clients are sent there, so its data is theirs. While it is down, any process may appear. */
+  /**
+   * Clients are sent there, so its data is theirs. While it is down, and until {@link LostData} has
+   * judged a restart, it may be any process.
+   */
   private static boolean isAnnouncedMaster(Server server) {
     return server instanceof Master master
+        && (master.restart == null || !master.lineage.isKnown())
         && (master.report.keys() == 0
             || !master.lineage.isKnown()
             || (!master.isDown && master.failover == null));

@@ -29,6 +29,14 @@ final class Replica extends Server {
     FOLLOWED_MASTER
   }
 
+  /**
+   * How far it lagged by its master's last report.
+   *
+   * @param masterOffset where the master's stream ended then
+   */
+  record Lag(long millis, long masterOffset) {}
+
+  Lag lag = new Lag(0, 0);
   Past past = Past.UNKNOWN;
   Turn turn = Turn.NOT_YET;
   long turnSentAt = Clock.NEVER;

@@ -20,6 +20,9 @@ final class ReplicaChoice {
   private static final int MAX_MISSED_REPORTS = 3;
   private static final int MAX_LINK_DOWN_PERIODS = 10;
 
+  /** A replica that has no bound of its age reports the Unix time. */
+  private static final long UNBOUNDED_MILLIS = 1_000_000_000_000L;
+
   private final Clock clock;
 
   ReplicaChoice(Clock clock) {
@@ -34,17 +37,69 @@ final class ReplicaChoice {
 
   /** The best replica; null when none will do. */
   @Nullable Replica best(Master master, Failover.Cause cause) {
-    List<Replica> fit = master.replicas.stream().filter(replica -> isFit(replica, master)).toList();
-    List<Replica> current = fit.stream().filter(replica -> !isStale(replica)).toList();
+    List<Replica> fit =
+        master.replicas.stream()
+            .filter(replica -> isFit(replica, master))
+            .filter(replica -> master.isDown || replica.report.following().isWritable())
+            .toList();
+    List<Replica> current =
+        fit.stream().filter(replica -> !isStale(replica) && !isTooOld(replica)).toList();
     boolean acceptsLoss = cause == Failover.Cause.FORCED && master.isDown;
     List<Replica> candidates = current.isEmpty() && acceptsLoss ? fit : current;
     History history = history(master, candidates);
     return candidates.stream().min(order(history)).orElse(null);
   }
 
-  /** The replicas that could be promoted if they were not stale. */
-  List<Replica> stale(Master master) {
-    return master.replicas.stream().filter(one -> isFit(one, master) && isStale(one)).toList();
+  /** Why a replica that is otherwise fit was not chosen, and the remedy; null for any other. */
+  @Nullable String objection(Replica replica) {
+    Master master = replica.master();
+    if (!isFit(replica, master)) {
+      return null;
+    }
+    if (isStale(replica)) {
+      return "it lacks this master's writes; start the master, or run SENTINEL FAILOVER to discard them";
+    }
+    if (!isTooOld(replica)) {
+      return replica.report.following().isWritable()
+          ? null
+          : "it cannot accept writes; see replica_write_obstacle in its INFO";
+    }
+    long millis = Math.max(replica.report.linkDownMillis(), reportedLag(replica));
+    return "its data is "
+        + (millis > UNBOUNDED_MILLIS ? "of unknown age" : millis / 1000 + " s old")
+        + (master.isDown
+            ? "; start the master, or run SENTINEL FAILOVER to discard the writes that it lacks"
+            : "; wait until it has caught up, or send it REPLICAOF NO ONE to discard the writes that it lacks");
+  }
+
+  /** Whether it was further behind than a replica may be disconnected, although its link was up. */
+  private boolean isTooOld(Replica replica) {
+    Master master = replica.master();
+    if (master.role == Role.REPLICA) {
+      return false;
+    }
+    // A master that is up can wait for a replica that is current.
+    return (!master.isDown && replica.report.following().age() == Following.Age.STALE)
+        || wasAwayTooLong(replica)
+        || reportedLag(replica) > master.settings.downAfter * MAX_LINK_DOWN_PERIODS;
+  }
+
+  /** The lag that its master reported last, unless it knows better or has caught up since. */
+  private static long reportedLag(Replica replica) {
+    Following following = replica.report.following();
+    return following.age() == Following.Age.UNKNOWN
+            && following.offset() < replica.lag.masterOffset()
+        ? replica.lag.millis()
+        : 0;
+  }
+
+  private boolean wasAwayTooLong(Replica replica) {
+    Master master = replica.master();
+    long downTime = master.isDown ? clock.since(master.downSince) : 0;
+    // A master that has become a replica does not lead again by waiting for it.
+    return master.role != Role.REPLICA
+        && replica.report.linkDownMillis()
+            > downTime + master.settings.downAfter * MAX_LINK_DOWN_PERIODS;
   }
 
   /**
@@ -61,7 +116,10 @@ final class ReplicaChoice {
       return true;
     }
     // It ran until its master was replaced, and has had no time to sync with the successor.
-    boolean hasLostItsLink = !report.following().isLinkUp() && report.linkDownMillis() >= 0;
+    boolean hasLostItsLink =
+        !report.following().isLinkUp()
+            && report.linkDownMillis() >= 0
+            && !report.following().wasNeverLinked();
     return switch (replica.past) {
       case FORMER_MASTER -> true;
       case FOLLOWED_MASTER -> false;
@@ -73,17 +131,14 @@ final class ReplicaChoice {
     long ping = clock.period(Period.PING) * MAX_MISSED_PINGS;
     // While the master is down its replicas report each second.
     long report = master.isDown ? ping : clock.period(Period.INFO) * MAX_MISSED_REPORTS;
-    long downTime = master.isDown ? clock.since(master.downSince) : 0;
     return !replica.isDown
         && !replica.isUnrelatedReplica()
         && !replica.link.isBroken()
         && clock.since(replica.link.availableAt) <= ping
         && replica.report.following().priority() != 0
         && clock.since(replica.reportedAt) <= report
-        // A master that has become a replica does not lead again by waiting for it.
-        && (master.role == Role.REPLICA
-            || replica.report.linkDownMillis()
-                <= downTime + master.settings.downAfter * MAX_LINK_DOWN_PERIODS);
+        // An operator may accept the age of a replica that reports one.
+        && (replica.report.following().age() != Following.Age.UNKNOWN || !wasAwayTooLong(replica));
   }
 
   /** What the master held last; when nobody has anything of it, what most replicas hold. */

@@ -43,11 +43,13 @@ final class Reports {
     long reportedBefore = server.reportedAt;
     server.report = report;
     server.reportedAt = clock.now();
-    recognition.reported(server);
     noticeRestart(server, before);
+    recognition.reported(server);
     if (server instanceof Master master && master.kinship != Server.Kinship.UNRELATED) {
       report.replicas().forEach(listed -> add(master, listed));
       master.left.removeIf(address -> !isListed(address, report));
+      report.absent().forEach(listed -> noteLag(master, listed));
+      report.replicas().forEach(listed -> noteLag(master, listed));
     }
     noticeRole(server, before);
     duplicates.reported(server);
@@ -121,6 +123,14 @@ final class Reports {
     }
     replica.listedAt = clock.now();
     replica.listedHost = listed.host();
+  }
+
+  private void noteLag(Master master, Listed listed) {
+    for (Replica replica : master.replicas) {
+      if (names.isAt(replica.address, listed.host(), listed.port())) {
+        replica.lag = new Replica.Lag(listed.lagMillis(), master.report.history().offset());
+      }
+    }
   }
 
   private boolean isListed(Address address, InfoReport report) {

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 /** A master that comes back without its data is replaced before its replicas are emptied. */
 class LostDataTest {
   private static final String LOST = "+master-lost-data master m 10.0.0.1 6379";
+  private static final String SAVES = "repl_keep_replaced_datasets:3";
   private static final String SDOWN = "+sdown master m 10.0.0.1 6379";
 
   private final FakeWorld world =
@@ -72,17 +73,43 @@ class LostDataTest {
 
   @Test
   void shouldDemoteAMasterThatReturnedEmptyAndTookWritesDuringItsFailover() {
-    assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:1")).isTrue();
+    assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:1 " + SAVES)).isTrue();
+  }
+
+  @Test
+  void shouldLeaveThatServerAloneIfNoFileWouldKeepThoseWrites() {
+    assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:1")).isFalse();
+  }
+
+  @Test
+  void shouldReplaceAnUnrelatedServerAtTheMastersAddressHoweverManyKeysItHas() {
+    full.more = "# Keyspace\r\ndb0:keys=100,expires=0\r\n";
+    full.answers.put(
+        "SLAVEOF",
+        _ -> {
+          full.lead();
+          return new Reply.Status("OK");
+        });
+    emptied.stop();
+    world.pass(10_000);
+    master.more = "aof_enabled:0\r\nrdb_last_load_keys_loaded:0\r\n# Keyspace\r\ndb0:keys=500\r\n";
+    restartMaster("b".repeat(40), 5_000);
+    master.replicas.clear();
+    world.pass(90_000);
+
+    assertThat(world.field("ip", "master", "m")).isEqualTo(full.ip);
+    assertThat(master.heard).noneMatch(command -> command.startsWith("SLAVEOF"));
+    assertThat(world.takeEvents("+unrelated-server")).hasSize(1);
   }
 
   @Test
   void shouldLeaveAServerAloneThatBroughtOtherDataToTheFormerMastersAddress() {
-    assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:2")).isFalse();
+    assertThat(rejoinsAfterAFailover(33_000, "master_replids_known:2 " + SAVES)).isFalse();
   }
 
   @Test
   void shouldLeaveAServerAloneThatStartedThereLongAfterTheFailover() {
-    assertThat(rejoinsAfterAFailover(90_000, "master_replids_known:1")).isFalse();
+    assertThat(rejoinsAfterAFailover(90_000, "master_replids_known:1 " + SAVES)).isFalse();
   }
 
   @Test

@@ -114,6 +114,6 @@ class ReplicasTest {
     InfoReport report =
         InfoReport.read(
             "role:master\r\nslave0:10.0.0.7,6380,online\r\nslave1:x\r\n", InfoReport.NONE);
-    assertThat(report.replicas()).containsExactly(new InfoReport.Listed("10.0.0.7", 6380));
+    assertThat(report.replicas()).containsExactly(new InfoReport.Listed("10.0.0.7", 6380, 0));
   }
 }

@@ -18,6 +18,10 @@ public record ReplicationInfo(ReplicationStatus replication, ReplicationSettings
     replication.writeMaster(out);
     List<String> replicas = replication.replicas();
     out.field("connected_slaves", replicas.size());
+    int good = replication.goodReplicas();
+    if (good >= 0) {
+      out.field("min_slaves_good_slaves", good);
+    }
     for (int i = 0; i < replicas.size(); i++) {
       out.field("slave" + i, replicas.get(i));
     }
@@ -30,6 +34,7 @@ public record ReplicationInfo(ReplicationStatus replication, ReplicationSettings
     out.field("repl_backlog_size", settings.replBacklogSize.value());
     out.field("repl_backlog_first_byte_offset", replication.backlogFirstByte());
     out.field("repl_backlog_histlen", replication.backlogBytes());
+    out.field("repl_keep_replaced_datasets", settings.replKeepReplacedDatasets.value());
     replication.writeLog(out);
   }
 }

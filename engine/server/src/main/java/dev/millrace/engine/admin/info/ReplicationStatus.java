@@ -16,6 +16,9 @@ public interface ReplicationStatus {
   /** One connected replica each, as the fields after {@code slaveN:}. */
   List<String> replicas();
 
+  /** How many replicas count for {@code min-replicas-to-write}; -1 while that is off. */
+  int goodReplicas();
+
   /** How far a failover has come, by INFO's word. */
   String failoverState();
 

@@ -16,7 +16,9 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class MasterConnection implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 << 10;
   private static final ReplyLimits LIMITS = ReplyLimits.SMALL.withLineBytes(1024);
+  private static final int INFO_BYTES_MAX = 1 << 20;
   private static final byte[] EMPTY_LINE = {'\n'};
 
   /** So often a silent connection asks how long it may be silent. */
@@ -42,6 +45,7 @@ public final class MasterConnection implements AutoCloseable {
   private final ReplyReader replies;
   private final ReplicationCounters counters;
   private boolean hasOfferedZstd;
+  private String lastRefusal = "";
   private volatile boolean closed;
 
   /**
@@ -159,6 +163,7 @@ public final class MasterConnection implements AutoCloseable {
   public @Nullable String askForText(int bytesMax, String... words) throws IOException {
     String head = ask(words);
     if (!head.matches("\\$\\d{1,18}")) {
+      lastRefusal = head;
       return null;
     }
     long length = Long.parseLong(head.substring(1));
@@ -170,6 +175,24 @@ public final class MasterConnection implements AutoCloseable {
     }
     replies.line();
     return text;
+  }
+
+  /** The fields of {@code INFO replication}; none if the master refuses it. */
+  Map<String, String> askForInfo() throws IOException {
+    String info = askForText(INFO_BYTES_MAX, "INFO", "replication");
+    Map<String, String> fields = new HashMap<>();
+    for (String line : info == null ? new String[0] : info.split("\r?\n", -1)) {
+      int colon = line.indexOf(':');
+      if (colon > 0) {
+        fields.put(line.substring(0, colon), line.substring(colon + 1));
+      }
+    }
+    return fields;
+  }
+
+  /** The latest reply that {@link #askForText} got in place of a text. */
+  String lastRefusal() {
+    return lastRefusal;
   }
 
   /**

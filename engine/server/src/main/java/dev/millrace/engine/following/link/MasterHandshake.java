@@ -1,5 +1,6 @@
 package dev.millrace.engine.following.link;
 
+import dev.millrace.engine.core.DataAge;
 import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +28,7 @@ final class MasterHandshake {
         && !pong.startsWith("-NOAUTH")
         && !pong.startsWith("-NOPERM")
         && !pong.startsWith("-MISCONF")
+        && !pong.equals("-" + DataAge.STALE_ERROR)
         && !pong.startsWith("-ERR operation not permitted")) {
       throw new IOException("the master replied to PING with " + pong);
     }

@@ -6,7 +6,6 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.ReplicationStatus;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -22,18 +21,21 @@ import org.slf4j.LoggerFactory;
  * @param heldFrom from which offset on it can send it
  * @param offset where it ends
  * @param isReplica whether it follows another master, and so may only be behind
+ * @param isMillrace whether it keeps its replication IDs for as long as its data
  */
 public record MasterHistory(
-    ReplicationHistory history, long heldFrom, long offset, boolean isReplica) {
+    ReplicationHistory history, long heldFrom, long offset, boolean isReplica, boolean isMillrace) {
   private static final Logger LOG = LoggerFactory.getLogger(MasterHistory.class);
 
   /** How many IDs INFO itself tells. */
   private static final int IDS_IN_INFO = 2;
 
-  private static final int INFO_BYTES_MAX = 1 << 20;
-
   /** Who makes use of it. Called on the link's thread. */
   public interface Reader {
+    /** Is given the connection before PSYNC, to ask where the master's stream ends. */
+    default void measure(MasterLink link, MasterLink.Position here, MasterConnection open)
+        throws IOException {}
+
     /**
      * What is to be asked for of a master with this past: where our stream is ahead of it, it goes
      * back first to where the two part, which may take long.
@@ -51,7 +53,11 @@ public record MasterHistory(
       MasterConnection open, MasterLink link, MasterLink.Follower follower)
       throws IOException, InterruptedException {
     MasterLink.Position here = follower.position(link);
-    if (here.nothing() || link.asksForFailover()) {
+    if (link.asksForFailover()) {
+      return here;
+    }
+    follower.measure(link, here, open);
+    if (here.nothing()) {
       return here;
     }
     MasterHistory past = askedOf(open);
@@ -64,26 +70,21 @@ public record MasterHistory(
    * @return null where the master does not tell, or has no stream of its own to speak of yet
    */
   public static @Nullable MasterHistory askedOf(MasterConnection open) throws IOException {
-    String info = open.askForText(INFO_BYTES_MAX, "INFO", "replication");
-    if (info == null) {
+    Map<String, String> fields = open.askForInfo();
+    if (fields.isEmpty()) {
       LOG.info(
           "Cannot read the master's replication IDs from INFO; if this replica has"
               + " diverged it needs a full sync");
       return null;
-    }
-    Map<String, String> fields = new HashMap<>();
-    for (String line : info.split("\r?\n", -1)) {
-      int colon = line.indexOf(':');
-      if (colon > 0) {
-        fields.put(line.substring(0, colon), line.substring(colon + 1));
-      }
     }
     MasterHistory told = of(fields);
     if (told == null || number(fields, ReplicationStatus.IDS_FIELD) <= IDS_IN_INFO) {
       return told;
     }
     ReplicationHistory all = historyOf(open.askForLines("MILLRACE", "HISTORY"));
-    return all == null ? told : new MasterHistory(all, told.heldFrom, told.offset, told.isReplica);
+    return all == null
+        ? told
+        : new MasterHistory(all, told.heldFrom, told.offset, told.isReplica, true);
   }
 
   /** What INFO's fields say; null when they make no sense, or its own link is down. */
@@ -102,7 +103,12 @@ public record MasterHistory(
             ? List.of()
             : List.of(new Earlier(second, shared));
     ReplicationHistory history = new ReplicationHistory(id, earlier, false);
-    return new MasterHistory(history, heldFrom(fields), offset, isReplica);
+    return new MasterHistory(
+        history,
+        heldFrom(fields),
+        offset,
+        isReplica,
+        fields.containsKey(ReplicationStatus.IDS_FIELD));
   }
 
   /** A stock server has a backlog only, or none; one of ours a log as well. */
@@ -113,7 +119,7 @@ public record MasterHistory(
     return held < 0 ? Long.MAX_VALUE : held;
   }
 
-  private static long number(Map<String, String> fields, String name) {
+  static long number(Map<String, String> fields, String name) {
     String text = fields.getOrDefault(name, "");
     return text.matches("\\d{1,18}") ? Long.parseLong(text) : -1;
   }

@@ -247,6 +247,13 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     }
   }
 
+  /** Whether this replica could accept writes as a master. Executor thread. */
+  public void writable(boolean isWritable) {
+    if (progress.writable(isWritable)) {
+      acknowledge();
+    }
+  }
+
   /**
    * The master wants an ACK. It is sent by the next {@link #applied}, because an earlier one would
    * lack the writes that came with the request; and again when those are on disk. Executor thread.

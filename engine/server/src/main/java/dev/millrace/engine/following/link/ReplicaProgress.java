@@ -1,5 +1,7 @@
 package dev.millrace.engine.following.link;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -21,6 +23,7 @@ public final class ReplicaProgress {
   // What the master is to be told of as soon as it is on disk.
   private long awaited = NOT_AWAITED;
   private boolean asked;
+  private volatile boolean isWritable = true;
 
   /**
    * Nothing is applied yet.
@@ -53,6 +56,13 @@ public final class ReplicaProgress {
     return isThere || isNews;
   }
 
+  /** Notes whether it could accept writes as a master; true if that has changed. */
+  boolean writable(boolean now) {
+    boolean before = isWritable;
+    isWritable = now;
+    return now != before;
+  }
+
   /** The master wants to know, and again when what is applied by now is on disk. */
   public void asked() {
     asked = true;
@@ -61,11 +71,15 @@ public final class ReplicaProgress {
 
   /** The command that reports both offsets to the master. */
   public String[] ack() {
-    String applied = Long.toString(appliedOffset);
+    List<String> words = new ArrayList<>(List.of("REPLCONF", "ACK", Long.toString(appliedOffset)));
+    // A master ignores the pairs that it does not know.
     long durable = durableOffset;
-    // Masters before Redis 7.2 do not read the second pair.
-    return durable < 0
-        ? new String[] {"REPLCONF", "ACK", applied}
-        : new String[] {"REPLCONF", "ACK", applied, "FACK", Long.toString(durable)};
+    if (durable >= 0) {
+      words.addAll(List.of("FACK", Long.toString(durable)));
+    }
+    if (!isWritable) {
+      words.addAll(List.of("WRITABLE", "0"));
+    }
+    return words.toArray(String[]::new);
   }
 }

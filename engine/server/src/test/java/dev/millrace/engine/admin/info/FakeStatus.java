@@ -329,4 +329,9 @@ public final class FakeStatus
   public long machineBytes() {
     return 1L << 30;
   }
+
+  @Override
+  public int goodReplicas() {
+    return -1;
+  }
 }

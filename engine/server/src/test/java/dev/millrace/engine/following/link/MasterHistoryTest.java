@@ -33,9 +33,13 @@ class MasterHistoryTest {
     assertThat(MasterHistory.of(info(B.toString(), "101")))
         .isEqualTo(
             new MasterHistory(
-                new ReplicationHistory(A, List.of(new Earlier(B, 100)), false), 30, 500, false));
+                new ReplicationHistory(A, List.of(new Earlier(B, 100)), false),
+                30,
+                500,
+                false,
+                false));
     assertThat(MasterHistory.of(info(NONE, "-1")))
-        .isEqualTo(new MasterHistory(ReplicationHistory.ofMaster(A), 30, 500, false));
+        .isEqualTo(new MasterHistory(ReplicationHistory.ofMaster(A), 30, 500, false, false));
   }
 
   @Test

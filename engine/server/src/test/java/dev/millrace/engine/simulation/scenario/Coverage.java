@@ -25,6 +25,12 @@ final class Coverage {
     FULL_SYNC_AFTER_RETENTION("(BEFORE_LOG)"),
     FULL_SYNC_FROM_MEMORY("snapshot for a full sync to memory"),
     FREE_SPACE_LIMIT("loses its position at offset"),
+    STALE_REPLICA("master_data_stale"),
+    /**
+     * Has no trace: {@link AgeBounds} notes that it has judged a replica that is seconds behind.
+     */
+    AGE_OF_OLD_DATA("no trace"),
+    REPLACED_DATASET("shares no replication ID with this server, so"),
     ROLLBACK("which the master never had"),
     FAILOVER("FAILOVER completed");
 

@@ -75,6 +75,7 @@ final class Monitor {
     Info info = Info.of(client.call(Info.COMMAND));
     deployment.members().forEach(Member::readLog);
     checks.coverage().note(info);
+    checks.ages().observed(member, info, askedNanos);
     checks.resyncs().observed(member, info, askedNanos);
     member.require(!info.is("repl_stuck", "1"), "is stuck: " + info.text("repl_stuck_reason"));
     checkLink(info);

@@ -21,7 +21,12 @@ final class ServerScenario {
     draw = new Draw(world.random().split());
     deployment = new Deployment(world, draw);
     witness = new Witness(world, deployment, draw.split());
-    checks = new Checks(new Digests(), new ResyncRules(world, deployment), coverage);
+    checks =
+        new Checks(
+            new Digests(),
+            new ResyncRules(world, deployment),
+            new AgeBounds(world, coverage),
+            coverage);
   }
 
   void play() {

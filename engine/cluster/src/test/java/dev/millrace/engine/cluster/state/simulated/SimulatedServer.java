@@ -236,6 +236,16 @@ final class SimulatedServer implements Host {
   }
 
   @Override
+  public long ageOfData() {
+    return -1;
+  }
+
+  @Override
+  public @Nullable String handoverObstacle() {
+    return null;
+  }
+
+  @Override
   public boolean mayBePromoted() {
     return true;
   }

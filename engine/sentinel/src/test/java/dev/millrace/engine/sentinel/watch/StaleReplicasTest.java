@@ -1,0 +1,126 @@
+package dev.millrace.engine.sentinel.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.client.Reply;
+import org.junit.jupiter.api.Test;
+
+/** A replica whose link is up is still not promoted while its data is old. */
+class StaleReplicasTest {
+  private static final String PROMOTION = "SLAVEOF NO ONE";
+
+  private final FakeWorld world =
+      FakeWorld.watching("monitor m 10.0.0.1 6379 1", "down-after-milliseconds m 3000");
+  private final FakeServer master = world.server("10.0.0.1", 6379);
+  private final FakeServer replica = world.server("10.0.0.2", 6379).follow(master);
+
+  private static String fields(String lines) {
+    return lines.replace(" ", "\r\n") + "\r\n";
+  }
+
+  private void reportAge(int seconds) {
+    replica.more =
+        fields(
+            "master_data_stale:1 master_data_age_ms:"
+                + seconds * 1000
+                + " master_link_down_since_seconds:"
+                + seconds);
+  }
+
+  private void masterReports(String line) {
+    world.pass(3_000);
+    master.replicas.clear();
+    master.offset = 9_000;
+    master.more = line + "\r\n";
+  }
+
+  private void loseMaster() {
+    world.pass(12_000);
+    master.stop();
+    world.pass(8_000);
+  }
+
+  private void assertRefusedUntilAnOperatorAsks(String age) {
+    assertThat(replica.heard).doesNotContain(PROMOTION);
+    assertThat(world.takeEvents("-stale-slave"))
+        .singleElement()
+        .asString()
+        .contains(age, "SENTINEL FAILOVER");
+
+    assertThat(world.ask("failover", "m")).isEqualTo(Answers.OK);
+    world.pass(2_000);
+    assertThat(replica.heard).contains(PROMOTION);
+  }
+
+  @Test
+  void aReplicaThatIsOlderThanTenDownAfterPeriodsIsNotPromoted() {
+    reportAge(53);
+    loseMaster();
+
+    assertRefusedUntilAnOperatorAsks("53 s old");
+  }
+
+  @Test
+  void aReplicaWithinThatThresholdIsPromotedEvenIfItIsStaleForReads() {
+    reportAge(25);
+    loseMaster();
+
+    assertThat(replica.heard).contains(PROMOTION);
+  }
+
+  @Test
+  void aStockReplicaIsJudgedByTheLagThatItsMasterReported() {
+    masterReports("slave0:ip=10.0.0.2,port=6379,state=online,offset=1000,lag=0,lag_seconds=53");
+    loseMaster();
+
+    assertRefusedUntilAnOperatorAsks("53 s old");
+  }
+
+  @Test
+  void aStockReplicaThatReturnedAfterItsMastersLastReportIsJudgedByItsAbsence() {
+    masterReports("absent_replica0:ip=10.0.0.2,port=6379,offset=1000,absent_seconds=47");
+    loseMaster();
+
+    assertRefusedUntilAnOperatorAsks("47 s old");
+  }
+
+  @Test
+  void aStockReplicaThatHasCaughtUpSinceThatReportIsPromoted() {
+    masterReports("slave0:ip=10.0.0.2,port=6379,state=online,offset=1000,lag=0,lag_seconds=53");
+    replica.offset = 9_000;
+    loseMaster();
+
+    assertThat(replica.heard).contains(PROMOTION);
+  }
+
+  @Test
+  void aPlannedFailoverChoosesNoStaleReplica() {
+    reportAge(25);
+    world.pass(12_000);
+
+    assertThat(world.ask("failover", "m")).isInstanceOf(Reply.Failure.class);
+    assertThat(world.takeEvents("-stale-slave")).singleElement().asString().contains("25 s old");
+  }
+
+  @Test
+  void aReplicaThatCannotAcceptWritesIsPromotedOnlyIfTheMasterIsDown() {
+    replica.more = fields("replica_write_obstacle:maxmemory");
+    world.pass(12_000);
+    assertThat(world.ask("failover", "m")).isInstanceOf(Reply.Failure.class);
+
+    loseMaster();
+    assertThat(replica.heard).contains(PROMOTION);
+  }
+
+  @Test
+  void aPlannedFailoverIsAbortedIfTheMasterFindsTheReplicaUnfit() {
+    master.answer("FAILOVER", new Reply.Failure("ERR FAILOVER target replica is not ready: …"));
+    world.pass(3_000);
+
+    world.ask("failover", "m");
+    world.pass(5_000);
+
+    assertThat(replica.heard).doesNotContain(PROMOTION);
+    assertThat(world.takeEvents("-failover-abort-no-handover")).hasSize(1);
+  }
+}

@@ -1,0 +1,228 @@
+package dev.millrace.engine.following;
+
+import java.util.function.LongSupplier;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.backlog.Cooldown;
+import dev.millrace.backlog.Environment;
+import dev.millrace.engine.admin.info.InfoWriter;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.following.link.LinkEnds;
+import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.link.MasterLinkSettings;
+import dev.millrace.engine.following.link.PositionProbe;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.replication.WriteRate;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@link DataAge} up to date: runs a {@link PositionProbe} while the link is up, saves
+ * the age for a restart, and reports it in INFO and in the server log.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class AgeWatch implements Periodic, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(AgeWatch.class);
+  private static final long SAVE_MILLIS = 2000;
+
+  /** Samples are a second apart, so a replica that keeps up stays below this. */
+  private static final long CURRENT_MILLIS = 3000;
+
+  /** What the server log has reported last. */
+  private enum Reported {
+    CURRENT,
+    STALE,
+    UNMEASURED
+  }
+
+  
+  private final Config config;
+  private final DataAge age;
+  private final Storage storage;
+  private final CurrentLink link;
+  private final MasterLinkSettings linkSettings;
+  private final Executor executor;
+  private final AgeFile file;
+  private final Cooldown saving = new Cooldown(SAVE_MILLIS);
+  private final WriteRate gain = new WriteRate();
+  private @Nullable Probing probing;
+  private double gainBytesPerSecond;
+  private Reported reported = Reported.CURRENT;
+
+  AgeWatch(Config config, DataAge age, Storage storage, CurrentLink link, MasterLinkSettings linkSettings, ExecutorCalls calls, LongSupplier clockMillis) { this.config = config; this.age = age;
+    this.storage = storage;
+    this.link = link;
+    this.linkSettings = linkSettings;
+    this.executor = calls::submit;
+    this.file = new AgeFile(calls.environment(), config.persistence.logDirectory(), executor, clockMillis);
+  }
+
+  /** Takes up what the previous process knew. Does I/O, on the thread that starts the server. */
+  void start(boolean isReplicaWithAof) {
+    DataAge.Saved saved = file.read();
+    if (saved != null && isReplicaWithAof) {
+      age.restore(saved);
+    }
+  }
+
+  /** Takes the sample from the handshake of {@code from}. */
+  void connecting(MasterLink from, DataAge.Sample sample) {
+    if (link.is(from)) {
+      update();
+      age.connecting(sample);
+    }
+  }
+
+  /** Tells the age how far this replica is, and starts or ends the probe. After each round. */
+  @SuppressWarnings("ReferenceEquality") // each connection has one instance
+  void update() {
+    MasterLink open = link.get();
+    LinkEnds connection = open == null ? null : open.ends();
+    if (probing != null && probing.connection != connection) {
+      probing.probe.close();
+      probing = null;
+    }
+    if (open == null) {
+      return;
+    }
+    long received = storage.store().stream().offset();
+    age.standAt(
+        storage.store().position().history(), received, storage.store().position().offset());
+    if (probing != null) {
+      probing.probe.received(received);
+    } else if (connection != null) {
+      gain.restart();
+      gainBytesPerSecond = 0;
+      probing = new Probing(open, connection);
+      probing.probe.received(received);
+      probing.probe.start();
+    }
+  }
+
+  @Override
+  public void tick(long nowMillis) {
+    if (saving.restartIfOver(nowMillis)) {
+      save();
+      report();
+    }
+  }
+
+  /** Without an AOF, several servers may share the directory. */
+  private void save() {
+    if (config.persistence.appendonly.value()) {
+      file.save(age.toSave(storage.keptLog().durableOffset()));
+    }
+  }
+
+  private void report() {
+    if (age.isStale() && link.isConnected() && reported != Reported.STALE) {
+      reported = Reported.STALE;
+      LOG.warn(
+          "This replica is stale: its data is {}, which exceeds replica-max-staleness. Until it has"
+              + " caught up it {}may be skipped by a failover. CONFIG SET replica-max-staleness 0"
+              + " turns this off.",
+          DataAge.describe(age.lagMillis()),
+          config.replication.replicaServeStaleData.value()
+              ? ""
+              : "refuses reads (replica-serve-stale-data is no) and ");
+    } else if (reported != Reported.CURRENT && isCurrent() && link.isConnected()) {
+      if (reported == Reported.STALE) {
+        LOG.info("This replica has caught up with its master.");
+      }
+      reported = Reported.CURRENT;
+    }
+  }
+
+  private boolean isCurrent() {
+    return age.millis() != DataAge.UNKNOWN && age.lagMillis() < CURRENT_MILLIS && !age.isStale();
+  }
+
+  /** Writes the fields of a replica's INFO, after an {@link #update}. */
+  void write(InfoWriter out) {
+    out.field("master_data_age_ms", age.millis());
+    out.field("master_data_stale", age.isStale());
+    out.field("master_lag_bytes", age.lagBytes());
+    out.field("master_catch_up_seconds", catchUpSeconds());
+  }
+
+  /** At the present rate; -1 while the lag does not shrink, or is not known. */
+  private long catchUpSeconds() {
+    long lagMillis = age.lagMillis();
+    if (probing == null || lagMillis == DataAge.UNKNOWN) {
+      return -1;
+    }
+    if (lagMillis < CURRENT_MILLIS) {
+      return 0;
+    }
+    boolean isGaining = gainBytesPerSecond > 0 && age.lagBytes() > 0;
+    return isGaining ? (long) Math.ceil(age.lagBytes() / gainBytesPerSecond) : -1;
+  }
+
+  /** The server stops, and its link has ended. */
+  void stop() {
+    update();
+    save();
+  }
+
+  @Override
+  public void close() {
+    if (probing != null) {
+      probing.probe.close();
+    }
+    file.close();
+  }
+
+  /** The probe beside one connection of the link. What an earlier probe delivers is ignored. */
+  private final class Probing implements PositionProbe.Listener {
+    final LinkEnds connection;
+    final PositionProbe probe;
+
+    Probing(MasterLink open, LinkEnds connection) {
+      this.connection = connection;
+      this.probe =
+          new PositionProbe(config.replication.replicaof.value(), linkSettings, open, this);
+    }
+
+    @Override
+    public void sampled(DataAge.Sample sample) {
+      ifCurrent(() -> {
+        age.sampled(sample);
+        long nowMillis = TimeUnit.NANOSECONDS.toMillis(sample.askedNanos());
+        long lead = sample.askedOffset() - sample.position().end();
+        gain.sample(lead, nowMillis);
+        gainBytesPerSecond = gain.bytesPerSecond(lead, nowMillis);
+      });
+    }
+
+    @Override
+    public void failed(String cause) {
+      ifCurrent(() -> {
+        age.samplingFailed();
+        if (reported == Reported.CURRENT) {
+          reported = Reported.UNMEASURED;
+          LOG.warn(
+              "Cannot ask the master for its offset on a second connection: {}. The age of this"
+                  + " replica's data becomes unknown, and only the state of the link then protects"
+                  + " against stale data. Check the master's maxclients, and that masteruser may"
+                  + " run INFO.",
+              cause);
+        }
+      });
+    }
+
+    private void ifCurrent(Runnable work) {
+      executor.execute(() -> {
+        update();
+        if (this.equals(probing)) {
+          work.run();
+        }
+      });
+    }
+  }
+}

@@ -1,0 +1,137 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.core.Core;
+import dev.millrace.engine.following.link.MasterHistory;
+import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.persistence.DatasetPosition;
+import dev.millrace.engine.persistence.ReplacedDatasets;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Protects the dataset from a full sync by a master that shares no replication ID with it (decision
+ * 0053). Addresses are reused, so this may be the last copy of the data: it is kept for a
+ * Sentinel's failover, or else saved to a file first.
+ *
+ * <p>Runs on: the link's thread, which calls the executor for all state.
+ */
+final class FormerDataset {
+  private static final Logger LOG = LoggerFactory.getLogger(FormerDataset.class);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  /** A state of the dataset. */
+  private record Version(ReplicationId id, long offset) {}
+
+  private final Config config;
+  private final Keyspace keyspace;
+  private final DatasetPosition position;
+  private final ReplacedDatasets files;
+  private final LostMaster lostMaster;
+  private final ExecutorCalls executor;
+
+  // So that a full sync that has to begin again does not save the same dataset again.
+  private @Nullable Version saved;
+
+  FormerDataset(Config config, Keyspace keyspace, Storage storage, LostMaster lostMaster, ExecutorCalls executor) {
+    this.config = config;
+    this.keyspace = keyspace;
+    this.position = storage.store().position();
+    this.files = storage.replacedDatasets();
+    this.lostMaster = lostMaster;
+    this.executor = executor;
+  }
+
+  /**
+   * Returns once a full sync under {@code offered} may replace the dataset.
+   *
+   * @param master what that master has told of its history, if anything
+   * @throws IOException with the reason if it may not yet
+   */
+  void release(MasterLink link, ReplicationId offered, @Nullable MasterHistory master)
+      throws IOException, InterruptedException {
+    if (!executor.call(() -> isUnrelated(offered, master))) {
+      return;
+    }
+    // A stock master also loses its IDs when it loads its AOF.
+    if (master != null && master.isMillrace()) {
+      String refusal = executor.call(() -> lostMaster.refusalOfStranger(link));
+      if (refusal != null) {
+        throw new IOException(refusal);
+      }
+    }
+    Optional<String> failure = executor.call(this::needsFile) ? save(link) : Optional.empty();
+    if (failure.isEmpty()) {
+      return;
+    }
+    if (executor.call(this::isPersistent)) {
+      throw new IOException(
+          "the master shares no replication ID with this server, and the dataset that it would"
+              + " replace cannot be saved first ("
+              + failure.get()
+              + "); make room, or discard it with CONFIG SET repl-keep-replaced-datasets 0");
+    }
+    LOG.warn("Cannot save the dataset that an unrelated master replaces: {}", failure.get());
+  }
+
+  private boolean isUnrelated(ReplicationId offered, @Nullable MasterHistory master) {
+    // A cluster and the voters verify a master by its node ID.
+    if (keyspace.size() == 0 || config.cluster.enabled.value() || config.consensus.isOn()) {
+      return false;
+    }
+    ReplicationHistory ours = position.history();
+    return ours.validUpTo(offered) < 0
+        && (master == null
+            || master.history().earlier().stream().allMatch(one -> ours.validUpTo(one.id()) < 0));
+  }
+
+  private boolean needsFile() {
+    return config.replication.replKeepReplacedDatasets.value() > 0 && !version().equals(saved);
+  }
+
+  private boolean isPersistent() {
+    return config.persistence.appendonly.value() || !config.persistence.save.value().isEmpty();
+  }
+
+  private Version version() {
+    return new Version(position.history().id(), position.offset());
+  }
+
+  /** Returns what failed. */
+  private Optional<String> save(MasterLink link) throws IOException, InterruptedException {
+    CompletableFuture<Optional<String>> failure = new CompletableFuture<>();
+    while (!executor.call(() -> !link.isClosed() && trySave(failure::complete))) {
+      pause(link);
+    }
+    while (!failure.isDone()) {
+      pause(link);
+    }
+    return failure.join();
+  }
+
+  private boolean trySave(Consumer<Optional<String>> ended) {
+    Version version = version();
+    return files.trySave(failure -> {
+      saved = failure == null ? version : null;
+      ended.accept(Optional.ofNullable(failure));
+    });
+  }
+
+  private void pause(MasterLink link) throws IOException, InterruptedException {
+    if (link.isClosed()) {
+      throw new IOException("this server no longer replicates from that master");
+    }
+    executor.environment().sleep(POLL_NANOS);
+  }
+}

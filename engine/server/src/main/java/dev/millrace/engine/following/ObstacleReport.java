@@ -1,0 +1,29 @@
+package dev.millrace.engine.following;
+
+import dev.millrace.engine.admin.info.InfoWriter;
+import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.replication.Role;
+
+/**
+ * Tells the master and the Sentinels when this replica could not accept writes, so that no planned
+ * failover chooses it.
+ *
+ * <p>Owned by: executor thread.
+ */
+record ObstacleReport(CurrentLink link, Role role) implements Periodic {
+  @Override
+  public void tick(long nowMillis) {
+    MasterLink open = link.get();
+    if (open != null) {
+      open.writable(role.writeObstacle() == null);
+    }
+  }
+
+  void write(InfoWriter out) {
+    String obstacle = link.isSet() ? role.writeObstacle() : null;
+    if (obstacle != null) {
+      out.field("replica_write_obstacle", obstacle);
+    }
+  }
+}

@@ -1,0 +1,150 @@
+package dev.millrace.engine.following.link;
+
+import dev.millrace.backlog.Environment;
+import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.replication.LinkStatus;
+import dev.millrace.engine.replication.ReplicationCounters;
+import java.io.IOException;
+import java.net.NoRouteToHostException;
+import java.net.SocketTimeoutException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the master once a second where its stream ends. It has a connection of its own, because on
+ * the link a reply would wait behind the very stream whose lag is to be measured.
+ *
+ * <p>Owned by: its own thread; {@link #received} and {@link #close} are for any.
+ */
+public final class PositionProbe implements AutoCloseable {
+  public static final long PERIOD_MILLIS = 1000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(PositionProbe.class);
+  private static final int TIMEOUT_SECONDS = 5;
+
+  /** A Sentinel closes all client connections when it reconfigures a server: that is no failure. */
+  private static final int FAILURES_TOLERATED = 1;
+
+  /** Each refusal is an error in the master's statistics, and an entry in its ACL log. */
+  private static final long REFUSED_PAUSE_MILLIS = 30_000;
+
+  /** Is called on the probe's thread. */
+  public interface Listener {
+    void sampled(DataAge.Sample sample);
+
+    /** The master seems to be alive, but repeatedly gives no sample. */
+    void failed(String cause);
+  }
+
+  private final Environment environment;
+  private final ReplicaOf master;
+  private final MasterLinkSettings settings;
+  private final LinkStatus link;
+  private final Listener listener;
+  private final Wakeup closing;
+  private volatile boolean closed;
+  private volatile long receivedOffset;
+  private volatile @Nullable MasterConnection connection;
+  private int failuresInARow;
+
+  /** A probe beside {@code link} that is not started yet. */
+  public PositionProbe(
+      ReplicaOf master, MasterLinkSettings settings, LinkStatus link, Listener listener) {
+    this.environment = settings.machine().environment();
+    this.master = master;
+    this.settings = settings;
+    this.link = link;
+    this.listener = listener;
+    this.closing = new Wakeup(environment);
+  }
+
+  public void start() {
+    environment.newThread("master-probe", this::run).start();
+  }
+
+  /** The replica has the stream up to {@code offset}. */
+  public void received(long offset) {
+    receivedOffset = offset;
+  }
+
+  private void run() {
+    try {
+      while (!closed) {
+        boolean _ = closing.await(probeUntilFailure());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Returns the pause before the next connection. */
+  private long probeUntilFailure() throws InterruptedException {
+    long askedNanos = environment.nanoTime();
+    try (MasterConnection open = connect()) {
+      connection = open;
+      open.authenticate(settings.user(), settings.password());
+      PositionQuery query = new PositionQuery(open, environment);
+      while (!closed) {
+        askedNanos = environment.nanoTime();
+        DataAge.Sample sample = query.ask(receivedOffset);
+        if (sample == null) {
+          return refused(open.lastRefusal());
+        }
+        failuresInARow = 0;
+        listener.sampled(sample);
+        boolean _ = closing.await(PERIOD_MILLIS);
+      }
+    } catch (IOException | RuntimeException e) {
+      boolean isSilence =
+          e instanceof SocketTimeoutException || e instanceof NoRouteToHostException;
+      // If the link is silent too, the master may be gone, and the age rightly grows.
+      if (!isSilence || link.heardNanos() - askedNanos > TimeUnit.SECONDS.toNanos(1)) {
+        failed(e.toString());
+      }
+    }
+    return PERIOD_MILLIS;
+  }
+
+  private long refused(String reply) {
+    if (reply.startsWith("-NOPERM") || reply.startsWith("-ERR unknown command")) {
+      listener.failed("it replied to INFO with " + reply);
+      return REFUSED_PAUSE_MILLIS;
+    }
+    failed("it replied to INFO with " + reply);
+    return PERIOD_MILLIS;
+  }
+
+  private void failed(String cause) {
+    if (!closed && ++failuresInARow > FAILURES_TOLERATED) {
+      listener.failed(cause);
+    }
+  }
+
+  private MasterConnection connect() throws IOException {
+    return new MasterConnection(
+        settings.machine(),
+        master,
+        settings.sourceAddress(),
+        () -> TIMEOUT_SECONDS,
+        settings.layer(),
+        new ReplicationCounters());
+  }
+
+  /** Ends the probe; its thread may call the listener once more. */
+  @Override
+  public void close() {
+    closed = true;
+    closing.signal();
+    MasterConnection open = connection;
+    if (open != null) {
+      try {
+        open.close();
+      } catch (IOException e) {
+        LOG.debug("Closing the second connection to the master: {}", e.toString());
+      }
+    }
+  }
+}

@@ -1,0 +1,34 @@
+package dev.millrace.engine.limits;
+
+import dev.millrace.engine.admin.info.DiskStatus;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a replica could accept writes if it were promoted now, which a planned failover requires.
+ *
+ * <p>Owned by: executor thread.
+ *
+ * @param diskRefusal the MISCONF error that a write would get, or null
+ * @param isOutOfMemory whether a write would get an OOM error
+ */
+record WriteFitness(
+    Supplier<@Nullable String> diskRefusal,
+    Supplier<DiskStatus> disk,
+    BooleanSupplier isOutOfMemory) {
+  private static final long HUNG_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Why it could not; null if it could. */
+  @Nullable String obstacle() {
+    if (diskRefusal.get() != null) {
+      return "it cannot write its AOF or RDB file";
+    }
+    DiskStatus status = disk.get();
+    if (Math.max(status.fsyncs().currentNanos(), status.stalls().currentNanos()) > HUNG_NANOS) {
+      return "its disk has not responded for over 5 s";
+    }
+    return isOutOfMemory.getAsBoolean() ? "its data exceeds maxmemory and cannot be evicted" : null;
+  }
+}

@@ -1,0 +1,110 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.WholeFile;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.snapshot.SnapshotOutcome;
+import dev.millrace.engine.snapshot.SnapshotStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Saves a dataset that a full sync from an unrelated master is about to discard, as {@code
+ * replaced-<replication ID>-<offset>-<dbfilename>} in {@code dir}.
+ *
+ * <p>L7: {@code repl-keep-replaced-datasets} files at most. The oldest is deleted only once the new
+ * one is on disk.
+ *
+ * <p>Owned by: executor thread; files are written and deleted by the snapshot thread.
+ */
+public final class ReplacedDatasets {
+  private static final Logger LOG = LoggerFactory.getLogger(ReplacedDatasets.class);
+  private static final String PREFIX = "replaced-";
+
+  private record Kept(Path file, FileTime written) {}
+
+  private final Config config;
+  private final Snapshots snapshots;
+  private final DatasetPosition position;
+  private final RdbHeaders headers;
+
+  ReplacedDatasets(
+      Config config, Snapshots snapshots, DatasetPosition position, RdbHeaders headers) {
+    this.config = config;
+    this.snapshots = snapshots;
+    this.position = position;
+    this.headers = headers;
+  }
+
+  /**
+   * Begins to save the dataset; false if another snapshot has to end first.
+   *
+   * @param ended called on the executor with null once the file is on disk, or with what failed
+   */
+  public boolean trySave(Consumer<@Nullable String> ended) {
+    if (snapshots.isRunning()) {
+      return false;
+    }
+    Path rdb = config.persistence.rdbFile();
+    String suffix = "-" + rdb.getFileName();
+    long offset = position.offset();
+    String id = position.history().nameOfStream(offset).toString();
+    Path file = rdb.resolveSibling(PREFIX + id + "-" + offset + suffix);
+    // The name of a save's temporary file, so that a start deletes it after a crash.
+    Path temporary = rdb.resolveSibling("temp-" + ProcessHandle.current().pid() + suffix);
+    long filesMax = config.replication.replKeepReplacedDatasets.value();
+    snapshots.start(
+        SnapshotStore.FILES,
+        temporary,
+        headers.ofFile(offset),
+        () -> {
+          WholeFile.replace(file, temporary);
+          deleteOldest(file, suffix, filesMax);
+        },
+        outcome -> ended.accept(report(outcome, file)));
+    return true;
+  }
+
+  private static @Nullable String report(SnapshotOutcome outcome, Path file) {
+    if (outcome.result() != SnapshotOutcome.Result.DONE) {
+      Throwable failure = outcome.failure();
+      return failure == null ? "the snapshot was cancelled" : FileTrouble.of(failure);
+    }
+    LOG.warn(
+        "The master shares no replication ID with this server, so the {} keys that its full sync"
+            + " replaces were saved to {}. Delete that file if you do not need them.",
+        outcome.keys(),
+        file);
+    return null;
+  }
+
+  private static void deleteOldest(Path newest, String suffix, long filesMax) throws IOException {
+    Pattern name = Pattern.compile(PREFIX + "[0-9a-f]{40}-\\d+" + Pattern.quote(suffix));
+    List<Kept> older = new ArrayList<>();
+    try (Stream<Path> files = Files.list(WholeFile.directoryOf(newest))) {
+      for (Path file : files.toList()) {
+        String fileName = String.valueOf(file.getFileName());
+        if (name.matcher(fileName).matches() && !newest.endsWith(fileName)) {
+          older.add(new Kept(file, Files.getLastModifiedTime(file)));
+        }
+      }
+    }
+    older.sort(Comparator.comparing(Kept::written));
+    while (!older.isEmpty() && older.size() >= filesMax) {
+      Path oldest = older.removeFirst().file();
+      Files.deleteIfExists(oldest);
+      LOG.warn("Deleted {}: repl-keep-replaced-datasets is {}", oldest, filesMax);
+    }
+  }
+}

@@ -1,0 +1,63 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.engine.command.CommandError;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * To which replicas a FAILOVER may hand over. Writers wait until the target has caught up, which a
+ * stale one may need hours for, and would gain nothing from one that cannot accept writes.
+ *
+ * <p>Owned by: executor thread.
+ *
+ * @param lagMillis the age of the oldest write that a replica has not acknowledged
+ * @param limitSeconds {@code replica-max-staleness}
+ */
+record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds) {
+  private static final Logger LOG = LoggerFactory.getLogger(HandoverRule.class);
+
+  /**
+   * Returns if one of the candidates will do. Millrace's Sentinel knows the error by its beginning.
+   *
+   * @param acceptsLag whether the operator accepts the loss of what a replica lacks
+   */
+  void require(List<Replica> candidates, boolean acceptsLag) {
+    String refusal = null;
+    for (Replica replica : candidates) {
+      if (replica.isServer()) {
+        String obstacle = obstacle(replica, acceptsLag);
+        if (obstacle == null) {
+          return;
+        }
+        refusal = "FAILOVER target replica is not ready: " + replica.name() + " " + obstacle;
+      }
+    }
+    if (refusal != null) {
+      LOG.warn("{}", refusal);
+      throw new CommandError("ERR " + refusal);
+    }
+  }
+
+  private @Nullable String obstacle(Replica replica, boolean acceptsLag) {
+    if (!replica.isWritable()) {
+      return "cannot accept writes; see replica_write_obstacle in its INFO. REPLICAOF NO ONE on"
+          + " it promotes it anyway.";
+    }
+    long limit = limitSeconds.getAsLong();
+    long lagSeconds = lagMillis.applyAsLong(replica) / 1000;
+    if (acceptsLag || limit == 0 || lagSeconds <= limit) {
+      return null;
+    }
+    return "lacks the writes of the last "
+        + lagSeconds
+        + " s, which exceeds replica-max-staleness. FAILOVER TO "
+        + replica.address()
+        + " "
+        + replica.listeningPort()
+        + " FORCE TIMEOUT <ms> discards what it still lacks by then.";
+  }
+}

@@ -1,0 +1,86 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.backlog.Cooldown;
+import dev.millrace.engine.config.ReplicationSettings;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * {@code min-replicas-to-write}. A replica counts if it was heard from within {@code
+ * min-replicas-max-lag}, as in Redis, and has acknowledged every write that is older than that.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class MinReplicas {
+  private static final Logger LOG = LoggerFactory.getLogger(MinReplicas.class);
+  private static final long WARN_AGAIN_MILLIS = 60_000;
+
+  private final List<Replica> attached;
+  private final ToLongFunction<Replica> lagMillis;
+  private final ReplicationSettings settings;
+  private final Cooldown warning = new Cooldown(WARN_AGAIN_MILLIS);
+
+  /**
+   * Judges {@code replicas}.
+   *
+   * @param lagMillis the age of the oldest write that a replica has not acknowledged
+   */
+  MinReplicas(Replicas replicas, ToLongFunction<Replica> lagMillis, ReplicationSettings settings) {
+    this.attached = replicas.attached();
+    this.lagMillis = lagMillis;
+    this.settings = settings;
+  }
+
+  /** The error for a write while too few replicas count; otherwise null. */
+  public @Nullable String refusal(long nowMillis) {
+    if (!isOn() || good(nowMillis) >= settings.minReplicasToWrite.value()) {
+      return null;
+    }
+    warnOfLag(nowMillis);
+    return "NOREPLICAS Not enough good replicas to write.";
+  }
+
+  boolean isOn() {
+    return settings.minReplicasToWrite.value() > 0 && settings.minReplicasMaxLag.value() > 0;
+  }
+
+  /** How many replicas count. */
+  int good(long nowMillis) {
+    int count = 0;
+    for (int i = 0; i < attached.size(); i++) {
+      Replica replica = attached.get(i);
+      if (isAlive(replica, nowMillis) && !lags(replica)) {
+        count++;
+      }
+    }
+    return count;
+  }
+
+  private boolean isAlive(Replica replica, long nowMillis) {
+    return replica.state() == Replica.State.ONLINE
+        && nowMillis - replica.ackMillis() <= settings.minReplicasMaxLag.value() * 1000;
+  }
+
+  /** In whole seconds, because a replica acknowledges only once a second. */
+  private boolean lags(Replica replica) {
+    return settings.replicaMaxStaleness.value() > 0
+        && lagMillis.applyAsLong(replica) / 1000 > settings.minReplicasMaxLag.value();
+  }
+
+  private void warnOfLag(long nowMillis) {
+    for (int i = 0; i < attached.size(); i++) {
+      Replica replica = attached.get(i);
+      if (isAlive(replica, nowMillis) && lags(replica) && warning.restartIfOver(nowMillis)) {
+        LOG.warn(
+            "Refusing writes with NOREPLICAS: replica {} lacks the writes of the last {} s, which"
+                + " exceeds min-replicas-max-lag. CONFIG SET min-replicas-to-write 0 accepts writes"
+                + " without it.",
+            replica.name(),
+            lagMillis.applyAsLong(replica) / 1000);
+      }
+    }
+  }
+}

@@ -1,0 +1,258 @@
+package dev.millrace.engine.core;
+
+import static dev.millrace.engine.core.DataAge.UNBOUNDED;
+import static dev.millrace.engine.core.DataAge.UNKNOWN;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** The age of a replica's data is an upper bound, by one monotonic clock. */
+class DataAgeTest {
+  private static final ReplicationId ID = new ReplicationId("a".repeat(40));
+  private static final ReplicationId SUCCESSOR = new ReplicationId("b".repeat(40));
+  private static final long MILLI = 1_000_000;
+  private static final long HOUR = 3_600_000;
+
+  // The origin of a monotonic clock is arbitrary.
+  private long nowMillis = -5 * HOUR;
+  private long limitSeconds = 10;
+  private ReplicationHistory history = ReplicationHistory.ofMaster(ID);
+  private DataAge age = newAge();
+
+  private DataAge newAge() {
+    return new DataAge(() -> nowMillis * MILLI, () -> limitSeconds);
+  }
+
+  private void receive(long offset) {
+    age.standAt(history, offset, offset);
+  }
+
+  private DataAge.Sample sample(StreamPosition position, long askedOffset) {
+    return new DataAge.Sample(position, askedOffset, nowMillis * MILLI);
+  }
+
+  private DataAge.Sample ofStockMaster(long end) {
+    return sample(new StreamPosition(history.id(), end, 0, UNKNOWN), 0);
+  }
+
+  private void beCurrentAt(long offset) {
+    receive(offset);
+    age.sampled(ofStockMaster(offset));
+  }
+
+  @Test
+  void theAgeStaysLowUnderAnIdleMaster() {
+    for (int second = 0; second < 3600; second++) {
+      beCurrentAt(100);
+      nowMillis += 1000;
+      assertThat(age.millis()).isEqualTo(1000);
+    }
+    assertThat(age.isStale()).isFalse();
+  }
+
+  @Test
+  void theAgeGrowsWhileNothingArrives() {
+    beCurrentAt(100);
+
+    nowMillis += 10_000;
+    assertThat(age.isStale()).isFalse();
+    nowMillis += 1;
+    assertThat(age.isStale()).isTrue();
+    assertThat(age.stalenessMillis()).isEqualTo(10_001);
+  }
+
+  @Test
+  void theAgeSurvivesAReconnectUntilTheReplicaHasCaughtUp() {
+    beCurrentAt(100);
+    nowMillis += HOUR;
+    age.connecting(ofStockMaster(9000));
+
+    nowMillis += 500;
+    receive(8999);
+    assertThat(age.millis()).isEqualTo(HOUR + 500);
+    assertThat(age.lagBytes()).isEqualTo(1);
+    receive(9000);
+    assertThat(age.millis()).isEqualTo(500);
+  }
+
+  @Test
+  void theAgeFallsDuringTheCatchUpIfTheMasterKnowsWhenItWroteWhat() {
+    beCurrentAt(100);
+    nowMillis += HOUR;
+    age.connecting(ofStockMaster(9000));
+    receive(4500);
+
+    age.sampled(sample(new StreamPosition(ID, 9000, 0, HOUR / 2), 4500));
+
+    assertThat(age.millis()).isEqualTo(HOUR / 2);
+  }
+
+  @Test
+  void aReplicaThatReturnsWithoutABoundIsStaleUntilItHasCaughtUp() {
+    receive(100);
+    assertThat(age.isStale()).isFalse();
+
+    age.connecting(ofStockMaster(9000));
+    assertThat(age.millis()).isEqualTo(UNKNOWN);
+    assertThat(age.stalenessMillis()).isEqualTo(UNBOUNDED);
+
+    receive(9000);
+    assertThat(age.millis()).isZero();
+  }
+
+  @Test
+  void theSampleOfTheHandshakeAppliesOnceAFullSyncHasBroughtItsHistory() {
+    beCurrentAt(100);
+    age.connecting(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
+    assertThat(age.isStale()).isFalse();
+
+    history = ReplicationHistory.ofMaster(SUCCESSOR);
+    receive(7000);
+
+    assertThat(age.isStale()).as("with an older base").isTrue();
+  }
+
+  @Test
+  void aSampleOfAnotherHistorySaysNothing() {
+    beCurrentAt(100);
+    age.sampled(ofStockMaster(200));
+    nowMillis += HOUR;
+
+    age.sampled(sample(new StreamPosition(SUCCESSOR, 50, 0, 0), 100));
+    receive(100);
+
+    assertThat(age.millis()).isEqualTo(HOUR);
+  }
+
+  @Test
+  void whatAPartitionedMasterConfirmedDoesNotHoldUnderItsSuccessor() {
+    beCurrentAt(50);
+    nowMillis += 1000;
+    beCurrentAt(100);
+    nowMillis += HOUR;
+    beCurrentAt(100);
+
+    history = history.adopt(SUCCESSOR, 100);
+    receive(100);
+
+    assertThat(age.millis()).isEqualTo(HOUR + 1000);
+  }
+
+  @Test
+  void withoutFurtherSamplesTheAgeBecomesUnknownOnceTheLastOneIsReached() {
+    beCurrentAt(100);
+    nowMillis += HOUR;
+    age.connecting(ofStockMaster(9000));
+    age.samplingFailed();
+
+    receive(8000);
+    assertThat(age.isStale()).isTrue();
+    nowMillis += HOUR;
+    receive(9000);
+    assertThat(age.stalenessMillis()).isEqualTo(UNKNOWN);
+    assertThat(age.isStale()).isFalse();
+  }
+
+  @Test
+  void underAMasterOfUnknownAgeOnlyACertainLagCounts() {
+    receive(100);
+    age.sampled(sample(new StreamPosition(ID, 200, UNKNOWN, UNKNOWN), 100));
+    assertThat(age.isStale()).isFalse();
+
+    nowMillis += 11_000;
+    age.sampled(sample(new StreamPosition(ID, 300, UNKNOWN, UNKNOWN), 100));
+    assertThat(age.millis()).isEqualTo(UNKNOWN);
+    assertThat(age.isStale()).isTrue();
+  }
+
+  @Test
+  void anIntendedDelayCountsForAFailoverButIsNotStale() {
+    beCurrentAt(100);
+    nowMillis += HOUR;
+    age.standAt(history, 9000, 100);
+    age.sampled(ofStockMaster(9000));
+
+    assertThat(age.millis()).isEqualTo(HOUR);
+    assertThat(age.stalenessMillis()).isEqualTo(HOUR);
+    assertThat(age.isStale()).isFalse();
+  }
+
+  @Test
+  void aLimitOfZeroLeavesAllDecisionsToTheLinkAndStillReportsTheAge() {
+    limitSeconds = 0;
+    beCurrentAt(100);
+    nowMillis += HOUR;
+
+    assertThat(age.millis()).isEqualTo(HOUR);
+    assertThat(age.stalenessMillis()).isEqualTo(UNKNOWN);
+    assertThat(age.isStale()).isFalse();
+  }
+
+  @Test
+  void aRestartKeepsABoundEvenIfTheUnsyncedTailIsLost() {
+    beCurrentAt(100);
+    nowMillis += 1000;
+    beCurrentAt(200);
+    DataAge.Saved saved = Objects.requireNonNull(age.toSave(150));
+    nowMillis += HOUR;
+
+    age = newAge();
+    age.restore(saved);
+    history = history.fork(SUCCESSOR, 150);
+    receive(150);
+
+    assertThat(age.millis()).isEqualTo(HOUR + 1000);
+  }
+
+  @Test
+  void aPromotionForgetsTheAge() {
+    beCurrentAt(100);
+    age.forget();
+    nowMillis += HOUR;
+
+    assertThat(age.isStale()).isFalse();
+    assertThat(age.toSave(100)).isNull();
+  }
+
+  @Test
+  void agesAddUpAlongAChainAndAreNeverBelowTheTrueAge() {
+    SplittableRandom random = new SplittableRandom(62);
+    DataAge below = newAge();
+    long start = nowMillis;
+    // Byte i was written at written.get(i).
+    List<Long> written = new ArrayList<>();
+    int middle = 0;
+    int last = 0;
+    long oldest = 0;
+    beCurrentAt(0);
+    below.standAt(history, 0, 0);
+    below.sampled(sample(age.position(ID, 0, 0), 0));
+    while (nowMillis < start + 5 * HOUR) {
+      nowMillis += random.nextInt(2000);
+      for (int bytes = random.nextInt(3); bytes > 0; bytes--) {
+        written.add(nowMillis);
+      }
+      boolean isOutage = (nowMillis - start) % HOUR < HOUR / 3;
+      middle = Math.min(written.size(), middle + (isOutage ? 0 : random.nextInt(6)));
+      last = Math.min(middle, last + random.nextInt(5));
+      receive(middle);
+      below.standAt(history, last, last);
+      if (!isOutage) {
+        age.sampled(ofStockMaster(written.size()));
+      }
+      below.sampled(sample(age.position(ID, middle, last), last));
+
+      long trueAge = last == written.size() ? 0 : nowMillis - written.get(last);
+      assertThat(below.millis()).isGreaterThanOrEqualTo(trueAge);
+      oldest = Math.max(oldest, trueAge);
+    }
+    assertThat(oldest).isGreaterThan(HOUR / 4);
+    assertThat(below.isStale()).isFalse();
+  }
+}

@@ -1,0 +1,193 @@
+package dev.millrace.engine.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.Peer;
+import dev.millrace.engine.testing.RealRedis;
+import dev.millrace.engine.testing.SlowLink;
+import dev.millrace.engine.testing.Traffic;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongPredicate;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A replica whose link is up does not count as current while its data is old. */
+@Timeout(180)
+@Tag("server")
+class StaleReplicaTest {
+  private static final long FAST = 1L << 32;
+  private static final long SLOW = 20_000;
+  private static final int GAP_BYTES = 4_000_000;
+  private static final String AGE = "master_data_age_ms";
+
+  private static InProcessServer replicaOf(int port, String... more) {
+    List<String> all = new ArrayList<>(List.of("--replicaof", "127.0.0.1 " + port));
+    all.addAll(List.of("--replica-max-staleness", "2", "--replica-serve-stale-data", "no"));
+    all.addAll(List.of(more));
+    return InProcessServer.start(all.toArray(String[]::new));
+  }
+
+  private static void awaitField(Peer server, String field, LongPredicate wanted) {
+    await()
+        .atMost(Followers.PATIENCE)
+        .pollInterval(Duration.ofMillis(20))
+        .until(() -> wanted.test(server.infoNumber("replication", field)));
+  }
+
+  private static void awaitCurrent(Peer master, Peer replica) {
+    Followers.awaitOffset(master, replica);
+    awaitField(replica, AGE, age -> age >= 0 && age < 1500);
+  }
+
+  private static void awaitReply(Peer server, String prefix, Object... command) {
+    await()
+        .atMost(Followers.PATIENCE)
+        .until(() -> server.client().wire(command).startsWith(prefix));
+  }
+
+  @Test
+  void aReplicaThatFallsBehindIsStaleForEveryDecisionAndSoIsItsOwnReplica() {
+    try (InProcessServer master =
+            InProcessServer.start("--replica-max-staleness", "2", "--min-replicas-max-lag", "2");
+        SlowLink link = SlowLink.to(master.port(), FAST);
+        InProcessServer replica = replicaOf(link.port());
+        InProcessServer below = replicaOf(replica.port())) {
+      awaitCurrent(master, replica);
+      awaitCurrent(master, below);
+
+      link.speed(SLOW);
+      Traffic.set(master.port(), "key", 4000, 1000, GAP_BYTES);
+      master.client().text("CONFIG", "SET", "min-replicas-to-write", 1);
+      awaitReply(master, "-NOREPLICAS", "SET", "a", 1);
+
+      for (Peer stale : List.of(replica, below)) {
+        awaitField(stale, AGE, age -> age > 3000);
+        assertThat(stale.client().wire("GET", "a")).startsWith("-MASTERDOWN");
+        assertThat(stale.info("replication"))
+            .containsEntry("master_link_status", "up")
+            .containsEntry("master_data_stale", "1");
+        assertThat(stale.infoNumber("replication", "master_link_down_since_seconds")).isPositive();
+      }
+      assertThat(master.info("replication")).containsEntry("min_slaves_good_slaves", "0");
+      assertThat(master.client().wire("FAILOVER")).contains("is not ready", "FORCE");
+      awaitField(replica, "master_catch_up_seconds", seconds -> seconds > 0);
+      try (InProcessServer late = replicaOf(replica.port())) {
+        Followers.awaitLink(late);
+        assertThat(late.client().wire("GET", "a")).startsWith("-MASTERDOWN");
+      }
+
+      link.speed(FAST);
+      awaitReply(master, "+OK", "SET", "a", 2);
+      awaitReply(below, "$1\r\n2", "GET", "a");
+      awaitField(replica, "master_catch_up_seconds", seconds -> seconds == 0);
+    }
+  }
+
+  @Test
+  void theAgeUnderAStockMasterSurvivesARestartOfTheReplica() {
+    try (RealRedis master =
+            RealRedis.start("--repl-diskless-sync-delay", "0", "--repl-backlog-size", "16mb");
+        SlowLink link = SlowLink.to(master.port(), FAST);
+        InProcessServer replica = replicaOf(link.port(), "--appendonly", "yes")) {
+      master.client().text("SET", "price", "old");
+      awaitCurrent(master, replica);
+      link.failAfter(0);
+      replica.stop();
+      Traffic.set(master.port(), "key", 4000, 1000, GAP_BYTES);
+      master.client().text("SET", "price", "new");
+
+      replica.restart();
+      awaitField(replica, "master_link_down_since_seconds", seconds -> seconds > 0);
+      link.speed(SLOW);
+      link.mend();
+      Followers.awaitLink(replica);
+      assertThat(replica.infoNumber("replication", AGE)).isGreaterThan(2000);
+      assertThat(replica.client().wire("GET", "price")).startsWith("-MASTERDOWN");
+
+      link.speed(FAST);
+      awaitReply(replica, "$3\r\nnew", "GET", "price");
+      assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void theAgeBecomesUnknownIfAStockMasterRefusesInfo() {
+    try (RealRedis master = RealRedis.start("--repl-diskless-sync-delay", "0")) {
+      master
+          .client()
+          .text("ACL", "SETUSER", "r", "on", ">p", "+ping", "+psync", "+replconf", "+info");
+      try (InProcessServer replica =
+          replicaOf(master.port(), "--masteruser", "r", "--masterauth", "p")) {
+        awaitCurrent(master, replica);
+
+        master.client().text("ACL", "SETUSER", "r", "-info");
+
+        awaitField(replica, AGE, age -> age == -1);
+        assertThat(replica.client().wire("GET", "a")).isEqualTo("$-1\r\n");
+      }
+    }
+  }
+
+  @Test
+  void aMillraceMasterTellsTheAgeToAUserWithoutInfo() {
+    try (InProcessServer master = InProcessServer.start()) {
+      master.client().text("ACL", "SETUSER", "r", "on", ">p", "+ping", "+psync", "+replconf");
+      try (InProcessServer replica =
+          replicaOf(master.port(), "--masteruser", "r", "--masterauth", "p")) {
+        master.client().text("SET", "a", 1);
+        awaitCurrent(master, replica);
+
+        awaitReply(replica, "$1\r\n1", "GET", "a");
+      }
+    }
+  }
+
+  @Test
+  void aDelayedReplicaServesReadsAndCountsForMinReplicasButReportsItsAge() {
+    try (InProcessServer master = InProcessServer.start("--min-replicas-max-lag", "2");
+        InProcessServer replica =
+            replicaOf(master.port(), "--appendonly", "yes", "--repl-apply-delay", "3600")) {
+      awaitCurrent(master, replica);
+      master.client().text("SET", "a", 1);
+      master.client().text("CONFIG", "SET", "min-replicas-to-write", 1);
+
+      awaitField(replica, AGE, age -> age > 4000);
+
+      awaitReply(replica, "$-1", "GET", "a");
+      awaitReply(master, "+OK", "SET", "a", 2);
+    }
+  }
+
+  @Test
+  void aFailoverPassesOverAReplicaThatCouldNotAcceptWrites() {
+    try (InProcessServer master = InProcessServer.start();
+        InProcessServer small = replicaOf(master.port(), "--maxmemory", "1")) {
+      master.client().text("SET", "a", 1);
+      awaitCurrent(master, small);
+      assertThat(small.infoField("replication", "replica_write_obstacle")).contains("maxmemory");
+      String id = master.infoField("replication", "master_replid");
+      assertThat(small.client().wire("PSYNC", id, master.offset() + 1, "FAILOVER"))
+          .contains("cannot accept writes");
+
+      try (InProcessServer fit = replicaOf(master.port())) {
+        awaitCurrent(master, fit);
+        awaitReply(
+            master,
+            "-ERR FAILOVER target replica is not ready",
+            "FAILOVER",
+            "TO",
+            "127.0.0.1",
+            small.port());
+        assertThat(master.client().text("FAILOVER")).isEqualTo("OK");
+
+        awaitReply(fit, "+OK", "SET", "a", 2);
+        assertThat(small.infoField("replication", "role")).isEqualTo("slave");
+      }
+    }
+  }
+}

@@ -1,0 +1,137 @@
+package dev.millrace.engine.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.Peer;
+import dev.millrace.engine.testing.RealRedis;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A full sync from a master with another history discards no dataset without a file. */
+@Timeout(180)
+@Tag("server")
+class UnrelatedMasterTest {
+  private static List<Path> replaced(InProcessServer server) throws IOException {
+    try (Stream<Path> files = Files.list(server.directory())) {
+      return files.filter(file -> file.toString().contains("/replaced-")).toList();
+    }
+  }
+
+  private static void awaitRefusal(Peer replica, String text) {
+    await()
+        .atMost(Followers.PATIENCE)
+        .until(
+            () -> replica.info("replication").getOrDefault("master_link_down_reason", ""),
+            reason -> reason.contains(text));
+  }
+
+  /** Makes the master look like another process with other data. */
+  private static void becomeUnrelated(Peer master, String key) {
+    master.client().text("MULTI");
+    master.client().text("DEBUG", "CHANGE-REPL-ID");
+    master.client().text("CLIENT", "KILL", "TYPE", "replica");
+    master.client().text("FLUSHALL");
+    master.client().text("MSET", key, 1, "more", 1);
+    master.client().text("EXEC");
+  }
+
+  @Test
+  void theReplacedDatasetIsAFileThatRedisLoads(@TempDir Path elsewhere) throws IOException {
+    try (InProcessServer master = InProcessServer.start();
+        InProcessServer replica = InProcessServer.start("--appendonly", "yes")) {
+      master.client().text("SET", "theirs", 1);
+      replica.client().text("MSET", "ours", 1, "too", 2);
+      String digest = replica.digest();
+
+      replica.follow(master.port());
+      Followers.awaitEqual(master, replica);
+
+      assertThat(replaced(replica)).hasSize(1);
+      Files.copy(replaced(replica).getFirst(), elsewhere.resolve("dump.rdb"));
+      try (RealRedis redis = RealRedis.startIn(elsewhere, "--enable-debug-command", "yes")) {
+        assertThat(redis.digest()).isEqualTo(digest);
+      }
+    }
+  }
+
+  @Test
+  void aFullSyncOfTheSameHistorySavesNothing() throws IOException {
+    try (RealRedis master =
+            RealRedis.start("--repl-diskless-sync-delay", "0", "--repl-backlog-size", "16kb");
+        InProcessServer replica =
+            InProcessServer.start(
+                "--appendonly", "yes", "--replicaof", "127.0.0.1 " + master.port())) {
+      master.client().text("SET", "a", 1);
+      Followers.awaitOffset(master, replica);
+      replica.stop();
+      for (int i = 0; i < 10; i++) {
+        master.client().text("SET", "b", "x".repeat(50_000));
+      }
+      replica.restart();
+      Followers.awaitOffset(master, replica);
+
+      assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(2);
+      assertThat(replaced(replica)).isEmpty();
+    }
+  }
+
+  @Test
+  void l7_onlyTheNewestFilesAreKept() throws IOException {
+    try (InProcessServer master = InProcessServer.start();
+        InProcessServer replica = InProcessServer.start("--repl-keep-replaced-datasets", "1")) {
+      replica.client().text("SET", "first", 1);
+      master.client().text("SET", "second", 1);
+      replica.follow(master.port());
+      Followers.awaitEqual(master, replica);
+      String id = master.infoField("replication", "master_replid");
+
+      becomeUnrelated(master, "third");
+      Followers.awaitEqual(master, replica);
+
+      assertThat(replaced(replica)).singleElement().asString().contains(id);
+    }
+  }
+
+  @Test
+  void theFullSyncWaitsWhileTheFileCannotBeWritten() throws IOException {
+    try (InProcessServer master = InProcessServer.start();
+        InProcessServer replica = InProcessServer.start("--appendonly", "yes", "--save", "")) {
+      replica.client().text("SET", "ours", 1);
+      String id = replica.infoField("replication", "master_replid");
+      String name = "replaced-" + id + "-" + replica.offset() + "-dump.rdb";
+      Files.createDirectories(replica.directory().resolve(name).resolve("in-the-way"));
+
+      replica.follow(master.port());
+      awaitRefusal(replica, "CONFIG SET repl-keep-replaced-datasets 0");
+      assertThat(replica.client().text("GET", "ours")).isEqualTo("1");
+
+      replica.client().text("CONFIG", "SET", "repl-keep-replaced-datasets", 0);
+      Followers.awaitEqual(master, replica);
+    }
+  }
+
+  @Test
+  void aWatchedReplicaWaitsForAFailoverHoweverManyKeysTheOtherServerHas() {
+    try (InProcessServer master = InProcessServer.start();
+        InProcessServer replica = InProcessServer.start()) {
+      master.client().text("SET", "ours", 1);
+      replica.follow(master.port());
+      Followers.awaitEqual(master, replica);
+      replica.client().text("MILLRACE", "GUARD", 600_000);
+
+      becomeUnrelated(master, "theirs");
+
+      awaitRefusal(replica, "waiting for a Sentinel");
+      assertThat(replica.client().text("GET", "ours")).isEqualTo("1");
+    }
+  }
+}

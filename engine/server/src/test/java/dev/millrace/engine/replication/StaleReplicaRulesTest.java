@@ -1,0 +1,101 @@
+package dev.millrace.engine.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.protocol.DroppedReplies;
+import dev.millrace.engine.protocol.ReplyPool;
+import dev.millrace.engine.protocol.ReplyWriter;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** What a master decides by the lag of its replicas. */
+class StaleReplicaRulesTest {
+  private final ReplicationSettings settings = new Config().replication;
+  private final ReplyPool pool = new ReplyPool();
+  private final Replicas replicas = new Replicas();
+  private final Map<Replica, Long> lags = new HashMap<>();
+  private final MinReplicas minimum = new MinReplicas(replicas, this::lag, settings);
+  private final HandoverRule handover =
+      new HandoverRule(this::lag, settings.replicaMaxStaleness::value);
+
+  @AfterEach
+  void close() {
+    pool.close();
+  }
+
+  private long lag(Replica replica) {
+    return lags.getOrDefault(replica, 0L);
+  }
+
+  private Replica attach(long lagMillis) {
+    Replica replica =
+        replicas.of(new Client(1, null, new ReplyWriter(pool, new DroppedReplies()), 0));
+    replica.announcedAddress("10.0.0.7");
+    replica.listeningPort(6379 + lags.size());
+    replica.state(Replica.State.ONLINE);
+    replicas.attach(replica);
+    lags.put(replica, lagMillis);
+    return replica;
+  }
+
+  @Test
+  void aReplicaThatIsHeardFromButLacksOldWritesDoesNotCountForMinReplicas() {
+    settings.minReplicasToWrite.value(1);
+    Replica replica = attach(11_000);
+    assertThat(minimum.refusal(0)).startsWith("NOREPLICAS");
+
+    lags.put(replica, 10_999L);
+    assertThat(minimum.refusal(0)).isNull();
+    assertThat(minimum.refusal(10_001)).as("once it is silent").startsWith("NOREPLICAS");
+  }
+
+  @Test
+  void aLimitOfZeroRestoresTheRulesOfRedis() {
+    settings.minReplicasToWrite.value(1);
+    settings.replicaMaxStaleness.value(0);
+    Replica replica = attach(3_600_000);
+
+    assertThat(minimum.refusal(0)).isNull();
+    assertThatCode(() -> handover.require(List.of(replica), false)).doesNotThrowAnyException();
+  }
+
+  @Test
+  void aFailoverToAStaleReplicaIsRefusedWithItsLagAndTheOverride() {
+    List<Replica> stale = List.of(attach(53_000));
+
+    assertThatThrownBy(() -> handover.require(stale, false))
+        .isInstanceOfSatisfying(
+            CommandError.class,
+            error ->
+                assertThat(error.reply())
+                    .startsWith("ERR FAILOVER target replica is not ready")
+                    .contains("53 s", "FAILOVER TO 10.0.0.7 6379 FORCE"));
+    assertThatCode(() -> handover.require(stale, true)).doesNotThrowAnyException();
+  }
+
+  @Test
+  void notEvenForceHandsOverToAReplicaThatCannotAcceptWrites() {
+    Replica full = attach(0);
+    full.writable(false);
+
+    assertThatThrownBy(() -> handover.require(List.of(full), true))
+        .isInstanceOf(CommandError.class);
+  }
+
+  @Test
+  void oneFitReplicaIsEnoughForAFailoverWithoutATarget() {
+    attach(53_000);
+    attach(0);
+
+    assertThatCode(() -> handover.require(replicas.attached(), false)).doesNotThrowAnyException();
+  }
+}
