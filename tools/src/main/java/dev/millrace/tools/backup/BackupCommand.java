@@ -101,7 +101,7 @@ public final class BackupCommand implements Callable<Integer> {
   @Spec private @Nullable CommandSpec spec;
 
   /** By the name of their shard, which is empty outside a cluster. */
-  private final Map<String, BackupTarget> targets = new ConcurrentHashMap<>();
+  private final Map<String, ShardBackup> backups = new ConcurrentHashMap<>();
 
   private final CountDownLatch stop = new CountDownLatch(1);
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -122,7 +122,7 @@ public final class BackupCommand implements Callable<Integer> {
     for (String server : servers.split(",", -1)) {
       given.add(Address.parse(server));
     }
-    try (BackupMetrics metrics = new BackupMetrics(targets, destinationOptions.store().counts())) {
+    try (BackupMetrics metrics = new BackupMetrics(backups, destinationOptions.store().counts())) {
       if (metricsAddress != null) {
         metrics.listen(Address.parse(metricsAddress));
       }
@@ -185,8 +185,9 @@ public final class BackupCommand implements Callable<Integer> {
         if (!running.containsKey(shard)) {
           Consumer<String> report = line -> say(shard.isEmpty() ? line : shard + ": " + line);
           BackupTarget target = destination.target(shard, report);
-          targets.put(shard, target);
+
           ShardBackup backup = new ShardBackup(plan, topology.sourceOf(shard), target, report);
+          backups.put(shard, backup);
           running.put(
               shard,
               threads.submit(() -> {
@@ -208,7 +209,7 @@ public final class BackupCommand implements Callable<Integer> {
       }
       if (!once && System.nanoTime() - refreshedNanos >= REFRESH_NANOS) {
         running.values().removeIf(shard -> shard.state() == Future.State.SUCCESS);
-        targets.keySet().retainAll(running.keySet());
+        backups.keySet().retainAll(running.keySet());
         lastTrouble = refresh(topology, lastTrouble);
         refreshedNanos = System.nanoTime();
       }

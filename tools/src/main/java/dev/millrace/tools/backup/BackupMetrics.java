@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Each scrape has a thread of its own.
  */
 final class BackupMetrics implements AutoCloseable {
-  private final Map<String, BackupTarget> targets;
+  private final Map<String, ShardBackup> backups;
   private final RequestCounts requests;
   private final long startMillis = System.currentTimeMillis();
   private @Nullable HttpServer server;
 
   /** Reads a concurrent map of the shards that this process writes, by name. */
-  BackupMetrics(Map<String, BackupTarget> targets, RequestCounts requests) {
-    this.targets = targets;
+  BackupMetrics(Map<String, ShardBackup> backups, RequestCounts requests) {
+    this.backups = backups;
     this.requests = requests;
   }
 
@@ -59,11 +59,10 @@ final class BackupMetrics implements AutoCloseable {
    */
   private String text(long nowMillis) throws IOException {
     Map<String, Long> lags = new TreeMap<>();
-    for (Map.Entry<String, BackupTarget> shard : targets.entrySet()) {
-      long complete = shard.getValue().completeUntilMillis();
+    for (Map.Entry<String, ShardBackup> shard : backups.entrySet()) {
       lags.put(
           "{shard=\"" + shard.getKey() + "\"}",
-          Math.max(0, nowMillis - (complete == 0 ? startMillis : complete)) / 1000);
+          shard.getValue().lagMillis(nowMillis, startMillis) / 1000);
     }
     long uploadSeconds = requests.lastUploadMillis() / 1000;
     return family(

@@ -30,6 +30,7 @@ final class MasterClock implements AutoCloseable {
   private final Login login;
   private final Address address;
   private final ReplicationId id;
+  private final SourceAge sourceAge;
   private final ArrayDeque<TimeMark> waiting = new ArrayDeque<>();
   private @Nullable RespConnection connection;
   private TimeMark last;
@@ -38,7 +39,8 @@ final class MasterClock implements AutoCloseable {
   private long firstSampledOffset = -1;
 
   /** Collects the marks after {@code known} of the history {@code id}. */
-  MasterClock(Login login, Address address, ReplicationId id, TimeMark known) {
+  MasterClock(Login login, Address address, ReplicationId id, TimeMark known, SourceAge sourceAge) {
+    this.sourceAge = sourceAge;
     this.login = login;
     this.address = address;
     this.id = id;
@@ -82,6 +84,7 @@ final class MasterClock implements AutoCloseable {
       millis = System.currentTimeMillis();
     }
     InfoText info = new InfoText(server.reply());
+    sourceAge.note(info);
     String current = info.text("master_replid");
     if (info.text("master_link_status").equals("down")
         || !(current.isEmpty() || current.equals(id.hex()))) {

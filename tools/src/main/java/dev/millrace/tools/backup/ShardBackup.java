@@ -31,6 +31,7 @@ final class ShardBackup {
   private final BackupTarget target;
   private final Consumer<String> report;
   private final Trouble trouble;
+  private final SourceAge sourceAge;
   private long polledNanos;
   private long end = -1;
 
@@ -40,6 +41,18 @@ final class ShardBackup {
     this.target = target;
     this.report = report;
     this.trouble = new Trouble(report);
+    this.sourceAge = new SourceAge(report);
+  }
+
+  /**
+   * How much the stored backup lacks of its master's writes. Any thread.
+   *
+   * @param startMillis counts as its end while nothing is stored
+   */
+  long lagMillis(long nowMillis, long startMillis) throws IOException {
+    long complete = target.completeUntilMillis();
+    return Math.max(0, nowMillis - (complete == 0 ? startMillis : complete))
+        + sourceAge.staleMillis();
   }
 
   /** Returns when it is stopped or, with {@code --once}, has caught up. */
@@ -96,7 +109,7 @@ final class ShardBackup {
               });
       RestorePoint divergence = resumption == null ? null : resumption.divergence();
       TimeMark known = target.lastKnown(sync.offset(), !sync.full() && divergence == null);
-      try (MasterClock clock = new MasterClock(plan.login(), master, sync.id(), known)) {
+      try (MasterClock clock = new MasterClock(plan.login(), master, sync.id(), known, sourceAge)) {
         ReplicationLink.Pulse pulse =
             () -> {
               requireWanted(master);

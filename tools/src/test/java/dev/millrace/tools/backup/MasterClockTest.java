@@ -21,7 +21,11 @@ class MasterClockTest {
     ReplicationId id = ReplicationId.random(new SplittableRandom(1));
     try (MasterClock clock =
         new MasterClock(
-            new Login(), new Address("127.0.0.1", 1, false, "", ""), id, LAST_OF_OLD_MASTER)) {
+            new Login(),
+            new Address("127.0.0.1", 1, false, "", ""),
+            id,
+            LAST_OF_OLD_MASTER,
+            new SourceAge(_ -> {}))) {
       List.of(recorded).forEach(clock::addRecorded);
       return clock.takeUpTo(Long.MAX_VALUE);
     }

@@ -1,22 +1,20 @@
 package dev.millrace.engine.following;
 
-import java.util.function.LongSupplier;
-import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.backlog.Cooldown;
-import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.following.link.LinkEnds;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.following.link.PositionProbe;
 import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.replication.WriteRate;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,7 +39,6 @@ final class AgeWatch implements Periodic, AutoCloseable {
     UNMEASURED
   }
 
-  
   private final Config config;
   private final DataAge age;
   private final Storage storage;
@@ -55,12 +52,22 @@ final class AgeWatch implements Periodic, AutoCloseable {
   private double gainBytesPerSecond;
   private Reported reported = Reported.CURRENT;
 
-  AgeWatch(Config config, DataAge age, Storage storage, CurrentLink link, MasterLinkSettings linkSettings, ExecutorCalls calls, LongSupplier clockMillis) { this.config = config; this.age = age;
+  AgeWatch(
+      Config config,
+      DataAge age,
+      Storage storage,
+      CurrentLink link,
+      MasterLinkSettings linkSettings,
+      ExecutorCalls calls,
+      LongSupplier clockMillis) {
+    this.config = config;
+    this.age = age;
     this.storage = storage;
     this.link = link;
     this.linkSettings = linkSettings;
     this.executor = calls::submit;
-    this.file = new AgeFile(calls.environment(), config.persistence.logDirectory(), executor, clockMillis);
+    this.file =
+        new AgeFile(calls.environment(), config.persistence.logDirectory(), executor, clockMillis);
   }
 
   /** Takes up what the previous process knew. Does I/O, on the thread that starts the server. */

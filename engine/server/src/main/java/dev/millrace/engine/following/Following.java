@@ -9,7 +9,6 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
-import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.persistence.Snapshots;
@@ -64,7 +63,7 @@ public final class Following implements AutoCloseable {
   private final ReplicaRole role;
   private final Failover failover;
   private final AgeWatch ageWatch;
-private final ObstacleReport obstacles;
+  private final ObstacleReport obstacles;
   private final StuckFile stuckFile;
   private final ApplyLimitFile limitFile;
 
@@ -92,7 +91,9 @@ private final ObstacleReport obstacles;
     Replication replication = masterSide.replication();
     executor = new ExecutorCalls(core.requests());
     rollbackProgress = new RollbackProgress(core.environment());
-    ageWatch = new AgeWatch(config, core.condition().age(), storage, link, linkSettings, executor, core.clock());
+    ageWatch =
+        new AgeWatch(
+            config, core.condition().age(), storage, link, linkSettings, executor, core.clock());
     stuckFile =
         new StuckFile(
             core.environment(),
@@ -163,7 +164,7 @@ private final ObstacleReport obstacles;
             lostMaster,
             listeners);
     failover = masterSide.newFailover(role);
-obstacles = new ObstacleReport(link, role);
+    obstacles = new ObstacleReport(link, role);
   }
 
   /** Wires the two ways in which a link replaces the dataset: a full sync and a rollback. */
@@ -272,8 +273,22 @@ obstacles = new ObstacleReport(link, role);
   public InfoSection infoSection() {
     MasterFacts facts =
         new MasterFacts(
-            core.config(), link, queue, core.condition(), delay, storage.store().stream(), core.clock(), rollbackProgress, ageWatch);
-    return masterSide.infoSection(role, failover, out -> { facts.write(out); obstacles.write(out); });
+            core.config(),
+            link,
+            queue,
+            core.condition(),
+            delay,
+            storage.store().stream(),
+            core.clock(),
+            rollbackProgress,
+            ageWatch);
+    return masterSide.infoSection(
+        role,
+        failover,
+        out -> {
+          facts.write(out);
+          obstacles.write(out);
+        });
   }
 
   /** The replicas that a shutdown waits for. */

@@ -3,7 +3,6 @@ package dev.millrace.engine.following;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.core.Core;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.Keyspace;
@@ -44,7 +43,12 @@ final class FormerDataset {
   // So that a full sync that has to begin again does not save the same dataset again.
   private @Nullable Version saved;
 
-  FormerDataset(Config config, Keyspace keyspace, Storage storage, LostMaster lostMaster, ExecutorCalls executor) {
+  FormerDataset(
+      Config config,
+      Keyspace keyspace,
+      Storage storage,
+      LostMaster lostMaster,
+      ExecutorCalls executor) {
     this.config = config;
     this.keyspace = keyspace;
     this.position = storage.store().position();

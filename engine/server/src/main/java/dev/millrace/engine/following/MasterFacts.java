@@ -1,19 +1,16 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.engine.config.Config;
 import dev.millrace.engine.admin.info.InfoWriter;
+import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.config.ReplicationSettings;
-import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.PositionProbe;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a replica's INFO REPLICATION tells of its master, and of how far it follows.
@@ -31,12 +28,20 @@ final class MasterFacts {
   private final LongSupplier clockMillis;
   private final RollbackProgress rollback;
   private final AgeWatch ageWatch;
-  
 
-  MasterFacts(Config config, CurrentLink current, MasterStreamQueue queue, ReplicaCondition condition, Delay delay, ReplicationStream stream, LongSupplier clockMillis, RollbackProgress rollback, AgeWatch ageWatch) {
-this.settings = config.replication;
-this.version = config.server.redisVersion.value();
-this.current = current;
+  MasterFacts(
+      Config config,
+      CurrentLink current,
+      MasterStreamQueue queue,
+      ReplicaCondition condition,
+      Delay delay,
+      ReplicationStream stream,
+      LongSupplier clockMillis,
+      RollbackProgress rollback,
+      AgeWatch ageWatch) {
+    this.settings = config.replication;
+    this.version = config.server.redisVersion.value();
+    this.current = current;
     this.queue = queue;
     this.condition = condition;
     this.delay = delay;
@@ -44,7 +49,6 @@ this.current = current;
     this.clockMillis = clockMillis;
     this.rollback = rollback;
     this.ageWatch = ageWatch;
-    
   }
 
   /** Writes the fields that only a replica has. */

@@ -1,0 +1,50 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.tools.resp.InfoText;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Reports when the source of a backup is a stale replica. The backup continues, because old data is
+ * better than none, but it is then older than its times of receipt say.
+ *
+ * <p>Owned by: one thread; {@link #staleMillis} is for any.
+ */
+final class SourceAge {
+  private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final Consumer<String> report;
+  private volatile long staleMillis;
+  private long reportedNanos;
+
+  SourceAge(Consumer<String> report) {
+    this.report = report;
+  }
+
+  /** Takes the source's {@code INFO replication}. */
+  void note(InfoText info) throws IOException {
+    boolean wasStale = staleMillis > 0;
+    if (!info.text("master_data_stale").equals("1")) {
+      staleMillis = 0;
+      if (wasStale) {
+        report.accept("the source is no longer stale");
+      }
+      return;
+    }
+    long age = info.number("master_data_age_ms");
+    // An age without a bound must raise the same alerts as a large one.
+    staleMillis = age < 0 ? System.currentTimeMillis() : Math.max(1, age);
+    if (!wasStale || System.nanoTime() - reportedNanos >= REPEAT_NANOS) {
+      reportedNanos = System.nanoTime();
+      report.accept(
+          "the source is a stale replica: its data, and so the backup's, is "
+              + (age < 0 ? "of unknown age" : "up to " + Math.ceilDiv(age, 1000) + " s old"));
+    }
+  }
+
+  /** The age of the source's data while it is stale; otherwise 0. */
+  long staleMillis() {
+    return staleMillis;
+  }
+}
