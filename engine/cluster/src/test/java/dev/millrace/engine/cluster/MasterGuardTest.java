@@ -18,7 +18,7 @@ class MasterGuardTest {
   private final MasterGuard.Held held = new MasterGuard.Held("m", true, ours, 1_000, 100);
 
   private Finding compare(ReplicationHistory master, long offset, long keys) {
-    return held.compare(new MasterHistory(master, 0, offset, false, true), keys);
+    return held.compare(new MasterHistory(master, 0, offset, false), keys);
   }
 
   @Test

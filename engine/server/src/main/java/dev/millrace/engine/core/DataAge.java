@@ -41,10 +41,10 @@ public final class DataAge {
   public record Saved(ReplicationId id, List<Mark> marks) {}
 
   /** Whether new bounds keep arriving. */
-  private enum Supply {
-    FLOWING,
+  private enum Sampling {
+    WORKING,
     /** The last bounds would grow for ever, although the replica may be current. */
-    DRY
+    FAILING
   }
 
   /** Why {@code awaitedOffset} is awaited. */
@@ -60,7 +60,7 @@ public final class DataAge {
   private final StreamTimes times = new StreamTimes();
   private @Nullable ReplicationId id;
   private @Nullable Sample ofNextHistory;
-  private Supply supply = Supply.FLOWING;
+  private Sampling sampling = Sampling.WORKING;
   private long received = -1;
   private long applied = -1;
   private long mastersEnd;
@@ -99,7 +99,7 @@ public final class DataAge {
     if (first != null && first.position().id().equals(current)) {
       connecting(first);
     }
-    if (supply == Supply.DRY && received >= Math.max(awaitedOffset, times.lastOffset())) {
+    if (sampling == Sampling.FAILING && received >= Math.max(awaitedOffset, times.lastOffset())) {
       times.forgetFrom(0);
     }
   }
@@ -108,34 +108,38 @@ public final class DataAge {
   public void connecting(Sample sample) {
     if (!sample.position().id().equals(id)) {
       ofNextHistory = sample;
+      // As in standAt: this may be the divergence point.
+      times.forgetFrom(received);
       return;
     }
     ofNextHistory = null;
     add(sample);
-    await(Wait.RETURN, sample.position().end());
+    sampling = Sampling.WORKING;
+    await(Wait.RETURN, Math.max(awaitedOffset, sample.position().end()));
   }
 
-  /** Takes a sample from while the link is up; one of another history says nothing. */
-  public void sampled(Sample sample) {
+  /** Takes a sample from while the link is up; false if it is of another history, and ignored. */
+  public boolean sampled(Sample sample) {
     if (!sample.position().id().equals(id)) {
-      samplingFailed();
-      return;
+      return false;
     }
     add(sample);
+    sampling = sample.position().endAgeMillis() == UNKNOWN ? Sampling.FAILING : Sampling.WORKING;
     if (received >= awaitedOffset) {
       await(Wait.SAMPLE, sample.position().end());
     }
+    return true;
   }
 
   /** The link works, but the master cannot be asked. The samples so far apply until reached. */
   public void samplingFailed() {
-    supply = Supply.DRY;
+    sampling = Sampling.FAILING;
   }
 
   private void add(Sample sample) {
     StreamPosition position = sample.position();
     mastersEnd = position.end();
-    supply = position.endAgeMillis() == UNKNOWN ? Supply.DRY : Supply.FLOWING;
+
     addBound(position.end(), position.endAgeMillis(), sample.askedNanos());
     addBound(sample.askedOffset(), position.askedAgeMillis(), sample.askedNanos());
   }
@@ -228,7 +232,7 @@ public final class DataAge {
     return id == null || marks.isEmpty() ? null : new Saved(id, marks);
   }
 
-  /** Takes up what the previous process knew, before the first {@link #standAt}. */
+  /** Restores what the previous process knew, before the first {@link #standAt}. */
   public void restore(Saved saved) {
     id = saved.id();
     saved.marks().forEach(mark -> times.add(mark.offset(), mark.nanos()));

@@ -28,15 +28,15 @@ import org.slf4j.LoggerFactory;
 final class AgeWatch implements Periodic, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AgeWatch.class);
   private static final long SAVE_MILLIS = 2000;
+  private static final long WARN_AGAIN_MILLIS = 3_600_000;
 
   /** Samples are a second apart, so a replica that keeps up stays below this. */
-  private static final long CURRENT_MILLIS = 3000;
+  static final long CURRENT_MILLIS = 3000;
 
   /** What the server log has reported last. */
   private enum Reported {
     CURRENT,
-    STALE,
-    UNMEASURED
+    STALE
   }
 
   private final Config config;
@@ -45,6 +45,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
   private final CurrentLink link;
   private final MasterLinkSettings linkSettings;
   private final Executor executor;
+  private final LongSupplier clockMillis;
   private final AgeFile file;
   private final Cooldown saving = new Cooldown(SAVE_MILLIS);
   private final WriteRate gain = new WriteRate();
@@ -65,12 +66,13 @@ final class AgeWatch implements Periodic, AutoCloseable {
     this.storage = storage;
     this.link = link;
     this.linkSettings = linkSettings;
+    this.clockMillis = clockMillis;
     this.executor = calls::submit;
     this.file =
         new AgeFile(calls.environment(), config.persistence.logDirectory(), executor, clockMillis);
   }
 
-  /** Takes up what the previous process knew. Does I/O, on the thread that starts the server. */
+  /** Restores what the previous process knew. Does I/O, on the thread that starts the server. */
   void start(boolean isReplicaWithAof) {
     DataAge.Saved saved = file.read();
     if (saved != null && isReplicaWithAof) {
@@ -138,16 +140,10 @@ final class AgeWatch implements Periodic, AutoCloseable {
           config.replication.replicaServeStaleData.value()
               ? ""
               : "refuses reads (replica-serve-stale-data is no) and ");
-    } else if (reported != Reported.CURRENT && isCurrent() && link.isConnected()) {
-      if (reported == Reported.STALE) {
-        LOG.info("This replica has caught up with its master.");
-      }
+    } else if (reported == Reported.STALE && age.lagMillis() < CURRENT_MILLIS && !age.isStale()) {
       reported = Reported.CURRENT;
+      LOG.info("This replica no longer counts as stale.");
     }
-  }
-
-  private boolean isCurrent() {
-    return age.millis() != DataAge.UNKNOWN && age.lagMillis() < CURRENT_MILLIS && !age.isStale();
   }
 
   /** Writes the fields of a replica's INFO, after an {@link #update}. */
@@ -189,6 +185,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
   private final class Probing implements PositionProbe.Listener {
     final LinkEnds connection;
     final PositionProbe probe;
+    private final Cooldown warning = new Cooldown(WARN_AGAIN_MILLIS);
 
     Probing(MasterLink open, LinkEnds connection) {
       this.connection = connection;
@@ -199,7 +196,10 @@ final class AgeWatch implements Periodic, AutoCloseable {
     @Override
     public void sampled(DataAge.Sample sample) {
       ifCurrent(() -> {
-        age.sampled(sample);
+        if (!age.sampled(sample)) {
+          fail("the server there has another replication ID");
+          return;
+        }
         long nowMillis = TimeUnit.NANOSECONDS.toMillis(sample.askedNanos());
         long lead = sample.askedOffset() - sample.position().end();
         gain.sample(lead, nowMillis);
@@ -209,18 +209,19 @@ final class AgeWatch implements Periodic, AutoCloseable {
 
     @Override
     public void failed(String cause) {
-      ifCurrent(() -> {
-        age.samplingFailed();
-        if (reported == Reported.CURRENT) {
-          reported = Reported.UNMEASURED;
-          LOG.warn(
-              "Cannot ask the master for its offset on a second connection: {}. The age of this"
-                  + " replica's data becomes unknown, and only the state of the link then protects"
-                  + " against stale data. Check the master's maxclients, and that masteruser may"
-                  + " run INFO.",
-              cause);
-        }
-      });
+      ifCurrent(() -> fail(cause));
+    }
+
+    private void fail(String cause) {
+      age.samplingFailed();
+      if (warning.restartIfOver(clockMillis.getAsLong())) {
+        LOG.warn(
+            "Cannot ask the master for its offset on a second connection: {}. The age of this"
+                + " replica's data becomes unknown, and only the state of the link then protects"
+                + " against stale data. Check the master's maxclients, and that masteruser may"
+                + " run INFO.",
+            cause);
+      }
     }
 
     private void ifCurrent(Runnable work) {

@@ -225,8 +225,10 @@ public final class Following implements AutoCloseable {
         new FullSyncStarter(
             config, executor, takeover, dataset.keyspace, disk, switching, lostMaster),
         new Rejoin(executor, replication::history, rollback),
-        ageWatch,
-        new FormerDataset(config, dataset.keyspace, storage, lostMaster, executor),
+        new MasterVetting(
+            ageWatch,
+            new FormerDataset(config, dataset.keyspace, storage, lostMaster, executor),
+            executor),
         executor);
   }
 

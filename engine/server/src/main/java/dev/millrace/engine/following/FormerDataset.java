@@ -10,6 +10,7 @@ import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.persistence.ReplacedDatasets;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.pipeline.ReplicationStream;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -30,18 +31,25 @@ final class FormerDataset {
   private static final Logger LOG = LoggerFactory.getLogger(FormerDataset.class);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+  /** Each attempt on a volume that is too small fills it for a moment. */
+  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private record Failure(String cause, long nanos) {}
+
   /** A state of the dataset. */
   private record Version(ReplicationId id, long offset) {}
 
   private final Config config;
   private final Keyspace keyspace;
   private final DatasetPosition position;
+  private final ReplicationStream stream;
   private final ReplacedDatasets files;
   private final LostMaster lostMaster;
   private final ExecutorCalls executor;
 
   // So that a full sync that has to begin again does not save the same dataset again.
   private @Nullable Version saved;
+  private volatile @Nullable Failure lastFailure;
 
   FormerDataset(
       Config config,
@@ -52,52 +60,73 @@ final class FormerDataset {
     this.config = config;
     this.keyspace = keyspace;
     this.position = storage.store().position();
+    this.stream = storage.store().stream();
     this.files = storage.replacedDatasets();
     this.lostMaster = lostMaster;
     this.executor = executor;
   }
 
   /**
-   * Returns once a full sync under {@code offered} may replace the dataset.
+   * Whether a full sync under {@code id} would discard keys of a history that the master is not
+   * known to share.
    *
-   * @param master what that master has told of its history, if anything
-   * @throws IOException with the reason if it may not yet
+   * @param master the IDs that the master has reported, if any
    */
-  void release(MasterLink link, ReplicationId offered, @Nullable MasterHistory master)
-      throws IOException, InterruptedException {
-    if (!executor.call(() -> isUnrelated(offered, master))) {
-      return;
-    }
-    // A stock master also loses its IDs when it loads its AOF.
-    if (master != null && master.isMillrace()) {
-      String refusal = executor.call(() -> lostMaster.refusalOfStranger(link));
-      if (refusal != null) {
-        throw new IOException(refusal);
+  boolean isAtRiskFrom(ReplicationId id, @Nullable MasterHistory master)
+      throws InterruptedException {
+    return executor.call(() -> {
+      // A cluster and the voters verify a master by its node ID.
+      if (keyspace.size() == 0 || config.cluster.enabled.value() || config.consensus.isOn()) {
+        return false;
       }
+      ReplicationHistory ours = position.history();
+      return ours.validUpTo(id) < 0
+          && (master == null
+              || master.history().earlier().stream().allMatch(one -> ours.validUpTo(one.id()) < 0));
+    });
+  }
+
+  /** Fails while a Sentinel is expected to replace the unrelated master. */
+  void awaitFailover(MasterLink link) throws IOException, InterruptedException {
+    String refusal = executor.call(() -> lostMaster.refusalOfUnrelated(link));
+    if (refusal != null) {
+      throw new IOException(refusal);
     }
-    Optional<String> failure = executor.call(this::needsFile) ? save(link) : Optional.empty();
+  }
+
+  /**
+   * Returns once a file has the dataset, or none is wanted.
+   *
+   * @throws IOException with the reason and the remedy if it cannot be saved
+   */
+  void save(MasterLink link) throws IOException, InterruptedException {
+    Optional<String> failure = executor.call(this::needsFile) ? attempt(link) : Optional.empty();
     if (failure.isEmpty()) {
       return;
     }
     if (executor.call(this::isPersistent)) {
       throw new IOException(
-          "the master shares no replication ID with this server, and the dataset that it would"
-              + " replace cannot be saved first ("
+          "the master's dataset is unrelated to this server's, which cannot be saved before it is replaced: "
               + failure.get()
-              + "); make room, or discard it with CONFIG SET repl-keep-replaced-datasets 0");
+              + ". Correct that, or discard it with CONFIG SET repl-keep-replaced-datasets 0");
     }
     LOG.warn("Cannot save the dataset that an unrelated master replaces: {}", failure.get());
   }
 
-  private boolean isUnrelated(ReplicationId offered, @Nullable MasterHistory master) {
-    // A cluster and the voters verify a master by its node ID.
-    if (keyspace.size() == 0 || config.cluster.enabled.value() || config.consensus.isOn()) {
-      return false;
+  /** Returns what failed. */
+  private Optional<String> attempt(MasterLink link) throws IOException, InterruptedException {
+    if (executor.call(() -> position.offset() < stream.offset())) {
+      return Optional.of(
+          "this delayed replica has not applied all that it has received (see MILLRACE APPLY)");
     }
-    ReplicationHistory ours = position.history();
-    return ours.validUpTo(offered) < 0
-        && (master == null
-            || master.history().earlier().stream().allMatch(one -> ours.validUpTo(one.id()) < 0));
+    Failure last = lastFailure;
+    if (last != null && executor.environment().nanoTime() - last.nanos < RETRY_NANOS) {
+      return Optional.of(last.cause);
+    }
+    Optional<String> failure = write(link);
+    lastFailure =
+        failure.map(cause -> new Failure(cause, executor.environment().nanoTime())).orElse(null);
+    return failure;
   }
 
   private boolean needsFile() {
@@ -112,8 +141,7 @@ final class FormerDataset {
     return new Version(position.history().id(), position.offset());
   }
 
-  /** Returns what failed. */
-  private Optional<String> save(MasterLink link) throws IOException, InterruptedException {
+  private Optional<String> write(MasterLink link) throws IOException, InterruptedException {
     CompletableFuture<Optional<String>> failure = new CompletableFuture<>();
     while (!executor.call(() -> !link.isClosed() && trySave(failure::complete))) {
       pause(link);

@@ -2,11 +2,9 @@ package dev.millrace.engine.following;
 
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicationSettings;
-import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.PositionQuery;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -25,8 +23,7 @@ final class LinkFollower implements MasterLink.Follower {
   private final ReplicaPosition position;
   private final FullSyncStarter copies;
   private final Rejoin rejoin;
-  private final AgeWatch ageWatch;
-  private final FormerDataset former;
+  private final MasterVetting vetting;
   private final ExecutorCalls executor;
 
   // Set and called on the executor thread.
@@ -40,8 +37,7 @@ final class LinkFollower implements MasterLink.Follower {
       ReplicaPosition position,
       FullSyncStarter copies,
       Rejoin rejoin,
-      AgeWatch ageWatch,
-      FormerDataset former,
+      MasterVetting vetting,
       ExecutorCalls executor) {
     this.settings = settings;
     this.stream = stream;
@@ -50,8 +46,7 @@ final class LinkFollower implements MasterLink.Follower {
     this.position = position;
     this.copies = copies;
     this.rejoin = rejoin;
-    this.former = former;
-    this.ageWatch = ageWatch;
+    this.vetting = vetting;
     this.executor = executor;
   }
 
@@ -73,12 +68,9 @@ final class LinkFollower implements MasterLink.Follower {
   }
 
   @Override
-  public void measure(MasterLink from, MasterLink.Position here, MasterConnection open)
-      throws IOException {
-    DataAge.Sample sample = new PositionQuery(open, executor.environment()).ask(here.offset());
-    if (sample != null) {
-      executor.submit(() -> ageWatch.connecting(from, sample));
-    }
+  public void vet(MasterLink from, MasterLink.Position here, MasterConnection open)
+      throws IOException, InterruptedException {
+    vetting.beforePsync(from, here.offset(), open);
   }
 
   @Override
@@ -101,6 +93,7 @@ final class LinkFollower implements MasterLink.Follower {
 
   @Override
   public void continued(MasterLink from, @Nullable ReplicationId id) throws InterruptedException {
+    vetting.accepted(from);
     executor.call(() -> {
       if (link.is(from)) {
         from.applied(stream.end());
@@ -115,7 +108,7 @@ final class LinkFollower implements MasterLink.Follower {
   @Override
   public MasterLink.Copy copy(MasterLink from, ReplicationId id, long offset, long bytes)
       throws IOException, InterruptedException {
-    former.release(from, id, rejoin.toldBy(id));
+    vetting.beforeFullSync(from, id);
     return copies.begin(new CopyOffer(from, id, offset, bytes));
   }
 

@@ -58,7 +58,7 @@ final class LostMaster {
   }
 
   /** The same for a server that is known to have another dataset, however many keys that has. */
-  @Nullable String refusalOfStranger(MasterLink from) {
+  @Nullable String refusalOfUnrelated(MasterLink from) {
     return awaitsFailover(from)
         ? "the master restarted without its data, or another server has its address (no replication ID is shared); waiting for a Sentinel to fail over"
         : null;

@@ -130,7 +130,8 @@ final class MasterFacts {
    */
   private long staleSeconds(MasterLink link) {
     long millis = condition.age().stalenessMillis();
-    if (millis == DataAge.UNKNOWN || (!condition.age().isStale() && downSeconds(link) < 0)) {
+    boolean isCurrent = millis < AgeWatch.CURRENT_MILLIS && !condition.age().isStale();
+    if (millis == DataAge.UNKNOWN || (isCurrent && downSeconds(link) < 0)) {
       return -1;
     }
     // A current replica is up to one sample old. Without a bound it is as old as Unix time.

@@ -100,15 +100,11 @@ final class Rejoin {
     return null;
   }
 
-  /** What the master that goes under this ID has told before PSYNC; null if nothing. */
-  @Nullable MasterHistory toldBy(ReplicationId id) {
-    MasterHistory told = master;
-    return told != null && told.history().id().equals(id) ? told : null;
-  }
-
   /** What a master continues that now goes under this ID, as far as it has told. Any thread. */
   ReplicationHistory historyOf(ReplicationId id) {
-    MasterHistory told = toldBy(id);
-    return told != null ? told.history() : ReplicationHistory.ofMaster(id);
+    MasterHistory told = master;
+    return told != null && told.history().id().equals(id)
+        ? told.history()
+        : ReplicationHistory.ofMaster(id);
   }
 }

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
@@ -23,8 +24,9 @@ import org.slf4j.LoggerFactory;
  * Saves a dataset that a full sync from an unrelated master is about to discard, as {@code
  * replaced-<replication ID>-<offset>-<dbfilename>} in {@code dir}.
  *
- * <p>L7: {@code repl-keep-replaced-datasets} files at most. The oldest is deleted only once the new
- * one is on disk.
+ * <p>L7: {@code repl-keep-replaced-datasets} files at most. The oldest is deleted once the new one
+ * is on disk, but never the largest: a master that keeps restarting empty must not displace the
+ * real dataset.
  *
  * <p>Owned by: executor thread; files are written and deleted by the snapshot thread.
  */
@@ -32,7 +34,7 @@ public final class ReplacedDatasets {
   private static final Logger LOG = LoggerFactory.getLogger(ReplacedDatasets.class);
   private static final String PREFIX = "replaced-";
 
-  private record Kept(Path file, FileTime written) {}
+  private record Kept(Path file, FileTime written, long bytes) {}
 
   private final Config config;
   private final Snapshots snapshots;
@@ -82,7 +84,7 @@ public final class ReplacedDatasets {
       return failure == null ? "the snapshot was cancelled" : FileTrouble.of(failure);
     }
     LOG.warn(
-        "The master shares no replication ID with this server, so the {} keys that its full sync"
+        "The master's dataset is unrelated to this server's, so the {} keys that its full sync"
             + " replaces were saved to {}. Delete that file if you do not need them.",
         outcome.keys(),
         file);
@@ -96,11 +98,16 @@ public final class ReplacedDatasets {
       for (Path file : files.toList()) {
         String fileName = String.valueOf(file.getFileName());
         if (name.matcher(fileName).matches() && !newest.endsWith(fileName)) {
-          older.add(new Kept(file, Files.getLastModifiedTime(file)));
+          older.add(new Kept(file, Files.getLastModifiedTime(file), Files.size(file)));
         }
       }
     }
     older.sort(Comparator.comparing(Kept::written));
+    if (filesMax > 1 && !older.isEmpty()) {
+      Kept largest = Collections.max(older, Comparator.comparingLong(Kept::bytes));
+      older.remove(largest);
+      older.addLast(largest);
+    }
     while (!older.isEmpty() && older.size() >= filesMax) {
       Path oldest = older.removeFirst().file();
       Files.deleteIfExists(oldest);

@@ -176,8 +176,7 @@ public final class Failover {
       }
       return;
     }
-    Replica wanted = target == null ? null : replication.replicas().at(target);
-    if (wanted != null && !wanted.isWritable()) {
+    if (isHopeless()) {
       abort("the target cannot accept writes; see replica_write_obstacle in its INFO");
       return;
     }
@@ -185,6 +184,15 @@ public final class Failover {
     if (caughtUp != null) {
       handOver(caughtUp);
     }
+  }
+
+  /** Whether there are replicas that could be the target, and none of them could accept writes. */
+  private boolean isHopeless() {
+    List<Replica> candidates =
+        replication.replicas().attached().stream()
+            .filter(one -> one.isServer() && (target == null || target.equals(one.announced())))
+            .toList();
+    return !candidates.isEmpty() && candidates.stream().noneMatch(Replica::isWritable);
   }
 
   private @Nullable ReplicaOf caughtUp() {

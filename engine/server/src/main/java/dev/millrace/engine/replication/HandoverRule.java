@@ -28,7 +28,7 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
   void require(List<Replica> candidates, boolean acceptsLag) {
     String refusal = null;
     for (Replica replica : candidates) {
-      if (replica.isServer()) {
+      if (replica.isServer() && replica.state() == Replica.State.ONLINE) {
         String obstacle = obstacle(replica, acceptsLag);
         if (obstacle == null) {
           return;

@@ -177,7 +177,8 @@ public final class MasterSide implements AutoCloseable {
   }
 
   private StreamPosition position(Role role, long askedOffset) {
-    return role.link() == null
+    // While it loads, a server has no link yet, whatever it is going to be.
+    return role.link() == null && !core.loading().isUnderWay()
         ? lags.position(askedOffset)
         : role.age().position(replication.history().id(), replication.offset(), askedOffset);
   }

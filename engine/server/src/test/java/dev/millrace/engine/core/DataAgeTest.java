@@ -110,6 +110,7 @@ class DataAgeTest {
   void theSampleOfTheHandshakeAppliesOnceAFullSyncHasBroughtItsHistory() {
     beCurrentAt(100);
     age.connecting(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
+    assertThat(age.millis()).as("what the former master confirmed").isEqualTo(UNKNOWN);
     assertThat(age.isStale()).isFalse();
 
     history = ReplicationHistory.ofMaster(SUCCESSOR);
@@ -254,5 +255,16 @@ class DataAgeTest {
     }
     assertThat(oldest).isGreaterThan(HOUR / 4);
     assertThat(below.isStale()).isFalse();
+  }
+
+  @Test
+  void aHandshakeWithoutABoundDoesNotEndTheMeasurement() {
+    beCurrentAt(100);
+    nowMillis += HOUR;
+
+    age.connecting(sample(new StreamPosition(ID, 100, UNKNOWN, UNKNOWN), 100));
+    receive(100);
+
+    assertThat(age.millis()).isEqualTo(HOUR);
   }
 }

@@ -91,7 +91,7 @@ class RollbackTest extends TakeoverFixture {
   private static MasterHistory successor(long sharedUpTo) {
     ReplicationHistory past =
         new ReplicationHistory(MASTERS, List.of(new Earlier(SHARED, sharedUpTo)), false);
-    return new MasterHistory(past, 0, sharedUpTo + 1000, false, true);
+    return new MasterHistory(past, 0, sharedUpTo + 1000, false);
   }
 
   /** Meets it on a thread of its own, as a link does. */
@@ -216,7 +216,7 @@ class RollbackTest extends TakeoverFixture {
     MasterHistory master = successor(parts.stream.offset());
     hear("ahead");
     CompletableFuture<Position> met =
-        meet(new MasterHistory(master.history(), master.offset(), master.offset(), false, true));
+        meet(new MasterHistory(master.history(), master.offset(), master.offset(), false));
     finish(met);
     assertThat(met).isCompletedWithValue(here());
     assertThat(keeper.isStill(log)).isTrue();
@@ -241,7 +241,7 @@ class RollbackTest extends TakeoverFixture {
         new ReplicationHistory(SHARED, List.of(new Earlier(older, end)), false));
     ReplicationHistory past =
         new ReplicationHistory(MASTERS, List.of(new Earlier(older, end + 50)), false);
-    CompletableFuture<Position> met = meet(new MasterHistory(past, 0, end + 100, false, true));
+    CompletableFuture<Position> met = meet(new MasterHistory(past, 0, end + 100, false));
     finish(met);
     assertThat(met).isCompletedWithValue(new Position(older, end, false));
     assertThat(rejoin.historyOf(MASTERS)).isEqualTo(past);
@@ -254,10 +254,10 @@ class RollbackTest extends TakeoverFixture {
     hear("one");
     long behind = parts.stream.offset() - 5;
     ReplicationHistory same = ReplicationHistory.ofMaster(SHARED);
-    CompletableFuture<Position> replica = meet(new MasterHistory(same, 0, behind, true, true));
+    CompletableFuture<Position> replica = meet(new MasterHistory(same, 0, behind, true));
     finish(replica);
     assertThat(replica).isCompletedWithValue(null);
-    CompletableFuture<Position> master = meet(new MasterHistory(same, 0, behind, false, true));
+    CompletableFuture<Position> master = meet(new MasterHistory(same, 0, behind, false));
     finish(master);
     assertThat(master).isCompletedWithValue(here());
     assertThat(cuts()).isZero();

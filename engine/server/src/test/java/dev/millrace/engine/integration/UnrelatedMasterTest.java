@@ -7,6 +7,7 @@ import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -85,19 +86,47 @@ class UnrelatedMasterTest {
   }
 
   @Test
-  void l7_onlyTheNewestFilesAreKept() throws IOException {
+  void l7_onlyTheLargestAndTheNewestFilesAreKept() throws IOException {
     try (InProcessServer master = InProcessServer.start();
-        InProcessServer replica = InProcessServer.start("--repl-keep-replaced-datasets", "1")) {
-      replica.client().text("SET", "first", 1);
+        InProcessServer replica = InProcessServer.start("--repl-keep-replaced-datasets", "2")) {
+      replica
+          .client()
+          .text("EVAL", "for i = 1, 100 do redis.call('SET', i, i) end return 'done'", 0);
+      String largest = replica.infoField("replication", "master_replid");
       master.client().text("SET", "second", 1);
       replica.follow(master.port());
       Followers.awaitEqual(master, replica);
-      String id = master.infoField("replication", "master_replid");
-
       becomeUnrelated(master, "third");
       Followers.awaitEqual(master, replica);
+      String newest = master.infoField("replication", "master_replid");
 
-      assertThat(replaced(replica)).singleElement().asString().contains(id);
+      becomeUnrelated(master, "fourth");
+      Followers.awaitEqual(master, replica);
+
+      assertThat(replaced(replica))
+          .extracting(file -> String.valueOf(file.getFileName()).split("-", -1)[1])
+          .containsExactlyInAnyOrder(largest, newest);
+    }
+  }
+
+  @Test
+  void aDelayedReplicaAppliesWhatItHasReceivedBeforeItIsSaved() throws IOException {
+    try (InProcessServer master = InProcessServer.start();
+        InProcessServer replica =
+            InProcessServer.start("--appendonly", "yes", "--repl-apply-delay", "3600")) {
+      master.client().text("SET", "applied", 1);
+      replica.follow(master.port());
+      Followers.awaitOffset(master, replica);
+      master.client().text("SET", "pending", 1);
+      Followers.awaitOffset(master, replica);
+
+      becomeUnrelated(master, "theirs");
+      awaitRefusal(replica, "delayed replica");
+      replica.client().text("MILLRACE", "APPLY", "CATCHUP");
+      Followers.awaitEqual(master, replica);
+
+      assertThat(Files.readString(replaced(replica).getFirst(), StandardCharsets.ISO_8859_1))
+          .contains("pending");
     }
   }
 

@@ -148,7 +148,7 @@ final class Candidacy {
     }
     if (refusalLog.restartIfOver(world.now())) {
       LOG.warn(
-          "Currently unable to failover: the data of this replica is {}, which is more than cluster-replica-validity-factor allows. CLUSTER FAILOVER FORCE promotes it anyway, and discards the writes that it lacks.",
+          "Currently unable to failover: this replica was disconnected or behind for too long. Its data is {}, which is more than cluster-replica-validity-factor allows. CLUSTER FAILOVER FORCE promotes it anyway, and discards the writes that it lacks.",
           DataAge.describe(age));
     }
     return false;

@@ -59,7 +59,7 @@ record InfoReport(
   /**
    * A replica, as its master sees it.
    *
-   * @param lagMillis for how long it has lacked writes, which only a Millrace master tells
+   * @param lagMillis for how long it has lacked writes, which only a Millrace master reports
    */
   record Listed(String host, int port, long lagMillis) {}
 

@@ -47,9 +47,9 @@ final class LostData {
     if (replica.isDown || !holdsOld || now.history().continues(its.history())) {
       return false;
     }
-    // Whatever it has is another dataset. Only a stock server that loaded its AOF cannot prove
-    // that.
-    boolean losesIds = !now.isMillrace() && now.origin().mayBeFromDisk();
+    // Only the AOF of a stock server, whoever loads it, keeps data without its replication IDs.
+    boolean losesIds =
+        now.origin().mayHaveLostIds() && !(now.isMillrace() && master.lastRecognized.isMillrace());
     if (!losesIds && its.keys() > 0 && Collections.disjoint(now.historyIds(), its.historyIds())) {
       return true;
     }

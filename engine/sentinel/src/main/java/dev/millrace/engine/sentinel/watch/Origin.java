@@ -9,6 +9,7 @@ import java.util.Map;
  *
  * @param configFile empty if it has none
  * @param mayBeFromDisk false if it certainly loaded no keys when it started
+ * @param mayHaveLostIds false if it certainly loaded no AOF, nor is older than Redis 7
  * @param uptimeMillis for how long its process has run; -1 if it is not told
  * @param startedEmpty whether all of its data is known to have been written since then
  * @param savesReplacedData whether it saves its data to a file before another master replaces it
@@ -18,12 +19,13 @@ import java.util.Map;
 record Origin(
     String configFile,
     boolean mayBeFromDisk,
+    boolean mayHaveLostIds,
     long uptimeMillis,
     boolean startedEmpty,
     boolean savesReplacedData,
     boolean hasMoreIds,
     List<String> earlierIds) {
-  static final Origin UNKNOWN = new Origin("", false, -1, false, false, false, List.of());
+  static final Origin UNKNOWN = new Origin("", false, false, -1, false, false, false, List.of());
 
   private static final int IDS_IN_INFO = 2;
   private static final int IDS_MAX = 100;
@@ -37,6 +39,7 @@ record Origin(
     return new Origin(
         fields.getOrDefault("config_file", ""),
         mayBeFromDisk,
+        !"0".equals(fields.get("aof_enabled")) || !fields.containsKey("rdb_last_load_keys_loaded"),
         uptime == null ? -1 : Numbers.leading(uptime) * 1000,
         // A Millrace master that loads its AOF continues under a second ID.
         !mayBeFromDisk || (loadedNoRdb && ids == 1),
@@ -55,6 +58,13 @@ record Origin(
             .limit(IDS_MAX)
             .toList();
     return new Origin(
-        configFile, mayBeFromDisk, uptimeMillis, startedEmpty, savesReplacedData, hasMoreIds, ids);
+        configFile,
+        mayBeFromDisk,
+        mayHaveLostIds,
+        uptimeMillis,
+        startedEmpty,
+        savesReplacedData,
+        hasMoreIds,
+        ids);
   }
 }

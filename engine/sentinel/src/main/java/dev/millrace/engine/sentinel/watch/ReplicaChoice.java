@@ -66,7 +66,7 @@ final class ReplicaChoice {
     }
     long millis = Math.max(replica.report.linkDownMillis(), reportedLag(replica));
     return "its data is "
-        + (millis > UNBOUNDED_MILLIS ? "of unknown age" : millis / 1000 + " s old")
+        + (millis > UNBOUNDED_MILLIS ? "of unknown age" : "up to " + millis / 1000 + " s old")
         + (master.isDown
             ? "; start the master, or run SENTINEL FAILOVER to discard the writes that it lacks"
             : "; wait until it has caught up, or send it REPLICAOF NO ONE to discard the writes that it lacks");

@@ -94,7 +94,9 @@ final class Turns {
       events.tell(Level.NOTICE, "+slave-reconf-inprog", replica);
     }
     // The link of a stuck replica will not come up, and clients should not wait for that.
-    if (replica.turn == Turn.IN_PROGRESS && (following.isLinkUp() || following.isStuck())) {
+    if (replica.turn == Turn.IN_PROGRESS
+        && ((following.isLinkUp() && following.age() != Following.Age.STALE)
+            || following.isStuck())) {
       replica.turn = Turn.DONE;
       events.tell(Level.NOTICE, "+slave-reconf-done", replica);
     }

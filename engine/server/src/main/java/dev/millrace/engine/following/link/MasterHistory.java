@@ -21,10 +21,9 @@ import org.slf4j.LoggerFactory;
  * @param heldFrom from which offset on it can send it
  * @param offset where it ends
  * @param isReplica whether it follows another master, and so may only be behind
- * @param isMillrace whether it keeps its replication IDs for as long as its data
  */
 public record MasterHistory(
-    ReplicationHistory history, long heldFrom, long offset, boolean isReplica, boolean isMillrace) {
+    ReplicationHistory history, long heldFrom, long offset, boolean isReplica) {
   private static final Logger LOG = LoggerFactory.getLogger(MasterHistory.class);
 
   /** How many IDs INFO itself tells. */
@@ -32,9 +31,13 @@ public record MasterHistory(
 
   /** Who makes use of it. Called on the link's thread. */
   public interface Reader {
-    /** Is given the connection before PSYNC, to ask where the master's stream ends. */
-    default void measure(MasterLink link, MasterLink.Position here, MasterConnection open)
-        throws IOException {}
+    /**
+     * May send requests of its own before PSYNC.
+     *
+     * @throws IOException with the reason if the link is to try again later
+     */
+    default void vet(MasterLink link, MasterLink.Position here, MasterConnection open)
+        throws IOException, InterruptedException {}
 
     /**
      * What is to be asked for of a master with this past: where our stream is ahead of it, it goes
@@ -56,7 +59,7 @@ public record MasterHistory(
     if (link.asksForFailover()) {
       return here;
     }
-    follower.measure(link, here, open);
+    follower.vet(link, here, open);
     if (here.nothing()) {
       return here;
     }
@@ -82,9 +85,7 @@ public record MasterHistory(
       return told;
     }
     ReplicationHistory all = historyOf(open.askForLines("MILLRACE", "HISTORY"));
-    return all == null
-        ? told
-        : new MasterHistory(all, told.heldFrom, told.offset, told.isReplica, true);
+    return all == null ? told : new MasterHistory(all, told.heldFrom, told.offset, told.isReplica);
   }
 
   /** What INFO's fields say; null when they make no sense, or its own link is down. */
@@ -103,12 +104,7 @@ public record MasterHistory(
             ? List.of()
             : List.of(new Earlier(second, shared));
     ReplicationHistory history = new ReplicationHistory(id, earlier, false);
-    return new MasterHistory(
-        history,
-        heldFrom(fields),
-        offset,
-        isReplica,
-        fields.containsKey(ReplicationStatus.IDS_FIELD));
+    return new MasterHistory(history, heldFrom(fields), offset, isReplica);
   }
 
   /** A stock server has a backlog only, or none; one of ours a log as well. */

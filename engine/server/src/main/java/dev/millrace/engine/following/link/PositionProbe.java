@@ -49,6 +49,7 @@ public final class PositionProbe implements AutoCloseable {
   private volatile long receivedOffset;
   private volatile @Nullable MasterConnection connection;
   private int failuresInARow;
+  private long sampledNanos;
 
   /** A probe beside {@code link} that is not started yet. */
   public PositionProbe(
@@ -71,6 +72,7 @@ public final class PositionProbe implements AutoCloseable {
   }
 
   private void run() {
+    sampledNanos = environment.nanoTime();
     try {
       while (!closed) {
         boolean _ = closing.await(probeUntilFailure());
@@ -82,18 +84,18 @@ public final class PositionProbe implements AutoCloseable {
 
   /** Returns the pause before the next connection. */
   private long probeUntilFailure() throws InterruptedException {
-    long askedNanos = environment.nanoTime();
+
     try (MasterConnection open = connect()) {
       connection = open;
       open.authenticate(settings.user(), settings.password());
       PositionQuery query = new PositionQuery(open, environment);
       while (!closed) {
-        askedNanos = environment.nanoTime();
         DataAge.Sample sample = query.ask(receivedOffset);
         if (sample == null) {
           return refused(open.lastRefusal());
         }
         failuresInARow = 0;
+        sampledNanos = environment.nanoTime();
         listener.sampled(sample);
         boolean _ = closing.await(PERIOD_MILLIS);
       }
@@ -101,7 +103,8 @@ public final class PositionProbe implements AutoCloseable {
       boolean isSilence =
           e instanceof SocketTimeoutException || e instanceof NoRouteToHostException;
       // If the link is silent too, the master may be gone, and the age rightly grows.
-      if (!isSilence || link.heardNanos() - askedNanos > TimeUnit.SECONDS.toNanos(1)) {
+      if (!isSilence
+          || link.heardNanos() - sampledNanos > TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS)) {
         failed(e.toString());
       }
     }
@@ -113,7 +116,9 @@ public final class PositionProbe implements AutoCloseable {
       listener.failed("it replied to INFO with " + reply);
       return REFUSED_PAUSE_MILLIS;
     }
-    failed("it replied to INFO with " + reply);
+    if (!reply.startsWith("-BUSY")) {
+      failed("it replied to INFO with " + reply);
+    }
     return PERIOD_MILLIS;
   }
 

@@ -47,6 +47,11 @@ public final class PositionQuery {
     return position == null ? null : new DataAge.Sample(position, ownOffset, askedNanos);
   }
 
+  /** Whether the last reply came from a Millrace that knows {@code REPLCONF position}. */
+  public boolean isAnsweredByMillrace() {
+    return dialect == Dialect.REPLCONF;
+  }
+
   /** The position in the fields of INFO. A replica's offset says nothing about its own age. */
   static @Nullable StreamPosition of(Map<String, String> info) {
     ReplicationId id = ReplicationId.tryParse(info.getOrDefault("master_replid", ""));

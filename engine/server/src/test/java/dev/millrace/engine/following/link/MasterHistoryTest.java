@@ -33,13 +33,9 @@ class MasterHistoryTest {
     assertThat(MasterHistory.of(info(B.toString(), "101")))
         .isEqualTo(
             new MasterHistory(
-                new ReplicationHistory(A, List.of(new Earlier(B, 100)), false),
-                30,
-                500,
-                false,
-                false));
+                new ReplicationHistory(A, List.of(new Earlier(B, 100)), false), 30, 500, false));
     assertThat(MasterHistory.of(info(NONE, "-1")))
-        .isEqualTo(new MasterHistory(ReplicationHistory.ofMaster(A), 30, 500, false, false));
+        .isEqualTo(new MasterHistory(ReplicationHistory.ofMaster(A), 30, 500, false));
   }
 
   @Test

@@ -30,7 +30,7 @@ final class Coverage {
      * Has no trace: {@link AgeBounds} notes that it has judged a replica that is seconds behind.
      */
     AGE_OF_OLD_DATA("no trace"),
-    REPLACED_DATASET("shares no replication ID with this server, so"),
+    REPLACED_DATASET("keys that its full sync replaces"),
     ROLLBACK("which the master never had"),
     FAILOVER("FAILOVER completed");
 
