@@ -2,6 +2,9 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.resync.BaseIdentity;
+import dev.millrace.backlog.Check;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -16,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BaseDraft implements WritableByteChannel {
   /** Left on the volume beside the base, for manifest and ledger. */
-  private static final long ROOM_BESIDE_BYTES = 16L << 20;
+  static final long ROOM_BESIDE_BYTES = 16L << 20;
 
   private static final long CHECK_EVERY_BYTES = 1L << 20;
 
@@ -26,6 +29,7 @@ public final class BaseDraft implements WritableByteChannel {
   private final long expectedBytes;
   private final String temporaryName;
   private final CRC32C crc = new CRC32C();
+  private final @Nullable BaseIdentity received;
   // Written by the snapshot thread alone; the journal looks how far it is.
   private volatile @Nullable SegmentFile file;
   private volatile long position;
@@ -41,6 +45,7 @@ public final class BaseDraft implements WritableByteChannel {
     this.offset = offset;
     this.pin = pin;
     this.expectedBytes = expectedBytes;
+    this.received = null;
     this.temporaryName = LogFiles.TEMPORARY_PREFIX + prefix + new BaseName(offset).fileName();
     try {
       log.store().delete(temporaryName);
@@ -49,6 +54,18 @@ public final class BaseDraft implements WritableByteChannel {
       pin.close();
       throw e;
     }
+  }
+
+  /** Takes over the file of a complete and verified base, for {@link SegmentedLog#restart}. */
+  BaseDraft(SegmentedLog log, BaseIdentity received, SegmentFile file) {
+    this.log = log;
+    this.offset = received.offset();
+    this.pin = Check.present(log.pin(Long.MAX_VALUE), "a pin that keeps nothing");
+    this.expectedBytes = 0;
+    this.received = received;
+    this.temporaryName = file.name();
+    this.file = file;
+    this.position = received.bytes();
   }
 
   /** Where the dataset stands. */
@@ -91,7 +108,7 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   int crc32c() {
-    return (int) crc.getValue();
+    return received != null ? received.crc32c() : (int) crc.getValue();
   }
 
   /**
@@ -104,16 +121,22 @@ public final class BaseDraft implements WritableByteChannel {
     int n = bytes.remaining();
     ByteBuffer same = bytes.duplicate();
     long at = position;
-    if ((at + n) / CHECK_EVERY_BYTES > at / CHECK_EVERY_BYTES
-        && log.store().usableBytes() < n + 2 * CHECK_EVERY_BYTES) {
-      // Had it taken the last byte, the journal would find none, and writes would be refused.
-      throw new DiskFullException(
-          "not enough disk space for " + temporaryName, new IOException("No space left on device"));
-    }
+    requireRoom(log.store(), temporaryName, at, n);
     openFile().write(bytes, at);
     crc.update(same);
     position = at + n;
     return n;
+  }
+
+  /** Throws if adding {@code bytes} to a file at {@code position} would fill the volume. */
+  static void requireRoom(SegmentStore store, String name, long position, int bytes)
+      throws IOException {
+    if ((position + bytes) / CHECK_EVERY_BYTES > position / CHECK_EVERY_BYTES
+        && store.usableBytes() < bytes + 2 * CHECK_EVERY_BYTES) {
+      // Had it taken the last byte, the journal would find none, and writes would be refused.
+      throw new DiskFullException(
+          "not enough disk space for " + name, new IOException("No space left on device"));
+    }
   }
 
   /**

@@ -4,6 +4,6 @@ import java.io.IOException;
 
 /** A change on disk that can be repeated after it has thrown {@code DiskFullException}. */
 @FunctionalInterface
-interface DiskStep {
+public interface DiskStep {
   void run() throws IOException;
 }

@@ -9,6 +9,7 @@ import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -63,6 +64,32 @@ public final class FileChecks {
   /** Whether a restart would fail, or find wrong data. */
   public boolean needsRepair() {
     return repairOffset() != NO_REPAIR;
+  }
+
+  /** The CRC-32C of a base; null if it is gone or bad, or if that is not known. Never blocks. */
+  public @Nullable Integer checksumOf(BaseInfo base) {
+    for (Base file : bases.files()) {
+      if (file.info().equals(base) && !file.isBad()) {
+        return file.content().crc32c();
+      }
+    }
+    return null;
+  }
+
+  /** Opens a base whose checksum was announced, unless a rewrite has replaced it since. */
+  public SegmentFile openAnnounced(BaseInfo base, int crc32c) throws IOException {
+    requireIntact(base);
+    List<SegmentFile> opened = new ArrayList<>(1);
+    // Under the lock, because a rewrite renames its file before it changes the list of bases.
+    log.whileUnchanged(() -> {
+      if (Objects.equals(checksumOf(base), crc32c)) {
+        opened.add(store.openToRead(new BaseName(base.offset()).fileName()));
+      }
+    });
+    if (opened.isEmpty()) {
+      throw new IOException("the base at offset " + base.offset() + " was replaced or deleted");
+    }
+    return opened.getFirst();
   }
 
   /** Checks the segments that a replica at {@code offset} needs, before it is promised them. */

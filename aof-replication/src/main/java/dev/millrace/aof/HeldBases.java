@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /**
  * The bases of an open log, newest first, at most one per offset. A base is added only after its
@@ -20,6 +22,7 @@ final class HeldBases {
   private final Ledger ledger;
   private final LongSupplier clockMillis;
   private final ManifestFile manifest;
+  private final BaseClaims claims;
 
   // Immutable and replaced whole, so that readers need no lock.
   private volatile List<Base> files = List.of();
@@ -35,11 +38,16 @@ final class HeldBases {
     this.ledger = ledger;
     this.clockMillis = clockMillis;
     this.manifest = manifest;
+    this.claims = new BaseClaims(store);
     replace(found);
   }
 
   List<BaseInfo> all() {
     return bases;
+  }
+
+  BaseClaims claims() {
+    return claims;
   }
 
   List<Base> files() {
@@ -100,20 +108,43 @@ final class HeldBases {
     return bytes;
   }
 
-  /** Deletes all bases but the newest {@code count}. */
-  void keepNewest(int count) throws IOException {
-    while (bases.size() > count) {
-      deleteOldest();
+  /** Deletes the bases that are not {@link #kept}; returns the bytes that this frees. */
+  long keepNewest(int count, Set<Long> claimed) throws IOException {
+    List<Long> kept = kept(bases.stream().map(BaseInfo::offset).toList(), count, claimed);
+    long bytes = 0;
+    for (BaseInfo base : bases.reversed()) {
+      if (!kept.contains(base.offset())) {
+        bytes += delete(base);
+      }
     }
+    return bytes;
+  }
+
+  /**
+   * The newest {@code count} offsets, and a few claimed ones. Of those the oldest are preferred, so
+   * that a later transfer never takes the base from an earlier one.
+   */
+  static List<Long> kept(List<Long> newestFirst, int count, Set<Long> claimed) {
+    return Stream.concat(
+            newestFirst.stream().limit(count),
+            newestFirst.stream()
+                .skip(count)
+                .filter(claimed::contains)
+                .sorted()
+                .limit(BaseClaims.SPARED_MAX))
+        .toList();
   }
 
   /** Deletes the oldest base; returns the bytes that this frees. */
   long deleteOldest() throws IOException {
-    BaseInfo oldest = bases.getLast();
-    replace(files.subList(0, files.size() - 1));
-    store.delete(new BaseName(oldest.offset()).fileName());
-    ledger.append(new LedgerRecord.BaseRetired(oldest.offset(), clockMillis.getAsLong()));
-    return oldest.bytes();
+    return delete(bases.getLast());
+  }
+
+  private long delete(BaseInfo base) throws IOException {
+    replace(files.stream().filter(file -> file.start() != base.offset()).toList());
+    store.delete(new BaseName(base.offset()).fileName());
+    ledger.append(new LedgerRecord.BaseRetired(base.offset(), clockMillis.getAsLong()));
+    return base.bytes();
   }
 
   /**

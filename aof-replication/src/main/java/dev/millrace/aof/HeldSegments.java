@@ -7,8 +7,10 @@ import dev.millrace.backlog.OffsetRange;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -220,6 +222,9 @@ final class HeldSegments {
     long free = freeAtFirst + bases.deleteBadFormer();
     if (store.isInMemory()) {
       bases.forgetBefore(pins.leastOffset());
+    } else {
+      free += retireBases(written.getAsLong(), options.get());
+      bases.claims().mark();
     }
     while (true) {
       Segment oldest = segments[0];
@@ -231,7 +236,8 @@ final class HeldSegments {
       if (reason == null) {
         break;
       }
-      // A former base only serves a rollback, so it goes before a segment that a reader needs.
+      // A former base only serves a rollback or a resumed full sync, so it goes before a segment
+      // that a reader needs.
       if (!store.isInMemory()
           && (Retention.isBaseFirst(reason, end, bases.all(), now, limits)
               || (end > neededFrom && bases.all().size() > 1))) {
@@ -253,9 +259,28 @@ final class HeldSegments {
     return free > freeAtFirst;
   }
 
+  /** Deletes the bases that are neither recent nor claimed; returns the bytes that this frees. */
+  long retireBases(long written, LogOptions options) throws IOException {
+    return bases.keepNewest(options.basesKept(), claimedBases(written, options));
+  }
+
+  /** The offsets of the bases that exist, and have a claim that has not lapsed. */
+  private Set<Long> claimedBases(long written, LogOptions options) {
+    List<BaseInfo> all = bases.all();
+    long sizeLimit = Retention.sizeLimit(all, options);
+    return bases.claims().all().stream()
+        .filter(claim -> Retention.isInForce(claim.stream(), segments, written, sizeLimit))
+        .map(BaseClaim::offset)
+        .filter(offset -> all.stream().anyMatch(base -> base.offset() == offset))
+        .collect(Collectors.toSet());
+  }
+
   private long neededFrom(long written, LogOptions options) {
     long claimed =
         Retention.claimedFrom(claims, segments, written, Retention.sizeLimit(bases.all(), options));
+    for (long base : claimedBases(written, options)) {
+      claimed = Math.min(claimed, base);
+    }
     return Math.min(Math.min(followedFrom, claimed), pins.leastOffset());
   }
 

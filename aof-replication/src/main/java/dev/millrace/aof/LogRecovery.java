@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,7 @@ final class LogRecovery {
         SegmentedLog.LOGGER.warn("{}: {}", store.directory(), line);
       }
       SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, found);
+      log.baseClaims().restore();
       log.retireForSpaceOnly();
       opened = true;
       return log;
@@ -482,10 +484,18 @@ final class LogRecovery {
 
   private List<Base> basesKept(LogFiles files, @Nullable BaseName base, long now)
       throws IOException {
+    List<Long> wanted =
+        HeldBases.kept(
+            files.bases().reversed().stream()
+                .map(BaseName::offset)
+                .filter(offset -> base != null && offset <= base.offset())
+                .toList(),
+            options.basesKept(),
+            BaseClaims.markedIn(store).stream().map(BaseClaim::offset).collect(Collectors.toSet()));
     List<Base> kept = new ArrayList<>();
     for (BaseName name : files.bases().reversed()) {
       boolean newer = base == null || name.offset() > base.offset();
-      if (newer || kept.size() >= options.basesKept()) {
+      if (!wanted.contains(name.offset())) {
         store.delete(name.fileName());
         report.add(
             "removed "

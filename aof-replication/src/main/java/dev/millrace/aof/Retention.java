@@ -171,11 +171,16 @@ final class Retention {
             && written - end < AUTO_BASES * newestBytes(bases));
   }
 
+  /** Whether a claim has not lapsed. */
+  static boolean isInForce(Claim claim, Segment[] segments, long written, long sizeLimit) {
+    return missedBytes(claim, segments, written) <= sizeLimit;
+  }
+
   /** The least offset of the claims that have not lapsed; {@link Long#MAX_VALUE} without any. */
   static long claimedFrom(List<Claim> claims, Segment[] segments, long written, long sizeLimit) {
     long least = Long.MAX_VALUE;
     for (Claim claim : claims) {
-      if (missedBytes(claim, segments, written) <= sizeLimit) {
+      if (isInForce(claim, segments, written, sizeLimit)) {
         least = Math.min(least, claim.offset());
       }
     }

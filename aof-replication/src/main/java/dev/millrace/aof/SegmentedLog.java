@@ -284,6 +284,11 @@ public final class SegmentedLog implements AutoCloseable {
     segments.claim(claims);
   }
 
+  /** The same for the bases that replicas are receiving. Any thread. */
+  public BaseClaims baseClaims() {
+    return bases.claims();
+  }
+
   /** Whether somebody holds a part of the log. */
   public boolean isPinned() {
     return segments.isPinned();
@@ -460,7 +465,7 @@ public final class SegmentedLog implements AutoCloseable {
     try {
       awaitSegmentAt(draft.offset());
       bases.adopt(draft, listedSegments());
-      bases.keepNewest(options.basesKept());
+      segments.retireBases(written, options);
     } finally {
       structure.unlock();
     }

@@ -1,5 +1,6 @@
 package dev.millrace.aof.files;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ public final class ScratchFile {
   public static FileChannel open(Path directory, long roomBytes) throws IOException {
     if (roomBytes >= ROOM_BYTES_MIN && Files.isWritable(directory)) {
       try {
-        return onDisk(directory);
+        return onDisk(directory, ScratchFile::openNamed);
       } catch (IOException e) {
         LOG.debug("Cannot create a scratch file in {}", directory, e);
       }
@@ -41,11 +42,24 @@ public final class ScratchFile {
     }
   }
 
-  private static FileChannel onDisk(Path directory) throws IOException {
+  /** Opens an empty one on a directory's volume, and never in memory. */
+  public static SegmentFile openOnDisk(Path directory) throws IOException {
+    return onDisk(
+        directory,
+        path -> new FileSegmentFile(path, StandardOpenOption.READ, StandardOpenOption.WRITE));
+  }
+
+  @FunctionalInterface
+  private interface Opener<F> {
+    F open(Path path) throws IOException;
+  }
+
+  private static <F extends Closeable> F onDisk(Path directory, Opener<F> opener)
+      throws IOException {
     Path path = Files.createTempFile(directory, "temp-", "");
-    FileChannel file = null;
+    F file = null;
     try {
-      file = openNamed(path);
+      file = opener.open(path);
       Files.delete(path);
       // Or a power cut could bring the name back with content, which no start deletes.
       FileSegmentStore.syncDirectory(directory);

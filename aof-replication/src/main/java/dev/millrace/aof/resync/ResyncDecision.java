@@ -58,7 +58,9 @@ public record ResyncDecision(
     /** The offset is neither in memory nor on disk any more. */
     BEFORE_LOG,
     /** The gap costs more than a snapshot. */
-    GAP_TOO_COSTLY
+    GAP_TOO_COSTLY,
+    /** It needs a full sync, and is sent the rest of a base of which it holds a part. */
+    BASE_RESUMED
   }
 
   @Override

@@ -1,0 +1,296 @@
+package dev.millrace.aof;
+
+import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.files.ScratchFile;
+import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.resync.BaseIdentity;
+import dev.millrace.aof.resync.BasePart;
+import dev.millrace.backlog.Check;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
+import java.nio.channels.WritableByteChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file with the beginning of a master's base, which outlives the connection that brought it.
+ * Its name holds the base's identity and its length is the position, so no second file can disagree
+ * with it. The name begins like those of temporary files, so that earlier releases delete it.
+ *
+ * <p>It is fsynced at fixed positions before anything is written beyond them. After a restart it is
+ * cut back to the last of these, because a power cut may have left holes in the rest.
+ *
+ * <p>A file that cannot be written, read or verified deletes itself, and the next transfer begins
+ * at byte 0.
+ *
+ * <p>Owned by: one thread at a time.
+ */
+public final class PartialBase implements WritableByteChannel {
+  private static final Logger LOG = LoggerFactory.getLogger(PartialBase.class);
+  private static final String PREFIX = LogFiles.TEMPORARY_PREFIX + "partial-";
+  private static final String SUFFIX = ".rdb";
+  private static final int FSYNCS_PER_BASE = 32;
+  private static final long FSYNC_BYTES_MIN = 256 << 10;
+  private static final long FSYNC_BYTES_MAX = 64 << 20;
+  private static final int READ_BYTES = 256 << 10;
+
+  private enum Lifetime {
+    /** The file has a name, by which a restart finds it. */
+    UNTIL_DELETED,
+    UNTIL_CLOSED
+  }
+
+  private final SegmentStore store;
+  private final BaseIdentity base;
+  private final Lifetime lifetime;
+  // Null once it is closed, deleted or handed on.
+  private @Nullable SegmentFile file;
+  private long position;
+
+  private PartialBase(SegmentStore store, BaseIdentity base, Lifetime lifetime, SegmentFile file) {
+    this.store = store;
+    this.base = base;
+    this.lifetime = lifetime;
+    this.file = file;
+  }
+
+  /** Begins one in the directory of an AOF. */
+  public static PartialBase createIn(SegmentedLog log, BaseIdentity base) throws IOException {
+    return createIn(log.store(), base);
+  }
+
+  /** Begins one in a directory, in place of any other there. */
+  public static PartialBase createIn(SegmentStore store, BaseIdentity base) throws IOException {
+    for (BaseIdentity other : listed(store)) {
+      store.delete(nameOf(other));
+    }
+    return new PartialBase(store, base, Lifetime.UNTIL_DELETED, store.create(nameOf(base)));
+  }
+
+  /** Begins one without a name; null unless the volume has room for twice the base. */
+  public static @Nullable PartialBase createNameless(Path directory, BaseIdentity base)
+      throws IOException {
+    SegmentStore store = FileSegmentStore.existing(directory);
+    return Files.isWritable(directory)
+            && (store.usableBytes() - BaseDraft.ROOM_BESIDE_BYTES) / 2 >= base.bytes()
+        ? new PartialBase(store, base, Lifetime.UNTIL_CLOSED, ScratchFile.openOnDisk(directory))
+        : null;
+  }
+
+  /** Opens the one that an earlier process left in the directory of an AOF; null without one. */
+  public static @Nullable PartialBase findIn(SegmentedLog log) throws IOException {
+    return findIn(log.store());
+  }
+
+  /** The same for any directory. Of several, which a power cut can leave, the newest is kept. */
+  public static @Nullable PartialBase findIn(SegmentStore store) throws IOException {
+    List<BaseIdentity> found = listed(store);
+    if (found.isEmpty()) {
+      return null;
+    }
+    BaseIdentity base = found.getLast();
+    for (BaseIdentity older : found.subList(0, found.size() - 1)) {
+      store.delete(nameOf(older));
+    }
+    PartialBase partial =
+        new PartialBase(store, base, Lifetime.UNTIL_DELETED, store.open(nameOf(base)));
+    partial.orDiscard(partial::cutToLastFsync);
+    return partial;
+  }
+
+  private void cutToLastFsync() throws IOException {
+    long bytes = Math.min(openFile().size(), base.bytes());
+    // The fsync at the very end may not have returned.
+    position = Math.max(0, bytes - 1) / fsyncBytes() * fsyncBytes();
+    openFile().truncate(position);
+  }
+
+  private static List<BaseIdentity> listed(SegmentStore store) throws IOException {
+    return store.list().stream()
+        .flatMap(name -> Stream.ofNullable(identityOf(name)))
+        .sorted(Comparator.comparingLong(BaseIdentity::offset).thenComparing(PartialBase::nameOf))
+        .toList();
+  }
+
+  private static String nameOf(BaseIdentity base) {
+    return PREFIX + base + SUFFIX;
+  }
+
+  /** Null if the file is not a partial base. */
+  public static @Nullable BaseIdentity identityOf(String name) {
+    BaseIdentity base =
+        name.startsWith(PREFIX) && name.endsWith(SUFFIX)
+            ? BaseIdentity.tryParse(
+                name.substring(PREFIX.length(), name.length() - SUFFIX.length()))
+            : null;
+    return base != null && nameOf(base).equals(name) ? base : null;
+  }
+
+  private long fsyncBytes() {
+    return Math.clamp(base.bytes() / FSYNCS_PER_BASE, FSYNC_BYTES_MIN, FSYNC_BYTES_MAX);
+  }
+
+  /** What it holds. */
+  public BasePart part() {
+    return new BasePart(base, position);
+  }
+
+  /** Appends all remaining bytes. */
+  @Override
+  public int write(ByteBuffer bytes) throws IOException {
+    int count = bytes.remaining();
+    orDiscard(() -> {
+      BaseDraft.requireRoom(store, "the master's base", position, count);
+      while (bytes.hasRemaining()) {
+        appendUpToFsync(bytes);
+      }
+    });
+    return count;
+  }
+
+  private void appendUpToFsync(ByteBuffer bytes) throws IOException {
+    int count = (int) Math.min(bytes.remaining(), fsyncBytes() - position % fsyncBytes());
+    openFile().write(bytes.slice(bytes.position(), count), position);
+    bytes.position(bytes.position() + count);
+    position += count;
+    if (lifetime == Lifetime.UNTIL_DELETED && position % fsyncBytes() == 0) {
+      openFile().sync();
+      if (position == fsyncBytes()) {
+        store.syncDirectory();
+      }
+    }
+  }
+
+  /** Throws if another program has deleted the file or changed its length. */
+  public void requireInPlace() throws IOException {
+    orDiscard(() -> {
+      boolean isMissing = lifetime == Lifetime.UNTIL_DELETED && !store.exists(nameOf(base));
+      if (isMissing || openFile().size() != position) {
+        throw new IOException(nameOf(base) + " was deleted or changed by another program");
+      }
+    });
+  }
+
+  /**
+   * Reads the file back, and returns only if it is the whole base.
+   *
+   * @param proceed called between reads; it cancels by throwing, which keeps the file
+   */
+  public void verify(DiskStep proceed) throws IOException {
+    CRC32C crc = new CRC32C();
+    ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
+    Reader reader = new Reader();
+    while (reader.read(buffer.clear()) >= 0) {
+      crc.update(buffer.flip());
+      proceed.run();
+    }
+    orDiscard(() -> base.require(reader.at, crc));
+  }
+
+  /** Reads it from the beginning. Closing the channel leaves the file open. */
+  public ReadableByteChannel content() {
+    return new Reader();
+  }
+
+  /** Hands the verified file on to the AOF that it was created in. */
+  public BaseDraft toRestartBase(SegmentedLog log) throws IOException {
+    requireComplete();
+    BaseDraft draft = new BaseDraft(log, base, openFile());
+    file = null;
+    return draft;
+  }
+
+  /** Fsyncs the verified file and renames it; the caller fsyncs the directory. */
+  public void moveTo(Path target) throws IOException {
+    requireComplete();
+    orDiscard(() -> {
+      openFile().sync();
+      Files.move(store.path(nameOf(base)), target, StandardCopyOption.ATOMIC_MOVE);
+    });
+    close();
+  }
+
+  private void requireComplete() throws IOException {
+    Check.that(
+        position == base.bytes(), "a partial base: found %d, expected %d", position, base.bytes());
+    requireInPlace();
+  }
+
+  private void orDiscard(DiskStep step) throws IOException {
+    try {
+      step.run();
+    } catch (IOException e) {
+      discard();
+      throw e;
+    }
+  }
+
+  /** Deletes the file, unless it was closed or handed on. A failure is logged. */
+  public void discard() {
+    try (SegmentFile open = file) {
+      file = null;
+      if (open != null && lifetime == Lifetime.UNTIL_DELETED) {
+        store.delete(nameOf(base));
+      }
+    } catch (IOException e) {
+      LOG.warn("Cannot delete {}: {}", store.directory().resolve(nameOf(base)), FileTrouble.of(e));
+    }
+  }
+
+  private SegmentFile openFile() throws IOException {
+    SegmentFile open = file;
+    if (open == null) {
+      throw new IOException("the partial base at offset " + base.offset() + " is closed");
+    }
+    return open;
+  }
+
+  @Override
+  public boolean isOpen() {
+    return file != null;
+  }
+
+  /** Leaves the file for the next process. */
+  @Override
+  public void close() throws IOException {
+    try (SegmentFile _ = file) {
+      file = null;
+    }
+  }
+
+  private final class Reader implements ReadableByteChannel {
+    private long at;
+
+    @Override
+    public int read(ByteBuffer into) throws IOException {
+      try {
+        int count = openFile().read(into, at);
+        at += Math.max(0, count);
+        return count;
+      } catch (IOException e) {
+        discard();
+        throw e;
+      }
+    }
+
+    @Override
+    public boolean isOpen() {
+      return true;
+    }
+
+    @Override
+    public void close() {
+      // The file belongs to the partial base.
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package dev.millrace.aof.resync;
+
+import dev.millrace.backlog.OffsetRange;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a replica that needs a full sync is sent the rest of a base of which it holds a
+ * part. A pure function; may be called on any thread.
+ */
+public final class ResumePolicy {
+  // A new base must be written as well as sent, and a small dataset must get through a write peak.
+  private static final int NEW_BASES_MAX = 2;
+  private static final long ALWAYS_CHEAP_BYTES = 64L << 20;
+
+  private ResumePolicy() {}
+
+  /**
+   * Amends a decision for a full sync: by the rule {@code BASE_RESUMED}, or by why that does not
+   * apply.
+   *
+   * @param held the intact base at the part's offset, under the part's ID; null if there is none
+   */
+  public static ResyncDecision decide(
+      ResyncDecision full, BasePart part, @Nullable BaseIdentity held, ResyncSources sources) {
+    String refusal = refusal(part, held, sources);
+    String subject = "the base at offset " + part.base().offset();
+    String addition =
+        refusal == null
+            ? "it resumes %s at byte %d of %d (%s)"
+                .formatted(
+                    subject, part.position(), part.base().bytes(), ResyncDecision.Rule.BASE_RESUMED)
+            : "it cannot resume " + subject + ", because " + refusal;
+    return new ResyncDecision(
+        full.replica(),
+        full.outcome(),
+        refusal == null ? ResyncDecision.Rule.BASE_RESUMED : full.rule(),
+        full.askedId(),
+        full.askedStart(),
+        full.explanation() + "; " + addition,
+        full.setting(),
+        full.memory(),
+        full.log());
+  }
+
+  private static @Nullable String refusal(
+      BasePart part, @Nullable BaseIdentity held, ResyncSources sources) {
+    BaseIdentity base = part.base();
+    if (sources.history().validUpTo(base.id()) < base.offset()) {
+      return "it is of another history";
+    }
+    if (held == null) {
+      return "this server does not hold it";
+    }
+    if (!held.equals(base)) {
+      return "this server holds a different base at that offset";
+    }
+    OffsetRange log = sources.log();
+    if (log == null || !log.serves(base.offset())) {
+      return "the AOF no longer reaches back to it";
+    }
+    long gapBytes = sources.end() - base.offset();
+    if (gapBytes > ResyncPolicy.allowedGap(sources)) {
+      return "the " + gapBytes + " bytes after it exceed " + ResyncPolicy.GAP_SETTING;
+    }
+    long costBytes = part.missingBytes() + gapBytes;
+    if (costBytes > Math.max(ALWAYS_CHEAP_BYTES, NEW_BASES_MAX * sources.snapshotBytes())) {
+      return "its rest and the stream after it, " + costBytes + " bytes, cost more than a new base";
+    }
+    return null;
+  }
+}

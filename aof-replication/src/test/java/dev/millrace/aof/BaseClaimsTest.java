@@ -1,0 +1,123 @@
+package dev.millrace.aof;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/** What a master keeps for a replica that has not loaded its base yet. */
+class BaseClaimsTest {
+  private static final int BASE_BYTES = 10_000;
+  private static final LogOptions OPTIONS = LogFixture.OPTIONS.withBasesKept(2);
+
+  private final TestStream stream = new TestStream(7);
+  private final LogFixture fixture =
+      new LogFixture(new MemoryStore(), new MemoryLedger(List.of()), OPTIONS);
+
+  BaseClaimsTest() throws IOException {}
+
+  /** Writes a little and takes a base; returns its offset. */
+  private long rewrite() throws IOException {
+    fixture.write(stream.add(TestStream.select(0)));
+    fixture.write(stream.next());
+    fixture.writer.roll(0);
+    BaseDraft draft = fixture.log.newBase(stream.end(), BASE_BYTES);
+    draft.write(ByteBuffer.wrap(new byte[BASE_BYTES]));
+    draft.adopt();
+    return stream.end();
+  }
+
+  private long rewriteAndClaim() throws IOException {
+    long offset = rewrite();
+    List<BaseClaim> claims = new ArrayList<>(fixture.log.baseClaims().all());
+    claims.add(new BaseClaim(claims.size() - 1, new Claim(offset, offset)));
+    fixture.log.baseClaims().set(claims);
+    return offset;
+  }
+
+  private static List<Long> offsets(SegmentedLog log) {
+    return log.bases().stream().map(BaseInfo::offset).toList();
+  }
+
+  @Test
+  void l7_theTwoOldestClaimedBasesOutlastRewritesUntilTheirClaimsEnd() throws IOException {
+    long first = rewriteAndClaim();
+    long second = rewriteAndClaim();
+    rewriteAndClaim();
+    long previous = rewrite();
+    long newest = rewrite();
+    assertThat(offsets(fixture.log)).containsExactly(newest, previous, second, first);
+
+    fixture.log.baseClaims().set(List.of());
+    fixture.log.retire();
+
+    assertThat(offsets(fixture.log)).containsExactly(newest, previous);
+    assertThat(fixture.store.list()).noneMatch(name -> name.startsWith("claim-"));
+  }
+
+  @Test
+  void aClaimKeepsTheStreamUntilTheAofHasGrownByTheRetentionSize() throws IOException {
+    long claimed = rewriteAndClaim();
+    rewrite();
+    rewrite();
+
+    fixture.log.configure(OPTIONS.withRetention(stream.end() - claimed, Long.MAX_VALUE));
+    fixture.log.retire();
+    assertThat(offsets(fixture.log)).contains(claimed);
+    assertThat(fixture.log.held().start()).isEqualTo(claimed);
+
+    rewrite();
+    assertThat(offsets(fixture.log)).doesNotContain(claimed);
+  }
+
+  @Test
+  void l5_aBaseThatWasReplacedAfterItsAnnouncementIsNotSent() throws IOException {
+    long offset = rewrite();
+    BaseInfo base = fixture.log.bases().getFirst();
+    int announced = Objects.requireNonNull(fixture.log.checks().checksumOf(base));
+    fixture.log.checks().openAnnounced(base, announced).close();
+
+    BaseDraft draft = fixture.log.newBase(offset, BASE_BYTES);
+    draft.write(ByteBuffer.allocate(BASE_BYTES).put(0, (byte) 1));
+    draft.adopt();
+
+    assertThatThrownBy(() -> fixture.log.checks().openAnnounced(base, announced))
+        .hasMessageContaining("replaced");
+  }
+
+  @Test
+  void aClaimOutlastsAPowerCut() throws IOException {
+    long claimed = rewriteAndClaim();
+    rewrite();
+    rewrite();
+
+    SegmentedLog log =
+        LogFixture.open(
+            fixture.store.afterPowerCut(new SplittableRandom(1)),
+            new MemoryLedger(fixture.ledger.records()),
+            OPTIONS);
+
+    assertThat(offsets(log)).hasSize(3).contains(claimed);
+    assertThat(log.baseClaims().all())
+        .containsExactly(new BaseClaim(-1, Claim.connectedAt(claimed)));
+  }
+
+  @Test
+  void aReplicaThatNeverReturnsCostsNoWriteOnASmallVolume() throws IOException {
+    long claimed = rewriteAndClaim();
+    // Room for two bases and a little stream, but not for a third.
+    fixture.store.setCapacity(fixture.store.used() + 3 * BASE_BYTES / 2);
+
+    for (int i = 0; i < 5; i++) {
+      rewrite();
+    }
+
+    assertThat(offsets(fixture.log)).doesNotContain(claimed);
+  }
+}
