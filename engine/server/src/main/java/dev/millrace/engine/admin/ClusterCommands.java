@@ -15,6 +15,7 @@ import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.command.generic.SlotDeletion;
 import java.util.function.Function;
 
@@ -248,6 +249,7 @@ public final class ClusterCommands implements CommandGroup {
             .arguments(node));
     to.subcommand(
         change("replicate", "3.0.0", 3)
+            .traits(Trait.CHANGES_ROLE)
             .summary("Makes this node a replica of another.")
             .arguments(node));
     to.subcommand(
@@ -259,6 +261,7 @@ public final class ClusterCommands implements CommandGroup {
                 Argument.of("cluster_bus_port", "integer").since("4.0.0").optional()));
     to.subcommand(
         change("failover", "3.0.0", -2)
+            .traits(Trait.CHANGES_ROLE)
             .summary("Promotes this replica to master.")
             .arguments(
                 Argument.oneOf(

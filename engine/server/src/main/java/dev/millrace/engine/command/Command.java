@@ -252,6 +252,7 @@ public final class Command implements KnownCommand {
         && denyOom == other.denyOom
         && has(CommandFlag.LOADING) == other.has(CommandFlag.LOADING)
         && has(CommandFlag.NO_ASYNC_LOADING) == other.has(CommandFlag.NO_ASYNC_LOADING)
+        && has(Trait.CHANGES_ROLE) == other.has(Trait.CHANGES_ROLE)
         && has(CommandFlag.STALE) == other.has(CommandFlag.STALE);
   }
 

@@ -2,6 +2,11 @@ package dev.millrace.engine.command;
 
 /** What sets a command apart for whoever runs it, beside the flags that Redis shows. */
 public enum Trait {
+  /**
+   * It ends a full sync that has left the old dataset untouched, and so runs during one. Otherwise
+   * a master that hangs would keep its replica from being promoted.
+   */
+  CHANGES_ROLE,
   /** Runs what a transaction has queued. */
   RUNS_QUEUE,
 

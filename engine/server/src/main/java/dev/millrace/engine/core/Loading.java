@@ -16,9 +16,11 @@ public final class Loading {
     NONE,
     /** {@code -LOADING}. */
     BLOCKING,
+    /** {@code -LOADING} too, while a full sync is loaded beside a dataset of no keys. */
+    FIRST_SYNC,
     /** The old dataset, which is a later state of the one that is being loaded, and any command. */
     BESIDE,
-    /** The old dataset, which is an earlier state of the one that is being loaded. */
+    /** The old dataset, while a full sync is loaded beside it. */
     ASYNC
   }
 
@@ -63,7 +65,17 @@ public final class Loading {
   }
 
   public boolean isBlocking() {
-    return kind == Kind.BLOCKING;
+    return kind == Kind.BLOCKING || kind == Kind.FIRST_SYNC;
+  }
+
+  /** Whether a change of role simply ends it: the dataset from before is untouched. */
+  public boolean yieldsToRoleChange() {
+    return kind == Kind.ASYNC || kind == Kind.FIRST_SYNC;
+  }
+
+  /** Whether the dataset is absent, or about to lose writes by a rollback. */
+  public boolean preventsPromotion() {
+    return isUnderWay() && !isAsync();
   }
 
   public boolean isAsync() {
@@ -76,7 +88,8 @@ public final class Loading {
 
   /** Memory of the keys loaded so far, beside that of the dataset that is served. */
   public long memoryBytes() {
-    return memoryBytes;
+    // The thread of a load that was ended may report once more.
+    return isUnderWay() ? memoryBytes : 0;
   }
 
   /** What INFO shows of it. */

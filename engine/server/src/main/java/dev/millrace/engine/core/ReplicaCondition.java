@@ -80,7 +80,7 @@ public final class ReplicaCondition {
    * {@code repl-sync-less} accepts their loss, and is refused together with voters.
    */
   public boolean mayBePromoted() {
-    return match == Match.AT_OFFSET && stuckReason == null && !loading.isUnderWay();
+    return match == Match.AT_OFFSET && stuckReason == null && !loading.preventsPromotion();
   }
 
   /** Whether only a full sync can make the dataset a state of the stream again. */

@@ -18,10 +18,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The log that begins with a master's dataset: a draft of its base, which takes the place of the
  * log there is. Without a log there is none to begin, and a nameless file keeps what has to wait.
+ * Nothing of it outlives the connection.
  *
  * <p>Owned by: the link's thread.
  */
-final class CopyLog implements DatasetSwitch.NextLog, AutoCloseable {
+final class CopyLog implements CopyStore {
 
   private final @Nullable SegmentedLog log;
   private final @Nullable BaseDraft draft;
@@ -45,31 +46,47 @@ final class CopyLog implements DatasetSwitch.NextLog, AutoCloseable {
     return log;
   }
 
-  /** Takes the dataset while it is loaded as it comes; null when there is nobody to take it. */
-  @Nullable WritableByteChannel draft() {
+  @Override
+  public boolean isResumed() {
+    return false;
+  }
+
+  @Override
+  public boolean canBeResumed() {
+    return false;
+  }
+
+  @Override
+  public @Nullable WritableByteChannel draft() {
     return draft;
   }
 
-  /** Keeps the whole dataset, which is to be loaded later. */
-  void store(ReadableByteChannel rdb) throws IOException {
+  @Override
+  public long store(ReadableByteChannel rdb) throws IOException {
     if (draft != null) {
       ChannelCopy.drain(rdb, draft);
-      return;
+      return draft.bytesWritten();
     }
     FileChannel file = ScratchFile.open(directory.get());
     scratch = file;
     ChannelCopy.drain(rdb, file);
+    return file.size();
   }
 
-  /** What {@link #store} has kept, from its beginning. */
-  FileChannel stored() throws IOException {
+  @Override
+  public ReadableByteChannel stored() throws IOException {
     return draft != null
         ? FileChannel.open(draft.path(), StandardOpenOption.READ)
         : Objects.requireNonNull(scratch).position(0);
   }
 
-  /** Brings most of it to disk while the journal is still at work. */
-  void force() throws IOException {
+  @Override
+  public void reject() {
+    // Closing deletes it in any case.
+  }
+
+  @Override
+  public void force() throws IOException {
     if (draft != null) {
       draft.force();
     }
@@ -82,7 +99,6 @@ final class CopyLog implements DatasetSwitch.NextLog, AutoCloseable {
     }
   }
 
-  /** Removes what did not become a log. */
   @Override
   public void close() throws IOException {
     if (draft != null) {

@@ -1,6 +1,7 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
@@ -66,6 +67,7 @@ public final class Following implements AutoCloseable {
   private final ObstacleReport obstacles;
   private final StuckFile stuckFile;
   private final ApplyLimitFile limitFile;
+  private final PartialBaseKeeper partialBase;
 
   /**
    * A master, until it is made to follow one. The serving dispatcher must be set.
@@ -104,6 +106,11 @@ public final class Following implements AutoCloseable {
     limitFile =
         new ApplyLimitFile(
             core.environment(), config.persistence.logDirectory(), executor::submit, core.clock());
+    partialBase =
+        new PartialBaseKeeper(
+            store.log(),
+            config.persistence::directory,
+            new BackgroundThread(core.environment(), executor::submit));
     if (config.persistence.appendonly.value()) {
       // Without an AOF, several servers may share the directory.
       core.condition().rememberIn(stuckFile);
@@ -223,7 +230,7 @@ public final class Following implements AutoCloseable {
         queue,
         position,
         new FullSyncStarter(
-            config, executor, takeover, dataset.keyspace, disk, switching, lostMaster),
+            config, executor, takeover, dataset.keyspace, disk, switching, lostMaster, partialBase),
         new Rejoin(executor, replication::history, rollback),
         new MasterVetting(
             ageWatch,
@@ -256,6 +263,7 @@ public final class Following implements AutoCloseable {
             : ApplyLimitFile.read(core.config().persistence.logDirectory());
     limitFile.found(saved);
     ageWatch.start(isReplica && log != null);
+    partialBase.restore();
     if (isReplica && log != null && DelayAtStart.isWanted(core.config())) {
       delay.beginAt(offset, database, DelayAtStart.arrivals(log, core.clock().getAsLong()), saved);
     } else {
@@ -317,6 +325,7 @@ public final class Following implements AutoCloseable {
     failover.endOfRound();
     ageWatch.update();
     stuckFile.writeIfDue();
+    partialBase.review(role.master().isSet());
     // Until a promotion has its base, a restart finds the AOF that the limit was set for.
     if (!storage.renewal().isUnderWay()) {
       delay.updateSavedLimit();
@@ -343,5 +352,6 @@ public final class Following implements AutoCloseable {
     ageWatch.close();
     stuckFile.close();
     limitFile.close();
+    partialBase.close();
   }
 }

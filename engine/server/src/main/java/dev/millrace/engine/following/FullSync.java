@@ -1,5 +1,6 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.aof.resync.BaseMismatchException;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
@@ -16,7 +17,6 @@ import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * beside the old one (repl-diskless-load):            in its place:
  * 1. loaded as it comes, and written to the draft     1. received into the draft of the log's next
  *    of the log's next base; the old one stays, and      base, or a file      the old one serves
- *    serves when it is of the same history            2. the old one goes                  -LOADING
+ *    serves if it has keys                            2. the old one goes                  -LOADING
  *                                                     3. the file is loaded                -LOADING
  *                                                     (little is loaded as if beside it)
  * then in both:
@@ -41,6 +41,9 @@ import org.slf4j.LoggerFactory;
  *    midst of that the executor exchanges the datasets, and the stream goes on at the master's
  *    offset, all in one step
  * </pre>
+ *
+ * <p>The rest of a base that is resumed goes into its file in either case, and the file is loaded
+ * once it is whole and verified. So a link that keeps breaking costs no repeated loading.
  *
  * <p>A dataset that cannot be loaded whole is dropped whole: nobody sees a part of it, in memory or
  * after a restart.
@@ -58,7 +61,7 @@ final class FullSync implements MasterLink.Copy {
   private final MasterLink link;
   private final CopyTerms terms;
   private final SecondDatasetRoom room;
-  private final CopyLog log;
+  private final CopyStore log;
   private final DatasetSwitch switching;
   private final LostMaster lostMaster;
   private final List<byte[]> libraries = new ArrayList<>();
@@ -79,7 +82,7 @@ final class FullSync implements MasterLink.Copy {
       CopyOffer offer,
       CopyTerms terms,
       SecondDatasetRoom room,
-      CopyLog log,
+      CopyStore log,
       DatasetSwitch switching,
       LostMaster lostMaster) {
     this.environment = executor.environment();
@@ -99,40 +102,67 @@ final class FullSync implements MasterLink.Copy {
   public void receive(ReadableByteChannel rdb) throws IOException, InterruptedException {
     try {
       boolean isLittle = offer.bytes() >= 0 && !Loading.isSeen(config, offer.bytes());
-      if (!isLittle && terms.beside(offer.bytes(), room)) {
-        begin(terms.sameHistory() ? Loading.Kind.ASYNC : Loading.Kind.BLOCKING);
+      if (!isLittle && !log.isResumed() && terms.beside(offer.bytes(), room)) {
+        beginBeside();
         load(new Kept(rdb, log.draft()), offer.bytes());
       } else {
-        log.store(rdb);
-        try (FileChannel stored = log.stored()) {
-          if (Loading.isSeen(config, stored.size())) {
-            empty();
-          }
-          load(stored, stored.size());
-        }
+        loadStored(log.store(rdb));
       }
     } catch (IOException e) {
-      LOG.error(
-          "discarding the master's dataset after receiving {} bytes (announced: {}): {}. {}",
-          link.copyBytesRead(),
-          offer.bytes() < 0 ? "unknown" : offer.bytes(),
-          e.getMessage(),
-          emptied
-              ? "This server is empty until the next full sync; its AOF keeps the"
-                  + " previous data."
-              : "The previous dataset is kept.");
+      if (e instanceof UnloadableCopyException || e instanceof BaseMismatchException) {
+        log.reject();
+      }
+      report(e);
       throw e;
     }
   }
 
-  private void begin(Loading.Kind kind) throws IOException, InterruptedException {
+  private void loadStored(long bytes) throws IOException, InterruptedException {
+    if (Loading.isSeen(config, bytes)) {
+      if (log.isResumed() && terms.beside(bytes, room)) {
+        beginBeside();
+      } else {
+        empty();
+      }
+    }
+    try (ReadableByteChannel stored = log.stored()) {
+      load(stored, bytes);
+    }
+  }
+
+  private void report(IOException failure) {
+    String dataset =
+        emptied
+            ? "This server is empty until the next full sync; its AOF keeps the previous data."
+            : "The previous dataset is kept.";
+    if (log.canBeResumed()) {
+      LOG.warn(
+          "the full sync was interrupted after {} of {} bytes, which are kept to resume it: {}. {}",
+          link.copyBytesRead(),
+          offer.bytes(),
+          failure.getMessage(),
+          dataset);
+    } else {
+      LOG.error(
+          "discarding the master's dataset after receiving {} bytes (announced: {}): {}. {}",
+          link.copyBytesRead(),
+          offer.bytes() < 0 ? "unknown" : offer.bytes(),
+          failure.getMessage(),
+          dataset);
+    }
+  }
+
+  private void beginBeside() throws IOException, InterruptedException {
+    // A replica that has never had data must not answer as if the master had none.
+    Loading.Kind kind =
+        terms.keys() > 0 || terms.sameHistory() ? Loading.Kind.ASYNC : Loading.Kind.FIRST_SYNC;
     LOG.info(
         "MASTER <-> REPLICA sync: Loading DB in memory{}",
         kind == Loading.Kind.ASYNC ? ", serving the old dataset in the meantime" : "");
     require(executor.call(() -> takeover.beginLoading(link, kind, offer.bytes())));
   }
 
-  private static void require(boolean stillOurs) throws IOException {
+  static void require(boolean stillOurs) throws IOException {
     if (!stillOurs) {
       throw new IOException("this server no longer replicates from that master");
     }
@@ -209,6 +239,8 @@ final class FullSync implements MasterLink.Copy {
     long keys = next.keyspace.size();
     String refusal = emptied ? null : executor.call(() -> lostMaster.refusal(link, keys));
     if (refusal != null) {
+      // The next attempt must see what the master has by then.
+      log.reject();
       throw new IOException(refusal);
     }
     log.force();
@@ -228,12 +260,13 @@ final class FullSync implements MasterLink.Copy {
 
   @Override
   public void close() throws IOException {
-    executor.submit(() -> takeover.endLoading(link));
-    if (incoming != null) {
-      // What could not be loaded, or what was served before.
-      incoming.close();
+    try (log) {
+      executor.submit(() -> takeover.endLoading(link));
+      if (incoming != null) {
+        // What could not be loaded, or what was served before.
+        incoming.close();
+      }
     }
-    log.close();
   }
 
   /** Reports the progress, and ends the load if the link is closed or memory runs short. */
@@ -249,7 +282,7 @@ final class FullSync implements MasterLink.Copy {
 
     @Override
     public void taken(long bytes) throws IOException {
-      if (!from.isOpen()) {
+      if (!from.isOpen() || link.isClosed()) {
         // As the socket reports it, but without loading what was read ahead.
         throw new SocketException("Socket closed");
       }

@@ -1,19 +1,23 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.aof.resync.BasePart;
+import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.SystemMemory;
+import dev.millrace.engine.following.link.BaseResumer;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Begins to receive a dataset whenever a master announces one.
  *
  * <p>Owned by: the link's thread.
  */
-final class FullSyncStarter {
+final class FullSyncStarter implements BaseResumer {
   private final Config config;
   private final ExecutorCalls executor;
   private final CopyTakeover takeover;
@@ -21,6 +25,7 @@ final class FullSyncStarter {
   private final DiskLog disk;
   private final DatasetSwitch switching;
   private final LostMaster lostMaster;
+  private final PartialBaseKeeper partialBase;
   private final SecondDatasetRoom room = new SecondDatasetRoom(SystemMemory.HERE::availableBytes);
 
   /**
@@ -35,7 +40,8 @@ final class FullSyncStarter {
       Keyspace keyspace,
       DiskLog disk,
       DatasetSwitch switching,
-      LostMaster lostMaster) {
+      LostMaster lostMaster,
+      PartialBaseKeeper partialBase) {
     this.config = config;
     this.executor = executor;
     this.takeover = takeover;
@@ -43,13 +49,40 @@ final class FullSyncStarter {
     this.disk = disk;
     this.switching = switching;
     this.lostMaster = lostMaster;
+    this.partialBase = partialBase;
   }
 
-  /** Begins to receive; nothing of the server changes yet. */
+  /** Begins to receive a dataset that cannot be resumed; nothing of the server changes yet. */
   MasterLink.Copy begin(CopyOffer offer) throws IOException, InterruptedException {
+    notNeededBy(offer.link());
+    return begin(offer, executor.call(() -> terms(offer)), null);
+  }
+
+  @Override
+  public MasterLink.Copy copy(MasterLink link, ReplicationId id, BasePart start)
+      throws IOException, InterruptedException {
+    CopyOffer offer = new CopyOffer(link, id, start.base().offset(), start.base().bytes());
     CopyTerms terms = executor.call(() -> terms(offer));
-    CopyLog log = new CopyLog(terms.log(), offer.offset(), config.persistence::directory);
+    return begin(offer, terms, partialBase.lend(link, start, terms.log()));
+  }
+
+  private MasterLink.Copy begin(CopyOffer offer, CopyTerms terms, @Nullable CopyStore resumable)
+      throws IOException {
+    CopyStore log =
+        resumable != null
+            ? resumable
+            : new CopyLog(terms.log(), offer.offset(), config.persistence::directory);
     return new FullSync(config, executor, takeover, offer, terms, room, log, switching, lostMaster);
+  }
+
+  @Override
+  public @Nullable BasePart heldPart() throws InterruptedException {
+    return partialBase.heldPart();
+  }
+
+  /** The master of this link will not send the rest of a partial base. */
+  void notNeededBy(MasterLink link) throws InterruptedException {
+    partialBase.notNeededBy(link);
   }
 
   private CopyTerms terms(CopyOffer offer) {

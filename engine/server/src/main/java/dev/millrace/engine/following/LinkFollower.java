@@ -3,6 +3,7 @@ package dev.millrace.engine.following;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.link.BaseResumer;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.pipeline.ExecutorCalls;
@@ -103,6 +104,12 @@ final class LinkFollower implements MasterLink.Follower {
       }
       return true;
     });
+    copies.notNeededBy(from);
+  }
+
+  @Override
+  public BaseResumer resumer() {
+    return copies;
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.millrace.engine.following;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Loading;
@@ -61,6 +62,9 @@ public final class RoleGuard implements Gatekeeper {
   }
 
   private @Nullable String whileLoading(Command command) {
+    if (loading.yieldsToRoleChange() && command.has(Trait.CHANGES_ROLE)) {
+      return null;
+    }
     if (loading.isBlocking() && !command.has(CommandFlag.LOADING)) {
       return CommandError.LOADING.reply();
     }

@@ -16,6 +16,9 @@
  *       FullSync}, {@code IncomingDataset}) and writes it to the draft of the next base ({@code
  *       CopyLog}). Only a complete RDB replaces AOF, stream and dataset, in one step (L5; {@code
  *       DatasetSwitch}).
+ *   <li>A Millrace master names the identity of its base. What has arrived of it is kept in a file
+ *       ({@code PartialBaseKeeper}), and the next connection asks for the rest ({@code
+ *       ResumableCopyLog}).
  *   <li>With +RDBCHANNELSYNC (Redis 8.0) or +DUALCHANNELSYNC (Valkey 8.0) the RDB comes over a
  *       second connection, while the stream after it waits in a bounded, unnamed file ({@code
  *       StreamAhead}). Losing the first connection meanwhile costs a PSYNC, not the full sync. With

@@ -211,7 +211,12 @@ public final class Connection implements ReplySink {
 
   /** Whether so little is outstanding that it is worth writing more. */
   public boolean isWritable() {
-    return outstanding.get() < WRITABLE_BYTES;
+    return isBelow(WRITABLE_BYTES);
+  }
+
+  /** Whether less than so much is outstanding. */
+  public boolean isBelow(long bytes) {
+    return outstanding.get() < bytes;
   }
 
   /** True once {@link #close} was called. */

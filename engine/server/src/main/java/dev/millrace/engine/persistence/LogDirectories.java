@@ -127,7 +127,7 @@ public final class LogDirectories implements AutoCloseable {
             file ->
                 String.valueOf(file.getFileName())
                     .matches(
-                        "temp-(.*base-\\d+\\.rdb|compressing\\.zst|(rollback|expanding)\\.aof)"))) {
+                        "temp-((.*base-\\d+|partial-.*)\\.rdb|compressing\\.zst|(rollback|expanding)\\.aof)"))) {
       for (Path file : files) {
         try (DirectoryLock _ =
             DirectoryLock.take(environment, logDirectory, owner, Duration.ZERO)) {

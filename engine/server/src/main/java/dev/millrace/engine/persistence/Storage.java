@@ -35,6 +35,7 @@ public final class Storage implements StorageAtShutdown {
 
   private final Environment environment;
   private final Core core;
+  private final StreamBounds bounds;
   private final LogDirectories directories;
   private final StreamStore store;
   private final Snapshots snapshots;
@@ -66,6 +67,7 @@ public final class Storage implements StorageAtShutdown {
    * @param fatal ends the server when the AOF cannot keep what was promised
    */
   public Storage(Core core, StreamBounds bounds, Runnable fatal) {
+    this.bounds = bounds;
     this.environment = core.environment();
     this.core = core;
     Config config = core.config();
@@ -167,6 +169,10 @@ public final class Storage implements StorageAtShutdown {
 
   public Snapshots snapshots() {
     return snapshots;
+  }
+
+  public StreamBounds bounds() {
+    return bounds;
   }
 
   public Bases bases() {

@@ -76,12 +76,13 @@ final class AbsenceWatch {
         absent.grant(Grace.of(replica, replication.offset(), nowMillis));
       }
     }
+    replication.claims().restore(nowMillis);
     replication.claims().update(nowMillis);
   }
 
   /** The dataset is loaded. No replica could return before, so their graces count from now. */
   void loaded(long nowMillis) {
-    absent.restartGraces(nowMillis);
+    replication.claims().restartGraces(nowMillis);
   }
 
   /** Does what is due; ten times a second. */

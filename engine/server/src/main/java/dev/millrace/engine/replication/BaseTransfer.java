@@ -7,13 +7,15 @@ import dev.millrace.engine.snapshot.ValkeyRdb;
 import java.io.IOException;
 
 /**
- * Sends the base of a full sync: as it is or converted for Valkey, and plain or compressed.
+ * Sends the base of a full sync, or its rest: as it is or converted for Valkey, and plain or
+ * compressed.
  *
  * <p>Owned by: one transfer thread.
  */
 final class BaseTransfer {
   private final Environment environment;
   private final SegmentFile file;
+  private final long firstByte;
   private final long fileBytes;
   private final TransferSocket socket;
   private final ReplicationCounters counters;
@@ -22,12 +24,13 @@ final class BaseTransfer {
   BaseTransfer(
       Environment environment,
       SegmentFile file,
-      long fileBytes,
+      BaseFile base,
       TransferSocket socket,
       ReplicationCounters counters) {
     this.environment = environment;
     this.file = file;
-    this.fileBytes = fileBytes;
+    this.firstByte = base.position();
+    this.fileBytes = base.bytes();
     this.socket = socket;
     this.counters = counters;
     this.forValkey = new ValkeyBase(environment, file, socket);
@@ -43,7 +46,7 @@ final class BaseTransfer {
         return;
       }
     }
-    for (long sent = 0; sent < fileBytes; ) {
+    for (long sent = firstByte; sent < fileBytes; ) {
       long count = socket.sendSome(file, sent, fileBytes - sent);
       counters.sentFromBase(count);
       sent += count;
@@ -59,7 +62,7 @@ final class BaseTransfer {
     if (converts) {
       convertInto(encoder::append);
     } else {
-      for (long sent = 0; sent < fileBytes; ) {
+      for (long sent = firstByte; sent < fileBytes; ) {
         int count = encoder.append(file, sent, fileBytes - sent);
         counters.sentFromBase(count);
         sent += count;

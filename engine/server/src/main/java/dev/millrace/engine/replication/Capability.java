@@ -15,7 +15,9 @@ enum Capability {
   /** It reads a dataset and a stream that are compressed with zstd. */
   ZSTD,
   /** It is Millrace, whatever Valkey version it announces. */
-  MILLRACE;
+  MILLRACE,
+  /** It reads {@code +BASE}, and may return for the rest of that base. */
+  RESUME_BASE;
 
   /** Null for one that Millrace does not know. */
   static @Nullable Capability named(String word) {

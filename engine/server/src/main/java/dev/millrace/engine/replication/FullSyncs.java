@@ -139,9 +139,18 @@ public final class FullSyncs implements Slice {
     return bases.ofFunctions(offset);
   }
 
-  /** Asks for a base; {@code waiting} may be told at once, or when another snapshot is done. */
-  void request(Waiting waiting) {
-    queue.add(new Asked(waiting, stream.changesEnd()));
+  /**
+   * Asks for a base; {@code waiting} may be told at once, or when another snapshot is done.
+   *
+   * @param rest of the base that the replica resumes; null if it needs a whole one
+   */
+  void request(Waiting waiting, @Nullable BaseFile rest) {
+    if (rest == null) {
+      queue.add(new Asked(waiting, stream.changesEnd()));
+    } else {
+      waiting.cut(rest.offset(), bases.databaseAt(rest.offset()));
+      waiting.ready(rest);
+    }
   }
 
   @Override

@@ -73,7 +73,8 @@ public final class MasterSide implements AutoCloseable {
     replication =
         new Replication(
             store.stream(),
-            new ReplicaFeeds(store.backlog(), feeder, store.log(), transfers, core.commit()),
+            new ReplicaFeeds(
+                store.backlog(), feeder, store.log(), transfers, core.commit(), storage.bounds()),
             store.position(),
             core.clients(),
             fullSyncs,

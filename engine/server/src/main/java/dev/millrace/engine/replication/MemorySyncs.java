@@ -109,7 +109,7 @@ final class MemorySyncs {
     }
 
     void ended(long offset, SnapshotOutcome outcome) {
-      BaseFile file = new BaseFile(offset, outcome.bytes(), pin, this);
+      BaseFile file = new BaseFile(offset, outcome.bytes(), null, null, pin, this);
       if (outcome.result() == SnapshotOutcome.Result.DONE) {
         replica.ready(file);
       } else {

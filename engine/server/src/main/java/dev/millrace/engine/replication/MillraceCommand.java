@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MillraceCommand implements CommandGroup {
   private static final int RESYNCS_UNLESS_SAID = 10;
-  private static final int FIELDS = 12;
+  private static final int FIELDS = 13;
   private static final CommandError NO_VOTERS =
       new CommandError("ERR consensus-voters is not set: consensus is disabled on this server");
   private static final CommandError BAD_COUNT =
@@ -301,6 +301,8 @@ public final class MillraceCommand implements CommandGroup {
     reply.integer(end == null ? -1 : end.micros());
     reply.bulk("state");
     reply.bulk(state(entry));
+    reply.bulk("reason");
+    reply.bulk(decision.explanation());
   }
 
   private static void range(ReplyWriter reply, @Nullable OffsetRange range) {

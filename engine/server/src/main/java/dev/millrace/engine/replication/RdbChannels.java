@@ -6,6 +6,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.pipeline.RequestRing;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +43,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The base's transfer is one like any other that ends with the base; the stream's is a sender
  * like any other that begins at the base's offset. A replica that loses its first connection may
- * still have the base, and goes on by PSYNC; one that loses the second begins anew.
+ * still have the base, and goes on by PSYNC; one that loses the second asks again, and is sent the
+ * rest of its base by one connection if it can resume.
  *
  * <p>Owned by: executor thread.
  */
@@ -64,6 +66,7 @@ final class RdbChannels {
   private final Clients clients;
   private final Feeder feeder;
   private final FullSyncs fullSyncs;
+  private final BaseResumptions resumptions;
   private final ResyncAudit audit;
   private final RequestRing ring;
 
@@ -73,6 +76,7 @@ final class RdbChannels {
       Clients clients,
       Feeder feeder,
       FullSyncs fullSyncs,
+      BaseResumptions resumptions,
       ResyncAudit audit,
       RequestRing ring) {
     this.replicas = replicas;
@@ -80,6 +84,7 @@ final class RdbChannels {
     this.clients = clients;
     this.feeder = feeder;
     this.fullSyncs = fullSyncs;
+    this.resumptions = resumptions;
     this.audit = audit;
     this.ring = ring;
   }
@@ -135,8 +140,11 @@ final class RdbChannels {
   /**
    * Sends the base by a second connection, and the stream by the first one from the base on, unless
    * that asks for it.
+   *
+   * @param rest of a base that the client resumes; null for a whole one
    */
-  void serve(Replica channel, ReplicaSender sender, Announcement announcement) {
+  void serve(
+      Replica channel, ReplicaSender sender, Announcement announcement, @Nullable BaseFile rest) {
     replicas.attachChannel(channel);
     hearFirst(channel);
     if (!channel.request().hasStream() && channel.wantedPart() != Replica.Part.ALL) {
@@ -144,7 +152,7 @@ final class RdbChannels {
       return;
     }
     channel.state(Replica.State.WAIT_BASE);
-    fullSyncs.request(new BaseRequest(channel, sender, announcement));
+    fullSyncs.request(new BaseRequest(channel, sender, announcement), rest);
   }
 
   /** What {@code redis-cli --functions-rdb} asks for; it is small, and no snapshot is needed. */
@@ -206,7 +214,8 @@ final class RdbChannels {
       if (resync != null) {
         resync.sends(base);
       }
-      sender.sendOnly(base, main != null && main.readsValkeyFormat() ? main : channel);
+      BaseFile announced = resumptions.announce(main == null ? channel : main, sender, base);
+      sender.sendOnly(announced, main != null && main.readsValkeyFormat() ? main : channel);
     }
 
     @Override
@@ -228,6 +237,9 @@ final class RdbChannels {
       ring.submit(() -> {
         if (!isSentDatasetAlone(channel)) {
           return;
+        }
+        if (sent) {
+          resumptions.delivered(channel, sender.sentOffset());
         }
         ResyncAudit.Entry resync = channel.resync();
         if (resync != null && sent) {

@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
@@ -79,6 +80,7 @@ public final class Replica {
   private final Set<Capability> capabilities = EnumSet.noneOf(Capability.class);
   private Request request = Request.DATASET_AND_STREAM;
   private Part wantedPart = Part.ALL;
+  private @Nullable BasePart heldPart;
   private @Nullable Replica main;
   private @Nullable Replica channel;
   private boolean acknowledges = true;
@@ -214,6 +216,26 @@ public final class Replica {
   /** Whether it runs Valkey 9 or later, which has its own RDB format. */
   boolean readsValkeyFormat() {
     return valkeyFormat && !has(Capability.MILLRACE);
+  }
+
+  /** Whether it is told the identity of its base. One that is converted for Valkey has none. */
+  boolean resumesBases() {
+    return has(Capability.RESUME_BASE) && !readsValkeyFormat();
+  }
+
+  /** Whether it has asked for all keys, and for itself. */
+  boolean wantsWholeDataset() {
+    return (request == Request.DATASET_AND_STREAM || request == Request.DATASET_ONLY)
+        && wantedPart == Part.ALL;
+  }
+
+  /** The part of a base that it holds from an earlier connection, or null. */
+  @Nullable BasePart heldPart() {
+    return heldPart;
+  }
+
+  void heldPart(BasePart part) {
+    this.heldPart = part;
   }
 
   /** What it wants of the dataset it is sent alone. */

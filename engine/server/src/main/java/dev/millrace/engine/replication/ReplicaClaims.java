@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.aof.BaseClaim;
 import dev.millrace.aof.Claim;
 import dev.millrace.aof.Headroom;
 import dev.millrace.aof.SegmentedLog;
@@ -19,20 +20,39 @@ final class ReplicaClaims {
   private final Replicas replicas;
   private final DiskLog log;
   private final LongSupplier graceMillis;
+  private final UnloadedBases bases;
 
-  ReplicaClaims(Replicas replicas, DiskLog log, LongSupplier graceMillis) {
+  ReplicaClaims(Replicas replicas, DiskLog log, LongSupplier graceMillis, UnloadedBases bases) {
+    this.bases = bases;
     this.replicas = replicas;
     this.log = log;
     this.graceMillis = graceMillis;
+  }
+
+  /** Takes up the claims on bases that the last process left; before the first update. */
+  void restore(long nowMillis) {
+    SegmentedLog open = log.log();
+    if (open != null) {
+      bases.restore(open.baseClaims().all(), nowMillis);
+    }
+  }
+
+  /** All graces begin again. */
+  void restartGraces(long nowMillis) {
+    replicas.absent().restartGraces(nowMillis);
+    bases.restartGraces(nowMillis);
   }
 
   /** Claims what the replicas need now. */
   void update(long nowMillis) {
     replicas.absent().endGraces(nowMillis, graceMillis.getAsLong());
     SegmentedLog open = log.log();
+    List<BaseClaim> onBases =
+        bases.update(open == null ? List.of() : open.bases(), nowMillis, graceMillis.getAsLong());
     if (open == null) {
       return;
     }
+    open.baseClaims().set(onBases);
     List<Claim> claims = new ArrayList<>();
     for (Replica replica : replicas.attached()) {
       AbsentReplica position = replica.position();

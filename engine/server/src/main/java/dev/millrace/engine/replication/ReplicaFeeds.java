@@ -1,6 +1,7 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.pipeline.CommitOffset;
@@ -20,11 +21,19 @@ final class ReplicaFeeds {
   private final DiskLog log;
   private final TransferThreads threads;
   private final CommitOffset commit;
+  private final long windowBytes;
   private final ReplicationCounters counters = new ReplicationCounters();
 
   /** Feeds from a backlog and an AOF that hold the same stream. */
   ReplicaFeeds(
-      Backlog backlog, Feeder feeder, DiskLog log, TransferThreads threads, CommitOffset commit) {
+      Backlog backlog,
+      Feeder feeder,
+      DiskLog log,
+      TransferThreads threads,
+      CommitOffset commit,
+      StreamBounds bounds) {
+    // A FrameRing has room for no more.
+    this.windowBytes = Math.min(bounds.replicaWindowBytes(), Connection.WRITABLE_BYTES);
     this.commit = commit;
     this.backlog = backlog;
     this.feeder = feeder;
@@ -50,6 +59,11 @@ final class ReplicaFeeds {
 
   CommitOffset commit() {
     return commit;
+  }
+
+  /** How much of the stream a connection is given at a time. */
+  long windowBytes() {
+    return windowBytes;
   }
 
   Backlog backlog() {

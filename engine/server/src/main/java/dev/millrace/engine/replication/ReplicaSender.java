@@ -180,7 +180,7 @@ final class ReplicaSender implements AutoCloseable {
     sentOffset = base.offset();
     if (!valkeyFormat && !compressesBase()) {
       // For Valkey only the transfer finds out the length.
-      line("$" + base.bytes() + "\r\n");
+      line("$" + base.bytesToSend() + "\r\n");
     }
     handToTransfer(base, base.offset());
   }
@@ -279,7 +279,7 @@ final class ReplicaSender implements AutoCloseable {
 
   private void give(BacklogReader from) {
     long end = shownUpTo.applyAsLong(feeds.feeder().limit());
-    while (connection.isWritable()) {
+    while (connection.isBelow(feeds.windowBytes())) {
       long most = Math.min(SLICE_BYTES_MAX, end - from.offset());
       BlockSlice slice = most <= 0 ? null : from.next((int) most);
       if (slice == null) {
@@ -302,10 +302,10 @@ final class ReplicaSender implements AutoCloseable {
           "replica {} fell behind the backlog and is now served from the AOF",
           connection.remoteAddress());
       handToTransfer(null, sentOffset);
-    } else if (!connection.isWritable() && !waitsForSocket && connection.isOpen()) {
+    } else if (!connection.isBelow(feeds.windowBytes()) && !waitsForSocket && connection.isOpen()) {
       // A closed connection calls back at once, and its event loop would pump for ever.
       waitsForSocket = true;
-      connection.whenBelow(Connection.WRITABLE_BYTES / 2, this::socketTookSome);
+      connection.whenBelow(feeds.windowBytes() / 2, this::socketTookSome);
     }
   }
 

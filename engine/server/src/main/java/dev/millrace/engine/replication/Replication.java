@@ -48,6 +48,7 @@ public final class Replication implements Periodic {
   private final RdbChannels rdbChannels;
   private final Resyncs resyncs;
   private final ReplicaClaims claims;
+  private final UnloadedBases unloadedBases;
 
   private final DatasetPosition position;
   private volatile Consensus consensus = Consensus.NONE;
@@ -75,13 +76,25 @@ public final class Replication implements Periodic {
     this.ring = ring;
     this.settings = settings;
     this.keptLog = keptLog;
-    this.claims = new ReplicaClaims(replicas, feeds.log(), settings::graceMillis);
+    this.unloadedBases = new UnloadedBases(replicas, stream::offset);
+    this.claims = new ReplicaClaims(replicas, feeds.log(), settings::graceMillis, unloadedBases);
+    BaseResumptions resumptions =
+        new BaseResumptions(feeds.log(), position::history, unloadedBases, feeds.counters());
     this.waits = new WriteWaits(replicas, keptLog, clients);
     this.audit = new ResyncAudit(environment::nanoTime, this::noteInLedger);
     this.rdbChannels =
-        new RdbChannels(replicas, feeds.backlog(), clients, feeds.feeder(), fullSyncs, audit, ring);
+        new RdbChannels(
+            replicas,
+            feeds.backlog(),
+            clients,
+            feeds.feeder(),
+            fullSyncs,
+            resumptions,
+            audit,
+            ring);
     this.resyncs =
-        new Resyncs(this, stream, feeds, fullSyncs, rdbChannels, clients, ring, settings);
+        new Resyncs(
+            this, stream, feeds, fullSyncs, resumptions, rdbChannels, clients, ring, settings);
   }
 
   /** The log on disk. */
@@ -321,6 +334,7 @@ public final class Replication implements Periodic {
       replica.state(Replica.State.ONLINE);
     }
     if (isFirst) {
+      unloadedBases.loaded(replica, offset);
       // A claim that is out of date only keeps more, but a missing one cannot wait for the tick.
       claims.update(nowMillis);
     }

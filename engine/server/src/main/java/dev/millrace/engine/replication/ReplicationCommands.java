@@ -11,12 +11,14 @@ import static dev.millrace.engine.command.CommandFlag.NO_ASYNC_LOADING;
 import static dev.millrace.engine.command.CommandFlag.NO_MULTI;
 import static dev.millrace.engine.command.CommandFlag.STALE;
 
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.core.ShutdownProgress;
 import dev.millrace.engine.core.StreamPosition;
@@ -49,6 +51,7 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] RDB_CHANNEL = word("rdb-channel");
   private static final byte[] MAIN_CLIENT_ID = word("main-ch-client-id");
   private static final byte[] SYNC_LESS = word("sync-less");
+  private static final byte[] RESUME_BASE = word(BasePart.OPTION);
   private static final byte[] RDB_ONLY = word("rdb-only");
   private static final byte[] RDB_FILTER_ONLY = word("rdb-filter-only");
 
@@ -112,6 +115,7 @@ public final class ReplicationCommands implements CommandGroup {
       table.add(
           server(name, 3)
               .flags(ADMIN, NOSCRIPT, STALE, NO_ASYNC_LOADING)
+              .traits(Trait.CHANGES_ROLE)
               .since(name.equals("slaveof") ? "1.0.0" : "5.0.0")
               .summary("Makes this server a master (NO ONE) or a replica.")
               .arguments(
@@ -248,6 +252,8 @@ public final class ReplicationCommands implements CommandGroup {
         replica.announce(call.request().text(i + 1, 32));
       } else if (call.is(i, SYNC_LESS)) {
         replica.request(Replica.Request.STREAM_ONLY, call.longArgument(i + 1) != 0);
+      } else if (call.is(i, RESUME_BASE)) {
+        replica.heldPart(heldPart(call.request().text(i + 1, 128)));
       } else if (call.is(i, RDB_CHANNEL)) {
         replica.request(Replica.Request.DATASET_FOR_ANOTHER, call.longArgument(i + 1) != 0);
       } else if (call.is(i, MAIN_CLIENT_ID)) {
@@ -273,6 +279,14 @@ public final class ReplicationCommands implements CommandGroup {
       }
     }
     call.reply().ok();
+  }
+
+  private static BasePart heldPart(String text) {
+    BasePart part = BasePart.tryParse(text);
+    if (part == null) {
+      throw new CommandError("ERR REPLCONF resume-base takes id-offset-length-crc32c:position");
+    }
+    return part;
   }
 
   /** The parts that are to be sent, with blanks between: there is one to ask for. */

@@ -17,6 +17,7 @@ public final class ReplicationCounters {
   private final LongAdder storedFrameBytes = new LongAdder();
   private final LongAdder receivedBytes = new LongAdder();
   private final LongAdder demotions = new LongAdder();
+  private final LongAdder resumedBases = new LongAdder();
   private final LongAdder transfers = new LongAdder();
   private final LongAdder transferNanos = new LongAdder();
 
@@ -51,6 +52,10 @@ public final class ReplicationCounters {
 
   public void received(long bytes) {
     receivedBytes.add(bytes);
+  }
+
+  void resumedBase() {
+    resumedBases.increment();
   }
 
   void demoted() {
@@ -112,6 +117,11 @@ public final class ReplicationCounters {
     return demotions.sum();
   }
 
+  /** How often a replica was sent the rest of a base. */
+  long resumedBases() {
+    return resumedBases.sum();
+  }
+
   /** Transfers from files that ended, well or not. */
   public long transfers() {
     return transfers.sum();
@@ -134,6 +144,7 @@ public final class ReplicationCounters {
     storedFrameBytes.reset();
     receivedBytes.reset();
     demotions.reset();
+    resumedBases.reset();
     transfers.reset();
     transferNanos.reset();
   }

@@ -157,6 +157,7 @@ final class ReplicationFacts implements ReplicationStatus {
     out.field("repl_compressed_plain_bytes", sent.compressedPlainBytes());
     out.field("repl_compressed_sent_bytes", sent.compressedSentBytes());
     out.field("repl_compressed_stored_bytes", sent.storedFrameBytes());
+    out.field("repl_resumed_bases", sent.resumedBases());
     out.field("repl_transfers", sent.transfers());
     out.field("repl_transfer_microseconds", sent.transferNanos() / 1000);
     out.field("repl_demotions", sent.demotions());

@@ -59,7 +59,7 @@ public final class ResyncAudit {
 
     /** The whole dataset is sent, as of that offset. */
     void sends(BaseFile base) {
-      baseBytes = base.bytes();
+      baseBytes = base.bytesToSend();
       start = base.offset();
     }
   }

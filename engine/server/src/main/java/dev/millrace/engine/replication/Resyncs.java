@@ -39,6 +39,7 @@ final class Resyncs {
   private final ReplicationStream stream;
   private final ReplicaFeeds feeds;
   private final FullSyncs fullSyncs;
+  private final BaseResumptions resumptions;
   private final RdbChannels rdbChannels;
   private final Clients clients;
   private final ReplicationTerms settings;
@@ -53,6 +54,7 @@ final class Resyncs {
       ReplicationStream stream,
       ReplicaFeeds feeds,
       FullSyncs fullSyncs,
+      BaseResumptions resumptions,
       RdbChannels rdbChannels,
       Clients clients,
       RequestRing ring,
@@ -61,6 +63,7 @@ final class Resyncs {
     this.stream = stream;
     this.feeds = feeds;
     this.fullSyncs = fullSyncs;
+    this.resumptions = resumptions;
     this.rdbChannels = rdbChannels;
     this.clients = clients;
     this.settings = settings;
@@ -141,15 +144,19 @@ final class Resyncs {
       replica.client().reply().simple("DUALCHANNELSYNC");
       return;
     }
-    note(replica, decision, psync.nowMillis());
+    BaseResumptions.Answer answer = resumptions.decide(replica, decision, sources());
+    note(replica, answer.decision(), psync.nowMillis());
     ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
-    if (replica.request() == Replica.Request.STREAM_ONLY) {
+    if (answer.rest() != null) {
+      // One connection is enough, because the AOF has had to keep the stream in any case.
+      fullSync(replica, sender, true, answer.rest());
+    } else if (replica.request() == Replica.Request.STREAM_ONLY) {
       streamOnly(replica, sender, psync.nowMillis());
     } else if (replica.has(Capability.RDB_CHANNEL_REPL) && settings.rdbChannel()) {
       fullSyncCount++;
       rdbChannels.invite(replica, sender);
     } else {
-      fullSync(replica, sender, true);
+      fullSync(replica, sender, true, null);
     }
   }
 
@@ -227,7 +234,7 @@ final class Resyncs {
     replica.neverAcknowledges();
     master.replicas().returns(replica, null, -1, nowMillis);
     note(replica, decide(connection, null, -1), nowMillis);
-    fullSync(replica, master.attach(replica, connection, nowMillis), false);
+    fullSync(replica, master.attach(replica, connection, nowMillis), false, null);
   }
 
   private void dataset(
@@ -235,9 +242,13 @@ final class Resyncs {
       Connection connection,
       RdbChannels.Announcement announcement,
       long nowMillis) {
+    BaseFile rest = null;
     if (channel.main() == null) {
-      fullSyncCount++;
-      note(channel, decide(connection, null, -1), nowMillis);
+      BaseResumptions.Answer answer =
+          resumptions.decide(channel, decide(connection, null, -1), sources());
+      rest = answer.rest();
+      countUnlessResumed(rest);
+      note(channel, answer.decision(), nowMillis);
     }
     ReplicaSender sender =
         feeds.senderTo(
@@ -248,7 +259,7 @@ final class Resyncs {
     channel.sender(sender);
     channel.heardOf(nowMillis);
     channel.client().replyMode(Client.ReplyMode.STREAM);
-    rdbChannels.serve(channel, sender, announcement);
+    rdbChannels.serve(channel, sender, announcement, rest);
   }
 
   private ResyncDecision decide(Connection connection, @Nullable ReplicationId id, long start) {
@@ -290,8 +301,15 @@ final class Resyncs {
         && replica.state() != Replica.State.HANDSHAKE;
   }
 
-  private void fullSync(Replica replica, ReplicaSender sender, boolean announced) {
-    fullSyncCount++;
+  private void countUnlessResumed(@Nullable BaseFile rest) {
+    if (rest == null) {
+      fullSyncCount++;
+    }
+  }
+
+  private void fullSync(
+      Replica replica, ReplicaSender sender, boolean announced, @Nullable BaseFile rest) {
+    countUnlessResumed(rest);
     replica.state(Replica.State.WAIT_BASE);
     fullSyncs.request(
         new FullSyncs.Waiting() {
@@ -320,7 +338,7 @@ final class Resyncs {
               resync.sends(base);
             }
             feeds.feeder().add(sender);
-            sender.startFromBase(base, replica);
+            sender.startFromBase(resumptions.announce(replica, sender, base), replica);
           }
 
           @Override
@@ -328,7 +346,8 @@ final class Resyncs {
             LOG.warn("full sync of replica {} failed: {}", replica.remoteAddress(), reason);
             Replication.close(replica);
           }
-        });
+        },
+        rest);
   }
 
   private void note(Replica replica, ResyncDecision decision, long nowMillis) {

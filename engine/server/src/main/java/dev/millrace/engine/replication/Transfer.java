@@ -121,9 +121,9 @@ final class Transfer implements Runnable {
   private void sendBase(BaseFile from, TransferSocket out, @Nullable TransferEncoder encoder)
       throws IOException {
     boolean whole = false;
-    try (SegmentFile file = from.content().open()) {
+    try (SegmentFile file = from.open()) {
       awaitCommit(from.offset(), out);
-      BaseTransfer rdb = new BaseTransfer(environment, file, from.bytes(), out, counters);
+      BaseTransfer rdb = new BaseTransfer(environment, file, from, out, counters);
       if (encoder != null && sender.compressesBase()) {
         rdb.sendCompressed(sender.readsValkeyFormat(), encoder);
       } else {

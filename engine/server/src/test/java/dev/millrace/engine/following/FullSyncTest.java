@@ -9,6 +9,7 @@ import dev.millrace.aof.Pin;
 import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.persistence.StreamOnDisk;
 import java.io.ByteArrayInputStream;
@@ -40,7 +41,9 @@ class FullSyncTest extends TakeoverFixture {
             parts.dataset.keyspace,
             parts.store.log(),
             switching,
-            new LostMaster(parts.clients, parts.dataset.keyspace, () -> parts.nowMillis));
+            new LostMaster(parts.clients, parts.dataset.keyspace, () -> parts.nowMillis),
+            new PartialBaseKeeper(
+                parts.store.log(), () -> directory, new BackgroundThread(executor::submit)));
   }
 
   /** Receives a dataset of no keys on a thread of its own, as a link does. */

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.pipeline.Gatekeeper.Asked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a replica refuses, and any server while its dataset is being loaded. */
 class RoleGuardTest {
@@ -64,5 +67,21 @@ class RoleGuardTest {
     assertThat(answer(SAVE)).isEqualTo("LOADING");
     loading.end();
     assertThat(answer(SAVE)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ASYNC,''", "FIRST_SYNC,''", "BLOCKING,LOADING"})
+  void aChangeOfRoleIsRefusedOnlyWhileTheOldDatasetIsGone(Loading.Kind kind, String expected) {
+    Command replicaOf =
+        Command.named("replicaof")
+            .arity(1)
+            .flags(CommandFlag.NO_ASYNC_LOADING)
+            .traits(Trait.CHANGES_ROLE)
+            .handledBy(call -> {})
+            .build();
+    loading.begin(kind, 1, 0);
+
+    assertThat(answer(replicaOf)).isEqualTo(expected);
+    assertThat(replicaOf.isRefusedLike(SAVE)).as("EXEC checks each kind once").isFalse();
   }
 }

@@ -299,7 +299,7 @@ class FullSyncTest {
         assertThat(watching.text("WATCH", "mine")).isEqualTo("OK");
         assertThat(watching.text("MULTI")).isEqualTo("OK");
         assertThat(watching.text("GET", "mine")).isEqualTo("QUEUED");
-        assertThat(client.call("REPLICAOF", "NO", "ONE")).isEqualTo(loadingError());
+        assertThat(client.call("SAVE")).isEqualTo(loadingError());
         rest.countDown();
         await()
             .atMost(PATIENCE)
@@ -312,7 +312,7 @@ class FullSyncTest {
   }
 
   @Test
-  void anotherHistoryShouldNotBeReadFromWhileTheNewOneIsLoaded() {
+  void aReplicaWithoutKeysShouldNotBeReadFromWhileItsFirstDatasetIsLoaded() {
     CountDownLatch rest = new CountDownLatch(1);
     int half = sound.length / 2;
     try (ScriptedMaster master =
@@ -326,9 +326,9 @@ class FullSyncTest {
             });
         InProcessServer replica = InProcessServer.start(directory, SEEN, "1024")) {
       RespClient client = replica.client();
-      client.text("SET", "old", "data");
       replica.follow(master.port());
       await().atMost(PATIENCE).until(() -> replica.infoNumber("persistence", "loading") == 1);
+      assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
       assertThat(client.call("GET", "old")).isEqualTo(loadingError());
       assertThat(client.text("WATCH", "old")).isEqualTo("OK");
       rest.countDown();

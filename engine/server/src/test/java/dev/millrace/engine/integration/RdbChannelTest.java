@@ -193,7 +193,8 @@ class RdbChannelTest {
       assertThat(isUp(replica)).isTrue();
       assertThat(directory.toFile().list()).noneMatch(name -> name.startsWith("temp-"));
       assertThat(master.asked())
-          .contains("REPLCONF capa eof capa psync2 capa rdb-channel-repl capa dual-channel")
+          .contains(
+              "REPLCONF capa eof capa psync2 capa rdb-channel-repl capa dual-channel capa resume-base")
           .contains("REPLCONF capa eof", "REPLCONF rdb-channel 1 main-ch-client-id 77");
       assertThat(master.syncsAsked()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
     }

@@ -1,9 +1,14 @@
 package dev.millrace.engine.following.link;
 
+import dev.millrace.aof.resync.BaseInput;
+import dev.millrace.aof.resync.BaseMismatchException;
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.EnvelopeReader;
 import dev.millrace.aof.zstd.UndecodableException;
 import java.io.IOException;
+import java.nio.channels.ReadableByteChannel;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +29,7 @@ final class DatasetReceiver {
   private volatile long bytes = -1;
   private volatile long bytesRead;
   private int unloadableInARow;
+  private @Nullable BasePart offered;
 
   /**
    * Receives nothing yet.
@@ -51,6 +57,15 @@ final class DatasetReceiver {
     return usualMillis << Math.clamp(unloadableInARow - 1, 0, DOUBLINGS_MAX);
   }
 
+  /** Tells the master, before PSYNC, which part of a base is held here, if any. */
+  void offerResumption(MasterConnection open) throws IOException, InterruptedException {
+    BaseResumer resumer = follower.resumer();
+    offered = resumer == null ? null : resumer.heldPart();
+    if (offered != null) {
+      MasterHandshake.tell(open, "REPLCONF", BasePart.OPTION, offered.toString());
+    }
+  }
+
   /** Returns once the dataset is installed. */
   void receive(MasterConnection from, DatasetPoint point) throws IOException, InterruptedException {
     bytesRead = 0;
@@ -58,6 +73,43 @@ final class DatasetReceiver {
     String header = from.line();
     heard.run();
     LOG.info("Full resync from master: {}:{}", point.id(), point.offset());
+    BaseResumer resumer = follower.resumer();
+    BasePart start = BasePart.announcedBy(header, point.offset(), offered);
+    try {
+      if (resumer != null && start != null) {
+        receiveBase(from, point, start, resumer);
+      } else {
+        receiveUnannounced(from, point, header);
+      }
+      unloadableInARow = 0;
+    } catch (UnloadableCopyException | UndecodableException | BaseMismatchException e) {
+      unloadableInARow++;
+      throw e;
+    }
+    LOG.info("MASTER <-> REPLICA sync: Finished with success ({} bytes)", bytesRead);
+  }
+
+  private void receiveBase(
+      MasterConnection from, DatasetPoint point, BasePart start, BaseResumer resumer)
+      throws IOException, InterruptedException {
+    bytes = start.base().bytes();
+    bytesRead = start.position();
+    if (start.isResumed()) {
+      LOG.info("MASTER <-> REPLICA sync: Resuming at byte {} of {}", bytesRead, bytes);
+    }
+    try (MasterLink.Copy copy = resumer.copy(link, point.id(), start)) {
+      RdbPayload payload = RdbPayload.announcedBy(from.line(), from, _ -> heard.run());
+      try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
+        // The header tells the format: the middle of a base may well look like an envelope.
+        ReadableByteChannel plain = payload.bytes() < 0 ? decoded : payload;
+        copy.receive(new BaseInput(plain, start, this::progressed));
+        copy.install();
+      }
+    }
+  }
+
+  private void receiveUnannounced(MasterConnection from, DatasetPoint point, String header)
+      throws IOException, InterruptedException {
     RdbPayload payload = RdbPayload.announcedBy(header, from, this::progressed);
     try (EnvelopeReader rdb = new EnvelopeReader(payload, Envelope.RDB)) {
       // The length of a compressed RDB says little about the size of the dataset.
@@ -67,12 +119,7 @@ final class DatasetReceiver {
         copy.receive(rdb);
         copy.install();
       }
-      unloadableInARow = 0;
-    } catch (UnloadableCopyException | UndecodableException e) {
-      unloadableInARow++;
-      throw e;
     }
-    LOG.info("MASTER <-> REPLICA sync: Finished with success ({} bytes)", bytesRead);
   }
 
   private void progressed(long received) {

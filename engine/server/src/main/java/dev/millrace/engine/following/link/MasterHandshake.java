@@ -1,7 +1,10 @@
 package dev.millrace.engine.following.link;
 
 import dev.millrace.engine.core.DataAge;
+import dev.millrace.aof.resync.BasePart;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,10 +22,12 @@ final class MasterHandshake {
   /**
    * Says it.
    *
+   * @param resumesBases whether the follower keeps a partial base between connections
    * @return whether the master was asked for no dataset, and will send none
    * @throws IOException also when the master does not want us: what it said
    */
-  static boolean shakeHands(MasterConnection open, MasterLinkSettings settings) throws IOException {
+  static boolean shakeHands(
+      MasterConnection open, MasterLinkSettings settings, boolean resumesBases) throws IOException {
     String pong = open.ask("PING");
     if (!pong.startsWith("+")
         && !pong.startsWith("-NOAUTH")
@@ -47,22 +52,15 @@ final class MasterHandshake {
       open.offerZstd();
     }
     boolean withoutDataset = settings.syncLess() && askForNoDataset(open);
+    List<String> words = new ArrayList<>(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
     if (settings.rdbChannel()) {
       // As Redis 8 calls it and we do, and as Valkey does.
-      tell(
-          open,
-          "REPLCONF",
-          "capa",
-          "eof",
-          "capa",
-          "psync2",
-          "capa",
-          "rdb-channel-repl",
-          "capa",
-          "dual-channel");
-    } else {
-      tell(open, "REPLCONF", "capa", "eof", "capa", "psync2");
+      words.addAll(List.of("capa", "rdb-channel-repl", "capa", "dual-channel"));
     }
+    if (resumesBases) {
+      words.addAll(List.of("capa", BasePart.OPTION));
+    }
+    tell(open, words.toArray(String[]::new));
     return withoutDataset;
   }
 
@@ -82,7 +80,7 @@ final class MasterHandshake {
     return answer.startsWith("+");
   }
 
-  private static void tell(MasterConnection open, String... words) throws IOException {
+  static void tell(MasterConnection open, String... words) throws IOException {
     String answer = open.ask(words);
     if (answer.startsWith("-")) {
       LOG.info("the master does not understand {}: {}", String.join(" ", words), answer);

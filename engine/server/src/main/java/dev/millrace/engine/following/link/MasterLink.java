@@ -91,6 +91,11 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     Copy copy(MasterLink link, ReplicationId id, long offset, long bytes)
         throws IOException, InterruptedException;
 
+    /** Null if every full sync begins at its first byte. */
+    default @Nullable BaseResumer resumer() {
+      return null;
+    }
+
     /**
      * The next bytes of the stream; {@code done} is run once they are applied, and frees the array
      * for reuse.
@@ -118,9 +123,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private volatile boolean closed;
   private volatile @Nullable MasterConnection connection;
 
-  // The second one of a full sync, and the stream that comes by the first one meanwhile.
-  private volatile @Nullable MasterConnection channel;
-  private volatile @Nullable StreamAhead ahead;
+  private final RdbChannel channel;
   private volatile @Nullable StreamInput stream;
   private volatile long lastIoNanos;
   private volatile boolean heardOf;
@@ -154,6 +157,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     this.follower = follower;
     this.settings = settings;
     this.datasets = new DatasetReceiver(this, follower, this::heard);
+    this.channel = new RdbChannel(settings, this::isClosed, this::heard);
     this.progress = new ReplicaProgress(settings::isSynchronous);
     this.thread = environment.newThread("master-link", this);
   }
@@ -301,7 +305,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   /** How many bytes of the stream wait for the dataset before them. */
   public long streamAheadBytes() {
-    StreamAhead kept = ahead;
+    StreamAhead kept = channel.streamAhead();
     return kept == null ? 0 : kept.bytesKept();
   }
 
@@ -320,7 +324,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   public void breakOff() {
     ends = null;
     close(connection);
-    close(channel);
+    close(channel.connection());
   }
 
   private static void close(@Nullable MasterConnection open) {
@@ -356,21 +360,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         state = State.CONNECT;
         breakOff();
         connection = null;
-        forgetStreamAhead();
+        channel.forgetStreamAhead();
         closeStream();
       }
       if (!pause(closing, datasets.retryMillis(settings.retryMillis()))) {
         break;
       }
-    }
-  }
-
-  private void forgetStreamAhead() {
-    StreamAhead kept = ahead;
-    ahead = null;
-    if (kept != null) {
-      // After its connection: so that it ends.
-      kept.close();
     }
   }
 
@@ -401,11 +396,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         return;
       }
       state = State.HANDSHAKE;
-      withoutDataset = MasterHandshake.shakeHands(open, settings);
+      withoutDataset = MasterHandshake.shakeHands(open, settings, follower.resumer() != null);
+      datasets.offerResumption(open);
       StreamInput input = new StreamInput(open::read, open.hasOfferedZstd());
       stream = input;
       if (resync(open, input)) {
-        StreamAhead kept = ahead;
+        StreamAhead kept = channel.streamAhead();
         if (kept != null) {
           kept.beLast();
           receive((into, from, length) -> {
@@ -414,7 +410,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
             }
             return kept.take(into, from, length);
           });
-          forgetStreamAhead();
+          channel.forgetStreamAhead();
         }
         connected(open);
         receive(input::read);
@@ -473,7 +469,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         return true;
       }
       case "+RDBCHANNELSYNC", "+DUALCHANNELSYNC" -> {
-        receiveByChannel(open, input, answer);
+        channel.receive(open, connect(), input, answer, this::receiveCopy);
         return true;
       }
       case "-NOMASTERLINK", "-LOADING" -> {
@@ -485,42 +481,6 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         receiveByOldSync(open);
         return true;
       }
-    }
-  }
-
-  /**
-   * The dataset by a connection of its own, while the stream after it comes by the one there is.
-   *
-   * @param invitation what the master answered to PSYNC
-   */
-  private void receiveByChannel(MasterConnection open, StreamInput input, String invitation)
-      throws IOException, InterruptedException {
-    try (MasterConnection second = connect()) {
-      channel = second;
-      if (closed) {
-        throw new IOException("the link was closed");
-      }
-      second.authenticate(settings.user(), settings.password());
-      if (open.hasOfferedZstd()) {
-        second.offerZstd();
-      }
-      DatasetPoint stands =
-          DatasetPoint.askedFor(open, second, invitation, settings.listeningPort());
-      LOG.info("receiving the dataset on the RDB channel while buffering the replication stream");
-      StreamAhead kept =
-          new StreamAhead(
-              environment,
-              input::read,
-              settings.directory(),
-              settings.streamAheadBytesMax(),
-              this::heard);
-      ahead = kept;
-      kept.start();
-      receiveCopy(second, stands);
-      LOG.info(
-          "buffered {} bytes of the replication stream during the full sync", kept.bytesKept());
-    } finally {
-      channel = null;
     }
   }
 

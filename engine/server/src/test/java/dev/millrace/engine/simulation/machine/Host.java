@@ -23,7 +23,7 @@ public final class Host {
   private final long uptimeNanos;
   private long clockErrorMicros;
   private int connections;
-  private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096);
+  private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
   private @Nullable Node node;
 
   Host(World world, String name, String address, long uptimeNanos) {

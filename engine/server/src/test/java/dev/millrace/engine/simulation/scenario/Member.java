@@ -81,7 +81,8 @@ final class Member {
         new StreamBounds(
             1 << draw.between(12, 15),
             draw.oneIn(4) ? 1 << 20 : 256 << 20,
-            draw.oneIn(4) ? 64 : 4096));
+            draw.oneIn(4) ? 64 : 4096,
+            draw.oneIn(4) ? 1 << 20 : draw.scale(2 << 10, 16 << 10)));
     events = new Events(world);
     disk =
         new SimulatedDisk(

@@ -1,0 +1,103 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.Pin;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.resync.BaseIdentity;
+import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.ResumePolicy;
+import dev.millrace.aof.resync.ResyncDecision;
+import dev.millrace.aof.resync.ResyncSources;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.persistence.DiskLog;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The master's side of resuming a full sync: tells a replica the identity of its base, and finds
+ * that base again when the replica returns with a part of it. {@link BasePart} has the wire format.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class BaseResumptions {
+  /**
+   * How a full sync is served.
+   *
+   * @param rest what the replica still lacks, which the caller closes; null if it needs a whole
+   *     base
+   */
+  record Answer(ResyncDecision decision, @Nullable BaseFile rest) {}
+
+  private final DiskLog log;
+  private final Supplier<ReplicationHistory> history;
+  private final UnloadedBases unloaded;
+  private final ReplicationCounters counters;
+
+  BaseResumptions(
+      DiskLog log,
+      Supplier<ReplicationHistory> history,
+      UnloadedBases unloaded,
+      ReplicationCounters counters) {
+    this.log = log;
+    this.history = history;
+    this.unloaded = unloaded;
+    this.counters = counters;
+  }
+
+  /** Amends the decision for a full sync by what the replica holds. */
+  Answer decide(Replica replica, ResyncDecision full, ResyncSources sources) {
+    BasePart part = replica.heldPart();
+    if (part == null || !replica.resumesBases() || !replica.wantsWholeDataset()) {
+      return new Answer(full, null);
+    }
+    BaseFile held = pinned(part.base().offset());
+    ResyncDecision decision =
+        ResumePolicy.decide(
+            full, part, held == null ? null : held.identityUnder(part.base().id()), sources);
+    if (held != null && decision.rule() == ResyncDecision.Rule.BASE_RESUMED) {
+      counters.resumedBase();
+      return new Answer(decision, held.after(part));
+    }
+    if (held != null) {
+      held.close();
+    }
+    return new Answer(decision, null);
+  }
+
+  private @Nullable BaseFile pinned(long offset) {
+    if (!log.isRunning()) {
+      return null;
+    }
+    SegmentedLog open = log.require();
+    for (BaseInfo base : open.bases()) {
+      if (base.offset() == offset) {
+        Pin pin = open.pinForReader(offset);
+        return pin == null ? null : BaseFile.of(open, base, pin);
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Announces and claims a base that is about to be sent, if the replica could resume it.
+   *
+   * @param sender of the connection that carries the base, which may be the replica's second one
+   * @return what that sender is to send
+   */
+  BaseFile announce(Replica replica, ReplicaSender sender, BaseFile base) {
+    BaseIdentity identity = base.identityUnder(history.get().id());
+    if (identity == null || !replica.resumesBases()) {
+      return base;
+    }
+    BasePart start = Objects.requireNonNullElse(base.start(), new BasePart(identity, 0));
+    sender.line(start.announcement());
+    unloaded.announced(replica, base.offset());
+    return base.after(start);
+  }
+
+  /** A client that wants no stream, and so never acknowledges, was sent all of its base. */
+  void delivered(Replica client, long offset) {
+    unloaded.loaded(client, offset);
+  }
+}

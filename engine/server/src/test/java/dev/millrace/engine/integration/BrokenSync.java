@@ -1,0 +1,59 @@
+package dev.millrace.engine.integration;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.Peer;
+import dev.millrace.engine.testing.SlowLink;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Breaks full syncs, and looks at what they leave. */
+final class BrokenSync {
+  private BrokenSync() {}
+
+  /** Lets the link carry so many more bytes, and returns once the replica has lost it. */
+  static void breakAfter(SlowLink link, long bytes, Peer replica) {
+    long end = link.carriedBytes() + bytes;
+    link.failAfter(bytes);
+    await().atMost(Followers.PATIENCE).until(() -> link.carriedBytes() >= end);
+    await()
+        .atMost(Followers.PATIENCE)
+        .until(() -> replica.infoNumber("replication", "master_sync_in_progress") == 0);
+  }
+
+  /** Begins a full sync that breaks after so many bytes. */
+  static void beginAndBreak(SlowLink link, long bytes, Peer replica) {
+    link.failAfter(0);
+    replica.follow(link.port());
+    breakAfter(link, bytes, replica);
+  }
+
+  static List<Path> partialBases(Path logDirectory) {
+    return files(logDirectory, "temp-partial-");
+  }
+
+  static List<Path> files(Path directory, String prefix) {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.filter(file -> String.valueOf(file.getFileName()).startsWith(prefix)).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Has the master replace its base, and waits for that. */
+  static void rewrite(Peer master) {
+    long before = master.infoNumber("persistence", "aof_rewrites");
+    master.client().text("BGREWRITEAOF");
+    await()
+        .atMost(Followers.PATIENCE)
+        .pollInterval(Duration.ofMillis(10))
+        .until(() ->
+            master.infoNumber("persistence", "aof_rewrites") > before
+                && master.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
+  }
+}
