@@ -1,5 +1,6 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.aof.PartialBase;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -97,7 +98,8 @@ public record DirectoryLocation(Path path) implements Location {
     long bytes = 0;
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
       for (Path entry : entries) {
-        if (!String.valueOf(entry.getFileName()).startsWith(UNFINISHED)) {
+        String name = String.valueOf(entry.getFileName());
+        if (!name.startsWith(UNFINISHED) && PartialBase.identityOf(name) == null) {
           bytes +=
               Files.isDirectory(entry)
                   ? new DirectoryLocation(entry).bytes()

@@ -3,6 +3,7 @@ package dev.millrace.tools.backup;
 import dev.millrace.aof.BackupIndex;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
@@ -30,11 +31,13 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
 
   private final Path data;
   private final Consumer<String> report;
+  private final PartialBaseFile partial;
   private @Nullable DirectoryLock lock;
 
   BackupDirectory(Path data, Consumer<String> report) {
     this.data = data;
     this.report = report;
+    this.partial = new PartialBaseFile(data);
   }
 
   /** The branch that is written. A server that is started in the backup finds it. */
@@ -47,6 +50,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
     String owner = "process " + ProcessHandle.current().pid() + ", which is writing a backup there";
     Files.createDirectories(data);
     lock = DirectoryLock.take(Environment.SYSTEM, current(), owner, Duration.ZERO);
+    partial.restore();
   }
 
   @Override
@@ -66,6 +70,16 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
         && local.path().endsWith(CURRENT)
         && local.problems().isEmpty()
         && local.segments().getLast().problem().isEmpty();
+  }
+
+  @Override
+  public @Nullable BasePart heldPart() {
+    return partial.heldPart();
+  }
+
+  @Override
+  public void dropHeldPart() {
+    partial.drop();
   }
 
   @Override
@@ -105,7 +119,8 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
         branch.ownFrom(),
         id,
         branch.segments().getLast().start(),
-        branch.end());
+        branch.end(),
+        partial);
   }
 
   /** The name of a branch that is being created or deleted, without what a crash left there. */
@@ -121,7 +136,13 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
     Path draft = clearedDraft();
     long previous = branches().stream().mapToLong(Branch::identity).max().orElse(0);
     return new DirectoryWriter(
-        draft, Math.max(System.currentTimeMillis(), previous + 1), ownFrom, id, offset, offset);
+        draft,
+        Math.max(System.currentTimeMillis(), previous + 1),
+        ownFrom,
+        id,
+        offset,
+        offset,
+        partial);
   }
 
   /** After a crash between the two renames, the next run continues from the branch that ended. */
@@ -184,8 +205,8 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
 
   @Override
   public void close() throws IOException {
-    if (lock != null) {
-      lock.close();
+    try (DirectoryLock _ = lock) {
+      partial.close();
     }
   }
 }

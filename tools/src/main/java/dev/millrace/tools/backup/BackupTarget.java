@@ -1,6 +1,7 @@
 package dev.millrace.tools.backup;
 
 import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.RestorePoint;
@@ -8,6 +9,7 @@ import dev.millrace.tools.aof.Timeline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where the backup of one server or shard is written: a {@link BackupDirectory} or a bucket. It
@@ -33,6 +35,12 @@ interface BackupTarget extends AutoCloseable {
 
   /** Whether a writer can append to the newest branch as it is. */
   boolean isContinuable(Branch branch);
+
+  /** What it has kept of a base whose transfer broke, or null. Not while a base is being stored. */
+  @Nullable BasePart heldPart();
+
+  /** Discards that part. */
+  void dropHeldPart();
 
   /** Begins a branch with a dataset. See {@link Branch#ownFrom}. */
   void begin(ReplicationId id, long offset, long ownFrom, NewBase.Dataset dataset)

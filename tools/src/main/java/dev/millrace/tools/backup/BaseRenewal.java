@@ -1,6 +1,7 @@
 package dev.millrace.tools.backup;
 
 import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.resp.Address;
@@ -16,11 +17,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class BaseRenewal implements AutoCloseable {
   private static final long RETRY_MILLIS = 60_000;
+  private static final long RESUME_MILLIS = 1000;
 
   private record Download(
       ReplicationLink link, long offset, NewBase base, FutureTask<Long> file, Thread thread) {}
 
   private final BackupPlan plan;
+  private final BackupTarget target;
   private final BranchWriter writer;
   private long baseOffset;
   private long baseBytes;
@@ -28,8 +31,9 @@ final class BaseRenewal implements AutoCloseable {
   private long notBeforeMillis;
   private @Nullable Download download;
 
-  BaseRenewal(BackupPlan plan, BranchWriter writer, Branch.Base newest) {
+  BaseRenewal(BackupPlan plan, BackupTarget target, BranchWriter writer, Branch.Base newest) {
     this.plan = plan;
+    this.target = target;
     this.writer = writer;
     baseOffset = newest.offset();
     baseBytes = newest.bytes();
@@ -47,21 +51,26 @@ final class BaseRenewal implements AutoCloseable {
   void startIfDue(Address master, ReplicationId id, ReplicationLink.Pulse pulse)
       throws IOException {
     long now = System.currentTimeMillis();
-    if (download != null
-        || now < notBeforeMillis
-        || !plan.retention()
+    if (download != null || now < notBeforeMillis) {
+      return;
+    }
+    BasePart held = usablePart();
+    if (held == null
+        && !plan.retention()
             .isBaseDue(baseBytes, now - baseMillis, writer.received() - baseOffset)) {
       return;
     }
-    notBeforeMillis = now + RETRY_MILLIS;
+    // Resuming costs the master no snapshot.
+    notBeforeMillis = now + (held == null ? RETRY_MILLIS : RESUME_MILLIS);
     ReplicationLink link = new ReplicationLink(plan.connect(master), plan.compress());
     try {
       link.configure("rdb-only", "1");
+      link.offerResumption(held);
       ReplicationLink.Sync sync = link.psync(null, 0, pulse);
-      if (sync.id().equals(id) && sync.offset() > baseOffset && writer.cutAt(sync.offset())) {
+      if (sync.id().equals(id) && prepareBaseAt(sync.offset())) {
         NewBase base = writer.newBase(sync.offset());
         FutureTask<Long> file =
-            new FutureTask<>(() -> base.store(out -> link.receiveDataset(out, () -> {})));
+            new FutureTask<>(() -> base.store(link.awaitDataset(sync, () -> {})));
         download =
             new Download(
                 link,
@@ -69,12 +78,29 @@ final class BaseRenewal implements AutoCloseable {
                 base,
                 file,
                 Thread.ofPlatform().name("backup-base").start(file));
+      } else {
+        target.dropHeldPart();
       }
     } finally {
       if (download == null) {
         link.close();
       }
     }
+  }
+
+  /** What the target holds of a base that this branch can still take; drops any other part. */
+  private @Nullable BasePart usablePart() throws IOException {
+    BasePart held = target.heldPart();
+    if (held != null && !prepareBaseAt(held.base().offset())) {
+      target.dropHeldPart();
+      return null;
+    }
+    return held;
+  }
+
+  /** Whether a base there would be the newest, and a segment begins there or will. */
+  private boolean prepareBaseAt(long offset) throws IOException {
+    return offset > baseOffset && (writer.hasCutAt(offset) || writer.cutAt(offset));
   }
 
   /** Adopts the base once it is complete and the stream has reached it; returns whether it did. */
@@ -85,6 +111,9 @@ final class BaseRenewal implements AutoCloseable {
     }
     try {
       if (ready.file.state() == Future.State.FAILED) {
+        if (target.heldPart() != null) {
+          notBeforeMillis = System.currentTimeMillis() + RESUME_MILLIS;
+        }
         throw new IOException(FileTrouble.of(ready.file.exceptionNow()));
       }
       if (!ready.base.adopt()) {

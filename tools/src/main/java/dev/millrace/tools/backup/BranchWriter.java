@@ -47,6 +47,9 @@ abstract class BranchWriter implements AutoCloseable {
   /** Up to where the stream is durable. */
   abstract long committed();
 
+  /** Whether a segment begins at this offset already, by this writer or an earlier one. */
+  abstract boolean hasCutAt(long offset);
+
   /** Starts a base at an offset that was passed to {@link #cutAt}. */
   abstract NewBase newBase(long offset);
 

@@ -2,6 +2,7 @@ package dev.millrace.tools.backup;
 
 import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.BucketBranch;
@@ -25,6 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The backup of one server or shard in a bucket. Every change goes through the {@link UploadQueue},
@@ -46,6 +49,7 @@ final class BucketTarget implements BackupTarget {
   private final Downloads downloads;
   private final Spool spool;
   private final UploadQueue queue = new UploadQueue();
+  private final PartialUpload partial = new PartialUpload(this::discard);
   private final AtomicBoolean pruneWaiting = new AtomicBoolean();
   private final CountDownLatch closed = new CountDownLatch(1);
   private long ownerCheckedMillis;
@@ -186,32 +190,55 @@ final class BucketTarget implements BackupTarget {
   /** The adoption is given the stored base, and returns whether the backup takes it. */
   private NewBase newBase(long offset, Predicate<StoredFile> adoption) {
     TimeMark taken = new TimeMark(offset, clock.millis(), TimeMark.Origin.RECEIPT);
-    BaseUpload upload = new BaseUpload(catalog.contents(), ++bases, taken, report);
+    int number = ++bases;
+    Supplier<BaseUpload> fresh = () -> new BaseUpload(catalog.contents(), number, taken, report);
     return new NewBase() {
-      private boolean adopted;
+      // Null while it is incomplete and can be resumed, and once it is adopted.
+      private @Nullable BaseUpload own;
 
       @Override
       public long store(Dataset dataset) throws IOException {
-        try (upload) {
-          dataset.writeTo(upload);
+        BasePart start = dataset.start();
+        try (BaseUpload upload =
+            start == null ? fresh.get() : partial.receive(dataset, start, fresh)) {
+          own = upload;
+          if (start == null) {
+            partial.drop();
+            dataset.writeTo(upload);
+          }
           upload.finish();
+          return upload.file().bytes();
         }
-        return upload.file().bytes();
       }
 
       @Override
       public boolean adopt() {
-        adopted = adoption.test(upload.file());
+        boolean adopted = adoption.test(Objects.requireNonNull(own).file());
+        own = adopted ? null : own;
         return adopted;
       }
 
       @Override
       public void close() {
-        if (!adopted) {
-          queue.add(() -> catalog.discard(upload), 0);
+        if (own != null) {
+          discard(own);
         }
       }
     };
+  }
+
+  private void discard(BaseUpload upload) {
+    queue.add(() -> catalog.discard(upload), 0);
+  }
+
+  @Override
+  public @Nullable BasePart heldPart() {
+    return partial.heldPart();
+  }
+
+  @Override
+  public void dropHeldPart() {
+    partial.drop();
   }
 
   @Override
@@ -252,6 +279,7 @@ final class BucketTarget implements BackupTarget {
   @Override
   public void close() throws IOException {
     closed.countDown();
+    partial.drop();
     try (spool;
         downloads) {
       for (boolean more = true; more; ) {

@@ -125,9 +125,17 @@ final class BucketWriter extends BranchWriter {
   }
 
   @Override
+  boolean hasCutAt(long offset) {
+    return offset == segmentStart()
+        || offset == cutBaseOffset
+        || catalog.contents().catalog().branches().getLast().stream().stream()
+            .anyMatch(file -> file.start() == offset || file.end() == offset);
+  }
+
+  @Override
   NewBase newBase(long offset) {
     baseOffset = offset;
-    cutBaseOffset = segmentStart();
+    cutBaseOffset = hasCutAt(offset) ? offset : -1;
     return bases.start(
         offset,
         base -> {

@@ -8,6 +8,7 @@ import dev.millrace.aof.Manifest;
 import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.TimeMark;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.DirectoryLocation;
@@ -43,6 +44,7 @@ final class DirectoryWriter extends BranchWriter {
   private final long identity;
   private final long ownFrom;
   private final ReplicationId id;
+  private final PartialBaseFile partial;
   private FileChannel segment;
   private FileChannel index;
   private long fileStart;
@@ -54,13 +56,20 @@ final class DirectoryWriter extends BranchWriter {
    * @param end where its checksums end
    */
   DirectoryWriter(
-      Path directory, long identity, long ownFrom, ReplicationId id, long start, long end)
+      Path directory,
+      long identity,
+      long ownFrom,
+      ReplicationId id,
+      long start,
+      long end,
+      PartialBaseFile partial)
       throws IOException {
     super(start, end, InstantSource.system());
     this.store = new FileSegmentStore(directory);
     this.identity = identity;
     this.ownFrom = ownFrom;
     this.id = id;
+    this.partial = partial;
     committed = end;
     index = openIndex(start);
     segment = openSegment(start);
@@ -150,20 +159,25 @@ final class DirectoryWriter extends BranchWriter {
   @Override
   NewBase newBase(long offset) {
     Path draft = store.directory().resolveSibling(DirectoryLocation.UNFINISHED + "base");
-    CRC32C crc = new CRC32C();
     return new NewBase() {
+      private int crc32c;
+
       @Override
       public long store(Dataset dataset) throws IOException {
-        try (FileOutputStream file = new FileOutputStream(draft.toFile())) {
-          dataset.writeTo(new CheckedOutputStream(file, crc));
-          file.getFD().sync();
+        BasePart start = dataset.start();
+        if (start == null) {
+          partial.drop();
+          crc32c = writeWhole(dataset, draft);
+        } else {
+          partial.receive(dataset, start, draft);
+          crc32c = start.base().crc32c();
         }
         return Files.size(draft);
       }
 
       @Override
       public boolean adopt() throws IOException {
-        return install(draft, new Checksum(0, Files.size(draft), (int) crc.getValue()), offset);
+        return install(draft, new Checksum(0, Files.size(draft), crc32c), offset);
       }
 
       @Override
@@ -173,9 +187,24 @@ final class DirectoryWriter extends BranchWriter {
     };
   }
 
+  /** Returns the checksum. */
+  private static int writeWhole(NewBase.Dataset dataset, Path target) throws IOException {
+    CRC32C crc = new CRC32C();
+    try (FileOutputStream file = new FileOutputStream(target.toFile())) {
+      dataset.writeTo(new CheckedOutputStream(file, crc));
+      file.getFD().sync();
+    }
+    return (int) crc.getValue();
+  }
+
+  @Override
+  boolean hasCutAt(long offset) {
+    return store.exists(new SegmentName(offset).fileName());
+  }
+
   private boolean install(Path file, Checksum checksum, long offset) throws IOException {
     String name = new BaseName(offset).fileName();
-    if (!store.exists(new SegmentName(offset).fileName()) || store.exists(name)) {
+    if (!hasCutAt(offset) || store.exists(name)) {
       return false;
     }
     createIndex(name, BackupIndex.of(checksum));

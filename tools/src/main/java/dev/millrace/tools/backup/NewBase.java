@@ -1,7 +1,9 @@
 package dev.millrace.tools.backup;
 
+import dev.millrace.aof.resync.BasePart;
 import java.io.IOException;
 import java.io.OutputStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A base on its way into a branch that is being written.
@@ -13,6 +15,14 @@ interface NewBase extends AutoCloseable {
   @FunctionalInterface
   interface Dataset {
     void writeTo(OutputStream out) throws IOException;
+
+    /**
+     * The master's announcement if the transfer can be resumed, and otherwise null. Only the bytes
+     * after this part are written, and the target keeps what it has if the connection breaks.
+     */
+    default @Nullable BasePart start() {
+      return null;
+    }
   }
 
   /** Stores the dataset durably, and returns its length. */

@@ -1,5 +1,7 @@
 package dev.millrace.tools.backup;
 
+import dev.millrace.aof.resync.BaseInput;
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.EnvelopeReader;
 import dev.millrace.aof.zstd.StreamInput;
@@ -46,6 +48,7 @@ final class ReplicationLink implements AutoCloseable {
   private final boolean compress;
   private final StreamInput stream;
   private long heardNanos = System.nanoTime();
+  private @Nullable BasePart offered;
 
   /**
    * Takes over a connection that has logged in.
@@ -66,6 +69,16 @@ final class ReplicationLink implements AutoCloseable {
     } catch (ErrorReply e) {
       return false;
     }
+  }
+
+  /**
+   * Tells the server that a base can be resumed here; a stock server ignores that.
+   *
+   * @param held what is kept of a base, or null
+   */
+  void offerResumption(@Nullable BasePart held) throws IOException {
+    configure("capa", BasePart.OPTION);
+    offered = held != null && configure(BasePart.OPTION, held.toString()) ? held : null;
   }
 
   /** Asks for the stream after {@code offset} of {@code id}; without an ID, for a full sync. */
@@ -95,14 +108,36 @@ final class ReplicationLink implements AutoCloseable {
             + (reply.startsWith("-NOPERM") ? " (the user needs +psync +replconf)" : ""));
   }
 
-  /** Passes on the dataset of a full sync. */
-  void receiveDataset(OutputStream out, Pulse pulse) throws IOException {
-    String header = line(pulse);
+  /** Waits until the server begins to send the dataset of a full sync, and returns it unread. */
+  NewBase.Dataset awaitDataset(Sync sync, Pulse pulse) throws IOException {
+    String first = line(pulse);
+    BasePart start = BasePart.announcedBy(first, sync.offset(), offered);
+    return new NewBase.Dataset() {
+      @Override
+      public void writeTo(OutputStream out) throws IOException {
+        receiveDataset(start == null ? first : line(pulse), start, out, pulse);
+      }
+
+      @Override
+      public @Nullable BasePart start() {
+        return start;
+      }
+    };
+  }
+
+  private void receiveDataset(
+      String header, @Nullable BasePart start, OutputStream out, Pulse pulse) throws IOException {
     if (!header.matches("\\$(\\d{1,18}|EOF:.{40})")) {
       throw new IOException("the server sent no dataset, but: " + header);
     }
     ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
-    try (EnvelopeReader rdb = new EnvelopeReader(new Payload(header, pulse), Envelope.RDB)) {
+    Payload payload = new Payload(header, pulse);
+    try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
+      // The header tells the format: the middle of a base may well look like an envelope.
+      ReadableByteChannel rdb =
+          start == null
+              ? decoded
+              : new BaseInput(header.startsWith("$EOF:") ? decoded : payload, start, _ -> {});
       while (rdb.read(buffer.clear()) >= 0) {
         out.write(buffer.array(), 0, buffer.position());
       }

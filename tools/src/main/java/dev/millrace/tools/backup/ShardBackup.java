@@ -2,6 +2,7 @@ package dev.millrace.tools.backup;
 
 import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.RestorePoint;
@@ -11,6 +12,7 @@ import dev.millrace.tools.store.LocalFiles;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Backs up one master into one target, connection after connection. It keeps no dataset and
@@ -62,13 +64,14 @@ final class ShardBackup {
       for (Address master = source.master();
           master != null && !plan.isStopped();
           master = source.master()) {
+        BasePart held = target.heldPart();
         try {
           connect(master);
           break;
         } catch (IOException e) {
           target.requireUsable();
           String cause = FileTrouble.of(LocalFiles.naming(target.localDirectory(), e));
-          if (plan.once()) {
+          if (plan.once() && !hasAdvanced(held, target.heldPart())) {
             throw new IOException("the backup of " + master + " is incomplete: " + cause, e);
           }
           trouble("not backing up " + master + ", retrying every second: " + cause);
@@ -79,6 +82,14 @@ final class ShardBackup {
     if (end >= 0) {
       report.accept("the backup ends at replication offset " + end);
     }
+  }
+
+  /** Whether an attempt has brought more of one base, so that even {@code --once} goes on. */
+  private static boolean hasAdvanced(@Nullable BasePart before, @Nullable BasePart after) {
+    return after != null
+        && (before == null
+            ? after.isResumed()
+            : before.base().equals(after.base()) && after.position() > before.position());
   }
 
   private void trouble(String text) {
@@ -96,6 +107,7 @@ final class ShardBackup {
         // A stock Sentinel lists every replica whose address resolves.
         link.configure("ip-address", "millrace-backup.invalid");
       }
+      link.offerResumption(target.heldPart());
       long asked = System.nanoTime();
       ReplicationLink.Sync sync =
           link.psync(
@@ -116,13 +128,7 @@ final class ShardBackup {
               poll(clock);
             };
         if (sync.full()) {
-          report.accept(
-              (target.branches().isEmpty()
-                      ? ""
-                      : "the server refused a partial resync, so a new backup starts next to the old one: ")
-                  + "copying the dataset of "
-                  + master);
-          target.begin(sync.id(), sync.offset(), 0, out -> link.receiveDataset(out, pulse));
+          copyDataset(master, link, sync, pulse);
         } else if (divergence != null) {
           report.accept(
               "starting a new branch of the backup at offset "
@@ -134,7 +140,7 @@ final class ShardBackup {
         trouble.end();
         Branch.Base base = target.branches().getLast().bases().getLast();
         try (BranchWriter writer = target.append(sync.id());
-            BaseRenewal renewal = new BaseRenewal(plan, writer, base)) {
+            BaseRenewal renewal = new BaseRenewal(plan, target, writer, base)) {
           try {
             follow(new Session(master, sync.id(), link, clock, writer, renewal), pulse);
           } finally {
@@ -145,6 +151,23 @@ final class ShardBackup {
         }
       }
     }
+  }
+
+  private void copyDataset(
+      Address master, ReplicationLink link, ReplicationLink.Sync sync, ReplicationLink.Pulse pulse)
+      throws IOException {
+    report.accept(
+        (target.branches().isEmpty()
+                ? ""
+                : "the server refused a partial resync, so a new backup starts next to the old one: ")
+            + "copying the dataset of "
+            + master);
+    NewBase.Dataset dataset = link.awaitDataset(sync, pulse);
+    BasePart start = dataset.start();
+    if (start != null && start.isResumed()) {
+      report.accept("resuming at byte " + start.position() + " of " + start.base().bytes());
+    }
+    target.begin(sync.id(), sync.offset(), 0, dataset);
   }
 
   private record Session(
@@ -198,7 +221,11 @@ final class ShardBackup {
       if (plan.once()) {
         throw e;
       }
-      trouble("cannot take a new base, retrying in a minute: " + FileTrouble.of(e));
+      trouble(
+          (target.heldPart() == null
+                  ? "cannot take a new base, retrying in a minute: "
+                  : "the transfer of a new base broke, and will be resumed: ")
+              + FileTrouble.of(e));
     }
     return false;
   }

@@ -1,0 +1,75 @@
+package dev.millrace.tools.backup;
+
+import dev.millrace.aof.PartialBase;
+import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.resync.BaseMismatchException;
+import dev.millrace.aof.resync.BasePart;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The one base that is on its way into a backup's directory. It outlives a broken connection, and a
+ * restart of the backup.
+ *
+ * <p>Owned by: one thread at a time.
+ */
+final class PartialBaseFile implements Closeable {
+  private final Path directory;
+  private @Nullable PartialBase partial;
+
+  PartialBaseFile(Path directory) {
+    this.directory = directory;
+  }
+
+  /** Takes up what an earlier run left. The directory must be locked. */
+  void restore() throws IOException {
+    partial = PartialBase.findIn(FileSegmentStore.existing(directory));
+  }
+
+  @Nullable BasePart heldPart() {
+    return partial != null && partial.isOpen() ? partial.part() : null;
+  }
+
+  /**
+   * Receives what is missing of a base, verifies the whole, and moves it to {@code target}.
+   *
+   * @param start as the master has announced it
+   */
+  void receive(NewBase.Dataset dataset, BasePart start, Path target) throws IOException {
+    if (!start.isResumed()) {
+      drop();
+      partial = PartialBase.createIn(FileSegmentStore.existing(directory), start.base());
+    }
+    PartialBase file = partial;
+    if (file == null || !start.equals(heldPart())) {
+      throw new IOException("the partial base that the master resumes is no longer held");
+    }
+    try {
+      dataset.writeTo(Channels.newOutputStream(file));
+    } catch (BaseMismatchException e) {
+      drop();
+      throw e;
+    }
+    if (start.isResumed()) {
+      file.verify(() -> {});
+    }
+    file.moveTo(target);
+  }
+
+  void drop() {
+    if (partial != null) {
+      partial.discard();
+    }
+  }
+
+  /** Leaves the file for the next run. */
+  @Override
+  public void close() throws IOException {
+    if (partial != null) {
+      partial.close();
+    }
+  }
+}
