@@ -1,9 +1,11 @@
 package dev.millrace.engine.simulation.machine;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The network between two hosts, in both directions. */
 public final class Route {
@@ -15,6 +17,7 @@ public final class Route {
   private long bytesPerSecond = Long.MAX_VALUE;
   private int bufferBytes = 256 << 10;
   private boolean stalled;
+  private @Nullable BaseBreak baseBreak;
 
   Route(Scheduler scheduler) {
     resumed = new Signal(scheduler);
@@ -53,6 +56,16 @@ public final class Route {
   /** Resets both ends of every open connection at once, and loses the bytes under way. */
   public void reset() {
     List.copyOf(sockets).forEach(SimulatedSocket::reset);
+  }
+
+  /** Sets what watches the connections for a base; null for nothing. */
+  public void baseBreak(@Nullable BaseBreak next) {
+    baseBreak = next;
+  }
+
+  /** How many of the bytes that a socket writes arrive before its connection breaks. */
+  int passing(SimulatedSocket socket, ByteBuffer bytes) {
+    return baseBreak == null ? bytes.remaining() : baseBreak.passing(socket, bytes);
   }
 
   boolean isStalled() {

@@ -119,10 +119,18 @@ public final class SimulatedSocket {
     }
     int taken = Math.clamp(route.bufferBytes() - unreadBytes, 0, from.remaining());
     unreadBytes += taken;
-    for (int left = taken; left > 0; left -= PACKET_BYTES_MAX) {
+    int passing = route.passing(this, from.slice(from.position(), taken));
+    for (int left = passing; left > 0; left -= PACKET_BYTES_MAX) {
       ByteBuffer bytes = ByteBuffer.allocate(Math.min(left, PACKET_BYTES_MAX));
       move(from, bytes, bytes.capacity());
       send(bytes.flip());
+    }
+    if (passing < taken) {
+      // The peer gets exactly what came before the break.
+      from.position(from.position() + taken - passing);
+      state = State.RESET;
+      send(null);
+      changed();
     }
     return taken;
   }

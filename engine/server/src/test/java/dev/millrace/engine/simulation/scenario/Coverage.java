@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 
 /** The mechanisms that one run has reached. */
 final class Coverage {
-  /** A mechanism, and its trace in the server log or a counter of INFO. */
+  /** A mechanism, and its trace in the server log, a counter of INFO, or the report of a fault. */
   enum Mechanism {
     EXPIRY("expired_keys"),
     EVICTION("evicted_keys"),
@@ -22,6 +22,12 @@ final class Coverage {
     REFUSED_SHUTDOWN("can't exit"),
     BACKLOG_RESYNC("(IN_BACKLOG)"),
     AOF_RESYNC("(IN_LOG)"),
+    FALL_FROM_BACKLOG("fell behind the backlog"),
+    BREAK_IN_BASE_HEADER("in a base's HEADER"),
+    BREAK_IN_BASE("in a base's BODY"),
+    BREAK_IN_LAST_CHECKSUM("in a base's LAST_CHECKSUM"),
+    RESUMED_BASE("Resuming at byte"),
+    REFUSED_RESUMPTION("it cannot resume the base"),
     FULL_SYNC_AFTER_RETENTION("(BEFORE_LOG)"),
     FULL_SYNC_FROM_MEMORY("snapshot for a full sync to memory"),
     FREE_SPACE_LIMIT("loses its position at offset"),

@@ -15,12 +15,15 @@ import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
 
 import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.disk.Device.Operation;
+import dev.millrace.engine.simulation.machine.BaseBreak;
 import dev.millrace.engine.simulation.machine.Route;
 import dev.millrace.engine.simulation.machine.World;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Future;
 import java.util.function.BiConsumer;
 
 /**
@@ -29,14 +32,24 @@ import java.util.function.BiConsumer;
  */
 final class Faults {
   private static final int MB = 1 << 20;
+  private static final int BURST_BYTES = MB / 4;
+  private static final int BURST_WRITES = 16;
 
   private final World world;
   private final Deployment deployment;
   private final Witness witness;
   private final Draw draw;
   private final Pacer pacer;
+  private final Coverage coverage;
 
-  Faults(World world, Deployment deployment, Witness witness, Draw draw, Pacer pacer) {
+  Faults(
+      World world,
+      Deployment deployment,
+      Witness witness,
+      Draw draw,
+      Pacer pacer,
+      Coverage coverage) {
+    this.coverage = coverage;
     this.world = world;
     this.deployment = deployment;
     this.witness = witness;
@@ -54,6 +67,8 @@ final class Faults {
         List.of(this::removeFile),
         List.of(this::slowLink, this::stallLink),
         List.of(this::breakLink),
+        List.of(this::outrunReplica),
+        List.of(this::breakFullSync),
         List.of(this::kill, this::cutPower, this::replaceVolume),
         List.of(this::jumpClock));
   }
@@ -109,13 +124,17 @@ final class Faults {
     while (!device.isHung() && pacer.goesOn()) {
       world.sleep(Duration.ofMillis(20));
     }
+    crash(member);
+    member.events.end(BRIEFLY_HUNG_DISK);
+    device.repair();
+  }
+
+  private void crash(Member member) {
     if (draw.oneIn(2)) {
       kill(member);
     } else {
       cutPower(member);
     }
-    member.events.end(BRIEFLY_HUNG_DISK);
-    device.repair();
   }
 
   /** The server's thresholds of free space are at 1 to 16 MB. */
@@ -169,6 +188,68 @@ final class Faults {
       replica.trace("loses its link");
       replica.events.mark(BROKEN_LINK);
       route.reset();
+    });
+  }
+
+  /**
+   * A burst of more than any backlog and socket hold, while a link stalls for less than a timeout.
+   */
+  private void outrunReplica() {
+    onLink((replica, route) -> {
+      replica.trace("is outrun by a burst of writes");
+      replica.events.mark(BAD_LINK);
+      route.stall();
+      Future<?> burst = world.spawn("burst", this::writeBurst);
+      Pacer stall = pacer.atMost(Duration.ofSeconds(2));
+      while (!burst.isDone() && stall.goesOn()) {
+        stall.sleep(Duration.ofMillis(20));
+      }
+      stall.sleep(draw.millis(20, 500));
+      replica.events.mark(BAD_LINK);
+      route.resume();
+      while (!burst.isDone()) {
+        world.sleep(Duration.ofMillis(20));
+      }
+    });
+  }
+
+  private void writeBurst() {
+    // Random, so that a compressed link is outrun too.
+    byte[] value = new byte[BURST_BYTES / BURST_WRITES];
+    for (int i = 0; i < BURST_WRITES && pacer.goesOn(); i++) {
+      draw.random().nextBytes(value);
+      var _ =
+          deployment.master().call("SET", "burst", new String(value, StandardCharsets.ISO_8859_1));
+    }
+  }
+
+  /** Makes a replica need a full sync, and breaks that a few times. */
+  private void breakFullSync() {
+    onLink((replica, route) -> {
+      replica.wipe();
+      for (int left = draw.between(1, 4); left > 0 && pacer.goesOn(); left--) {
+        BaseBreak.Place place =
+            draw.oneIn(2) ? BaseBreak.Place.BODY : draw.of(List.of(BaseBreak.Place.values()));
+        BaseBreak next =
+            new BaseBreak(
+                place,
+                draw.random().nextDouble(),
+                () -> {
+                  String what = "loses its link in a base's " + place;
+                  replica.trace(what);
+                  replica.events.mark(BROKEN_LINK);
+                  coverage.note(what);
+                });
+        route.baseBreak(next);
+        Pacer wait = pacer.atMost(Duration.ofSeconds(6));
+        while (!next.isDone() && wait.goesOn()) {
+          wait.sleep(Duration.ofMillis(50));
+        }
+        route.baseBreak(null);
+        if (next.isDone() && draw.oneIn(4)) {
+          crash(draw.oneIn(2) ? replica : deployment.master());
+        }
+      }
     });
   }
 

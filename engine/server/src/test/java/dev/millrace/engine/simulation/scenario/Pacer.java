@@ -10,6 +10,11 @@ record Pacer(World world, long endNanos) {
     return world.nanos() < endNanos;
   }
 
+  /** The part of the period from now on, but no longer than this. */
+  Pacer atMost(Duration duration) {
+    return new Pacer(world, Math.min(endNanos, world.nanos() + duration.toNanos()));
+  }
+
   /** Sleeps, but not beyond the end of the period. */
   void sleep(Duration duration) {
     world.sleep(Duration.ofNanos(Math.clamp(endNanos - world.nanos(), 1, duration.toNanos())));

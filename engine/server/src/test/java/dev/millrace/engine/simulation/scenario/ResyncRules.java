@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class ResyncRules {
   private static final Pattern FULL =
       Pattern.compile(
-          "([\\d.]+):\\d+ asked for .* AOF (?:none|\\[\\d+, (\\d+)\\)); full sync, .*\\(([A-Z_]+)\\)");
+          "([\\d.]+):\\d+ asked for .* AOF (?:none|\\[\\d+, (\\d+)\\)); full sync, .*?\\(([A-Z_]+)\\)");
 
   /** The last time at which a master listed a replica, and the master's offset then. */
   private record Sighting(Member master, long nanos, long offset) {}
@@ -75,6 +75,8 @@ final class ResyncRules {
       member.require(
           isRequired(member, replica, decision), "began a full sync without a cause: " + line);
       replica.events.mark(FULL_SYNC);
+    } else if (line.contains("is corrupt: ") && line.contains("CRC-32C")) {
+      member.require(false, "has put a base together wrongly: " + line);
     } else if (line.contains("rolling back by")) {
       member.events.mark(ROLLBACK);
     } else if (line.contains("which the master never had")) {

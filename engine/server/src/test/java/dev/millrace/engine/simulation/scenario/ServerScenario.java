@@ -42,7 +42,7 @@ final class ServerScenario {
     List<Future<?>> tasks = new ArrayList<>();
     for (List<List<Runnable>> groups :
         List.of(
-            new Faults(world, deployment, witness, draw.split(), pacer).groups(),
+            new Faults(world, deployment, witness, draw.split(), pacer, checks.coverage()).groups(),
             operator.groups())) {
       for (List<Runnable> group : draw.someOf(groups)) {
         List<Runnable> actions = draw.someOf(group);

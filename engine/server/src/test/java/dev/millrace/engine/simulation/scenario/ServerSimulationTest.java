@@ -32,8 +32,11 @@ class ServerSimulationTest {
   @Test
   void serversKeepTheirPromisesUnderFaultsThatReachTheirMechanisms() {
     // Few runs fill several slabs, so these seeds need not include one that defragments.
-    assertThat(runAll(0, DEFAULT_SEEDS).keySet())
+    Map<Coverage.Mechanism, Integer> runs = runAll(0, DEFAULT_SEEDS);
+    assertThat(runs.keySet())
         .containsAll(EnumSet.complementOf(EnumSet.of(Coverage.Mechanism.DEFRAGMENTATION)));
+    assertThat(runs.get(Coverage.Mechanism.FALL_FROM_BACKLOG)).isGreaterThan(DEFAULT_SEEDS / 10);
+    assertThat(runs.get(Coverage.Mechanism.RESUMED_BASE)).isGreaterThan(DEFAULT_SEEDS / 10);
   }
 
   @Test

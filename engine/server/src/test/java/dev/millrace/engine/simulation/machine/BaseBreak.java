@@ -1,0 +1,126 @@
+package dev.millrace.engine.simulation.machine;
+
+import dev.millrace.aof.resync.BasePart;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Breaks the next connection that carries an announced base, at one byte of that transfer. */
+public final class BaseBreak {
+  /** Where in the transfer. */
+  public enum Place {
+    /** In {@code +BASE}, or in the line with the length. */
+    HEADER,
+    BODY,
+    /** In the RDB's checksum, or on a compressed link in the mark that releases the last frame. */
+    LAST_CHECKSUM
+  }
+
+  private enum Stage {
+    BEFORE,
+    ANNOUNCEMENT,
+    LENGTH,
+    BASE
+  }
+
+  private static final String ANNOUNCEMENT = "+BASE ";
+  private static final String MARKED = "$EOF:";
+  private static final int HEADER_BYTES = 75;
+  private static final int CHECKSUM_BYTES = 8;
+
+  private final Place place;
+  private final double fraction;
+  private final Runnable broken;
+  private final Map<SimulatedSocket, Scan> scans = new HashMap<>();
+  private boolean isDone;
+
+  /**
+   * Nothing is broken yet.
+   *
+   * @param fraction how far into that place, from 0 to 1
+   * @param broken called when it happens
+   */
+  public BaseBreak(Place place, double fraction, Runnable broken) {
+    this.place = place;
+    this.fraction = fraction;
+    this.broken = broken;
+  }
+
+  public boolean isDone() {
+    return isDone;
+  }
+
+  /** How many of these bytes arrive; if not all of them, the connection breaks there. */
+  int passing(SimulatedSocket socket, ByteBuffer bytes) {
+    Scan scan = scans.computeIfAbsent(socket, _ -> new Scan());
+    for (int i = 0; i < bytes.remaining() && !isDone; i++) {
+      if (!scan.passes((char) (bytes.get(bytes.position() + i) & 0xff))) {
+        isDone = true;
+        broken.run();
+        return i;
+      }
+    }
+    return bytes.remaining();
+  }
+
+  /** Follows what one socket writes. */
+  private final class Scan {
+    private final StringBuilder recent = new StringBuilder();
+    private Stage stage = Stage.BEFORE;
+    private long left = Long.MAX_VALUE;
+    private long missingBytes;
+    private @Nullable String mark;
+
+    boolean passes(char next) {
+      if (left-- <= 0) {
+        return false;
+      }
+      recent.append(next);
+      return switch (stage) {
+        case BEFORE -> {
+          if (endsWith(ANNOUNCEMENT)) {
+            enter(Stage.ANNOUNCEMENT);
+            left = place == Place.HEADER ? (long) (fraction * HEADER_BYTES) : left;
+          }
+          yield true;
+        }
+        case ANNOUNCEMENT -> {
+          if (next == '\n') {
+            missingBytes =
+                Objects.requireNonNull(BasePart.tryParse(recent.toString().strip())).missingBytes();
+            enter(Stage.LENGTH);
+          }
+          yield true;
+        }
+        case LENGTH -> next != '\n' || beginBase(recent.toString().strip());
+        case BASE -> mark == null || !endsWith(mark);
+      };
+    }
+
+    /** False if the header is to break, and this is its last byte. */
+    private boolean beginBase(String header) {
+      enter(Stage.BASE);
+      if (header.startsWith(MARKED)) {
+        mark = header.substring(MARKED.length(), MARKED.length() + CHECKSUM_BYTES);
+        // The workload's values shrink to about half.
+        left = place == Place.BODY ? (long) (fraction * missingBytes / 2) : Long.MAX_VALUE;
+      } else {
+        long span = place == Place.BODY ? missingBytes : Math.min(missingBytes, CHECKSUM_BYTES);
+        left = missingBytes - span + (long) (fraction * span);
+      }
+      return place != Place.HEADER;
+    }
+
+    private void enter(Stage next) {
+      stage = next;
+      recent.setLength(0);
+    }
+
+    private boolean endsWith(String text) {
+      recent.delete(0, Math.max(0, recent.length() - text.length()));
+      return text.contentEquals(recent);
+    }
+  }
+}
