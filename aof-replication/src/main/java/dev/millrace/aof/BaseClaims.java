@@ -39,7 +39,7 @@ public final class BaseClaims {
         .toList();
   }
 
-  /** Takes up the claims of the last process, which hold until {@link #set} replaces them. */
+  /** Restores the claims of the last process, which hold until {@link #set} replaces them. */
   void restore() throws IOException {
     claims = markedIn(store);
     claims.forEach(claim -> markers.add(claim.marker()));

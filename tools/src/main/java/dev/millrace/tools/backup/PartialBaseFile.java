@@ -24,7 +24,7 @@ final class PartialBaseFile implements Closeable {
     this.directory = directory;
   }
 
-  /** Takes up what an earlier run left. The directory must be locked. */
+  /** Restores what an earlier run left. The directory must be locked. */
   void restore() throws IOException {
     partial = PartialBase.findIn(FileSegmentStore.existing(directory));
   }

@@ -4,7 +4,6 @@ import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.SystemMemory;
-import dev.millrace.engine.following.link.BaseResumer;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.DiskLog;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the link's thread.
  */
-final class FullSyncStarter implements BaseResumer {
+final class FullSyncStarter {
   private final Config config;
   private final ExecutorCalls executor;
   private final CopyTakeover takeover;
@@ -58,8 +57,8 @@ final class FullSyncStarter implements BaseResumer {
     return begin(offer, executor.call(() -> terms(offer)), null);
   }
 
-  @Override
-  public MasterLink.Copy copy(MasterLink link, ReplicationId id, BasePart start)
+  /** The same for a base that is announced, from the position at which the master sends it. */
+  MasterLink.Copy begin(MasterLink link, ReplicationId id, BasePart start)
       throws IOException, InterruptedException {
     CopyOffer offer = new CopyOffer(link, id, start.base().offset(), start.base().bytes());
     CopyTerms terms = executor.call(() -> terms(offer));
@@ -75,8 +74,7 @@ final class FullSyncStarter implements BaseResumer {
     return new FullSync(config, executor, takeover, offer, terms, room, log, switching, lostMaster);
   }
 
-  @Override
-  public @Nullable BasePart heldPart() throws InterruptedException {
+  @Nullable BasePart heldPart() throws InterruptedException {
     return partialBase.heldPart();
   }
 

@@ -1,9 +1,10 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicationSettings;
-import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.BaseResumer;
+import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.pipeline.ExecutorCalls;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Runs on: the link's thread.
  */
-final class LinkFollower implements MasterLink.Follower {
+final class LinkFollower implements MasterLink.Follower, BaseResumer {
   private final ReplicationSettings settings;
   private final StreamOwnership stream;
   private final CurrentLink link;
@@ -109,7 +110,19 @@ final class LinkFollower implements MasterLink.Follower {
 
   @Override
   public BaseResumer resumer() {
-    return copies;
+    return this;
+  }
+
+  @Override
+  public @Nullable BasePart heldPart() throws InterruptedException {
+    return copies.heldPart();
+  }
+
+  @Override
+  public MasterLink.Copy copy(MasterLink from, ReplicationId id, BasePart start)
+      throws IOException, InterruptedException {
+    vetting.beforeFullSync(from, id);
+    return copies.begin(from, id, start);
   }
 
   @Override

@@ -50,7 +50,7 @@ final class PartialBaseKeeper implements AutoCloseable {
     this.thread = thread;
   }
 
-  /** Takes up what the last process left. Does I/O; before the first link starts. */
+  /** Restores what the last process left. Does I/O; before the first link starts. */
   void restore() {
     SegmentedLog log = disk.log();
     try {

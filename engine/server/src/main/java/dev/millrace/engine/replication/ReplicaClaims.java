@@ -29,7 +29,7 @@ final class ReplicaClaims {
     this.graceMillis = graceMillis;
   }
 
-  /** Takes up the claims on bases that the last process left; before the first update. */
+  /** Restores the claims on bases that the last process left; before the first update. */
   void restore(long nowMillis) {
     SegmentedLog open = log.log();
     if (open != null) {

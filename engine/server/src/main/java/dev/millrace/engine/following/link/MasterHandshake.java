@@ -1,7 +1,7 @@
 package dev.millrace.engine.following.link;
 
-import dev.millrace.engine.core.DataAge;
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.engine.core.DataAge;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
