@@ -56,6 +56,7 @@ public final class PartialBase implements WritableByteChannel {
   // Null once it is closed, deleted or handed on.
   private @Nullable SegmentFile file;
   private long position;
+  private @Nullable IOException writeFailure;
 
   private PartialBase(SegmentStore store, BaseIdentity base, Lifetime lifetime, SegmentFile file) {
     this.store = store;
@@ -149,13 +150,22 @@ public final class PartialBase implements WritableByteChannel {
   @Override
   public int write(ByteBuffer bytes) throws IOException {
     int count = bytes.remaining();
-    orDiscard(() -> {
+    try {
       BaseDraft.requireRoom(store, "the master's base", position, count);
       while (bytes.hasRemaining()) {
         appendUpToFsync(bytes);
       }
-    });
+    } catch (IOException e) {
+      writeFailure = e;
+      discard();
+      throw e;
+    }
     return count;
+  }
+
+  /** Why the disk did not take its bytes; null unless that is what ended it. */
+  public @Nullable IOException writeFailure() {
+    return writeFailure;
   }
 
   private void appendUpToFsync(ByteBuffer bytes) throws IOException {

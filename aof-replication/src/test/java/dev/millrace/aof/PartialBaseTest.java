@@ -74,6 +74,7 @@ class PartialBaseTest {
     assertThatThrownBy(() -> append(partial, content.length)).isInstanceOf(DiskFullException.class);
     assertThat(store.list()).isEmpty();
     assertThat(store.openFiles()).isZero();
+    assertThat(partial.writeFailure()).isInstanceOf(DiskFullException.class);
   }
 
   @Test

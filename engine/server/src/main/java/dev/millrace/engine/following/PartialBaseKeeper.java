@@ -38,6 +38,7 @@ final class PartialBaseKeeper implements AutoCloseable {
   private final Semaphore turn = new Semaphore(1);
   // Written by whichever thread has the turn.
   private volatile @Nullable Kept kept;
+  private @Nullable IOException lastWriteFailure;
 
   /**
    * Holds nothing yet.
@@ -128,17 +129,24 @@ final class PartialBaseKeeper implements AutoCloseable {
 
   /** A replica without an AOF must be able to sync without a usable disk. */
   private @Nullable PartialBase nameless(BaseIdentity base) {
-    try {
-      return PartialBase.createNameless(directory.get(), base);
-    } catch (IOException e) {
-      LOG.warn("Cannot create a file for the master's base: {}", FileTrouble.of(e));
-      return null;
+    // Free space does not show a quota, so the attempt after a failed write does without a file.
+    IOException failure = lastWriteFailure;
+    lastWriteFailure = null;
+    if (failure == null) {
+      try {
+        return PartialBase.createNameless(directory.get(), base);
+      } catch (IOException e) {
+        failure = e;
+      }
     }
+    LOG.warn("Cannot write the master's base to a file: {}", FileTrouble.of(failure));
+    return null;
   }
 
   private void giveBack() {
     Kept held = kept;
     if (held != null && !held.partial.isOpen()) {
+      lastWriteFailure = held.partial.writeFailure();
       kept = null;
     }
     turn.release();

@@ -359,7 +359,7 @@ class ResumedFullSyncTest {
     System.out.printf(
         "A base of %d bytes, resumed %d times: %d bytes sent, %d carried%n",
         baseBytes, resumptions(master), sentBytes, link.carriedBytes());
-    assertThat(master.infoNumber("persistence", "aof_rewrites")).isEqualTo(1);
+    assertThat(master.log()).containsOnlyOnce("wrote an AOF base");
     assertThat(resumptions(master)).isEqualTo(10);
     assertThat(sentBytes).isBetween(baseBytes, baseBytes * 11 / 10);
   }
