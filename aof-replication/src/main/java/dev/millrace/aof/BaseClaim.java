@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps a base, and the AOF after it, for a replica that has not loaded it yet.
  *
- * @param holder tells that replica from others, also after a restart
+ * @param holder identifies the replica, also after a restart
  * @param stream the claim on the AOF, at the offset of the base; both lapse together
  */
 public record BaseClaim(int holder, Claim stream) {

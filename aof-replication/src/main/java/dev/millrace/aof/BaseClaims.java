@@ -25,6 +25,7 @@ public final class BaseClaims {
 
   private final SegmentStore store;
   private final Set<String> markers = new TreeSet<>();
+  private boolean hasFailed;
   private volatile List<BaseClaim> claims = List.of();
 
   BaseClaims(SegmentStore store) {
@@ -59,7 +60,7 @@ public final class BaseClaims {
   void mark() {
     Set<String> wanted = new TreeSet<>();
     claims.forEach(claim -> wanted.add(claim.marker()));
-    if (wanted.equals(markers)) {
+    if (wanted.equals(markers) && !hasFailed) {
       return;
     }
     try {
@@ -76,8 +77,14 @@ public final class BaseClaims {
         markers.add(name);
       }
       store.syncDirectory();
+      hasFailed = false;
     } catch (IOException e) {
-      LOG.debug("Cannot record which bases replicas are receiving: {}", FileTrouble.of(e));
+      if (!hasFailed) {
+        LOG.warn(
+            "Cannot record which bases replicas are receiving, so a restart may cost them a new full sync: {}",
+            FileTrouble.of(e));
+      }
+      hasFailed = true;
     }
   }
 }

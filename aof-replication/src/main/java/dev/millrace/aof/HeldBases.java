@@ -135,6 +135,16 @@ final class HeldBases {
         .toList();
   }
 
+  /** Deletes the oldest former base, one without a claim if possible; returns the bytes freed. */
+  long deleteLeastNeeded(Set<Long> claimed) throws IOException {
+    return delete(
+        bases.stream()
+            .skip(1)
+            .filter(base -> !claimed.contains(base.offset()))
+            .min(Comparator.comparingLong(BaseInfo::offset))
+            .orElse(bases.getLast()));
+  }
+
   /** Deletes the oldest base; returns the bytes that this frees. */
   long deleteOldest() throws IOException {
     return delete(bases.getLast());

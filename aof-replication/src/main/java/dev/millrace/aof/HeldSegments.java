@@ -241,7 +241,7 @@ final class HeldSegments {
       if (!store.isInMemory()
           && (Retention.isBaseFirst(reason, end, bases.all(), now, limits)
               || (end > neededFrom && bases.all().size() > 1))) {
-        free += bases.deleteOldest();
+        free += bases.deleteLeastNeeded(claimedBases(now, limits));
       } else if (release(oldest, end, now, reason.limit())) {
         if (oldest.start() <= neededFrom && neededFrom < end && !store.isInMemory()) {
           LOG.warn(

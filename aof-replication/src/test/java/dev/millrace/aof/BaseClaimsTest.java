@@ -120,4 +120,16 @@ class BaseClaimsTest {
 
     assertThat(offsets(fixture.log)).doesNotContain(claimed);
   }
+
+  @Test
+  void aFullVolumeTakesAnUnclaimedBaseBeforeAClaimedOne() throws IOException {
+    long claimed = rewriteAndClaim();
+    rewrite();
+    long newest = rewrite();
+    fixture.store.setCapacity(fixture.store.used() + 3 * BASE_BYTES / 2);
+
+    fixture.log.retire();
+
+    assertThat(offsets(fixture.log)).containsExactly(newest, claimed);
+  }
 }

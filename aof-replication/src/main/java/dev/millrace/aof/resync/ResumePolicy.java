@@ -46,7 +46,7 @@ public final class ResumePolicy {
       BasePart part, @Nullable BaseIdentity held, ResyncSources sources) {
     BaseIdentity base = part.base();
     if (sources.history().validUpTo(base.id()) < base.offset()) {
-      return "it is of another history";
+      return "it belongs to another history";
     }
     if (held == null) {
       return "this server does not hold it";
@@ -64,7 +64,9 @@ public final class ResumePolicy {
     }
     long costBytes = part.missingBytes() + gapBytes;
     if (costBytes > Math.max(ALWAYS_CHEAP_BYTES, NEW_BASES_MAX * sources.snapshotBytes())) {
-      return "its rest and the stream after it, " + costBytes + " bytes, cost more than a new base";
+      return "the remaining bytes and the stream after it, "
+          + costBytes
+          + " bytes, cost more than a new base";
     }
     return null;
   }

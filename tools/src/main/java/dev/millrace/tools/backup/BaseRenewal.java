@@ -29,6 +29,7 @@ final class BaseRenewal implements AutoCloseable {
   private long baseBytes;
   private long baseMillis;
   private long notBeforeMillis;
+  private @Nullable BasePart offered;
   private @Nullable Download download;
 
   BaseRenewal(BackupPlan plan, BackupTarget target, BranchWriter writer, Branch.Base newest) {
@@ -60,8 +61,8 @@ final class BaseRenewal implements AutoCloseable {
             .isBaseDue(baseBytes, now - baseMillis, writer.received() - baseOffset)) {
       return;
     }
-    // Resuming costs the master no snapshot.
-    notBeforeMillis = now + (held == null ? RETRY_MILLIS : RESUME_MILLIS);
+    notBeforeMillis = now + RETRY_MILLIS;
+    offered = held;
     ReplicationLink link = new ReplicationLink(plan.connect(master), plan.compress());
     try {
       link.configure("rdb-only", "1");
@@ -111,7 +112,9 @@ final class BaseRenewal implements AutoCloseable {
     }
     try {
       if (ready.file.state() == Future.State.FAILED) {
-        if (target.heldPart() != null) {
+        // Resuming costs the master no snapshot, unless it has just refused to.
+        BasePart held = target.heldPart();
+        if (held != null && (offered == null || offered.base().equals(held.base()))) {
           notBeforeMillis = System.currentTimeMillis() + RESUME_MILLIS;
         }
         throw new IOException(FileTrouble.of(ready.file.exceptionNow()));

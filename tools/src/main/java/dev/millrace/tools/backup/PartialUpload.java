@@ -50,7 +50,7 @@ final class PartialUpload {
   private final Consumer<BaseUpload> discard;
   private @Nullable Sink held;
 
-  /** Holds nothing yet; {@code discard} has the objects of a closed upload deleted. */
+  /** Holds nothing yet; {@code discard} deletes the objects of a closed upload. */
   PartialUpload(Consumer<BaseUpload> discard) {
     this.discard = discard;
   }

@@ -61,6 +61,7 @@ final class ShardBackup {
   void run() throws IOException, InterruptedException {
     try (target) {
       target.acquire();
+      BasePart ofEarlierRun = target.heldPart();
       for (Address master = source.master();
           master != null && !plan.isStopped();
           master = source.master()) {
@@ -71,7 +72,7 @@ final class ShardBackup {
         } catch (IOException e) {
           target.requireUsable();
           String cause = FileTrouble.of(LocalFiles.naming(target.localDirectory(), e));
-          if (plan.once() && !hasAdvanced(held, target.heldPart())) {
+          if (plan.once() && !hasAdvanced(held, target.heldPart(), ofEarlierRun)) {
             throw new IOException("the backup of " + master + " is incomplete: " + cause, e);
           }
           trouble("not backing up " + master + ", retrying every second: " + cause);
@@ -85,11 +86,16 @@ final class ShardBackup {
   }
 
   /** Whether an attempt has brought more of one base, so that even {@code --once} goes on. */
-  private static boolean hasAdvanced(@Nullable BasePart before, @Nullable BasePart after) {
-    return after != null
-        && (before == null
-            ? after.isResumed()
-            : before.base().equals(after.base()) && after.position() > before.position());
+  private static boolean hasAdvanced(
+      @Nullable BasePart before, @Nullable BasePart after, @Nullable BasePart ofEarlierRun) {
+    if (after == null) {
+      return false;
+    }
+    if (before != null && before.base().equals(after.base())) {
+      return after.position() > before.position();
+    }
+    // The master may no longer have the base that an earlier run began.
+    return after.isResumed() && (before == null || before.equals(ofEarlierRun));
   }
 
   private void trouble(String text) {

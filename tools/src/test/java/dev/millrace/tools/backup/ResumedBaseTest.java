@@ -122,6 +122,18 @@ class ResumedBaseTest {
   }
 
   @Test
+  void aPartThatTheMasterNoLongerHasDoesNotEndTheNextRunAtItsFirstBreak() throws Exception {
+    Path backup = Files.createDirectory(root.resolve("backup"));
+    Files.write(
+        backup.resolve("temp-partial-" + "a".repeat(40) + "-7-999999-00000000.rdb"),
+        new byte[300_000]);
+
+    backUpThroughABreak("directory");
+
+    expectRestorable("directory", 1);
+  }
+
+  @Test
   void anUploadIsResumedAfterABrokenLink() throws Exception {
     backUpThroughABreak("bucket");
 

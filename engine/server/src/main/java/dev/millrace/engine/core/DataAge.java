@@ -94,10 +94,11 @@ public final class DataAge {
       id = current;
       mastersEnd = 0;
       awaitedOffset = -1;
-    }
-    Sample first = ofNextHistory;
-    if (first != null && first.position().id().equals(current)) {
-      connecting(first);
+      Sample first = ofNextHistory;
+      ofNextHistory = null;
+      if (first != null && first.position().id().equals(current)) {
+        connecting(first);
+      }
     }
     if (sampling == Sampling.FAILING && received >= Math.max(awaitedOffset, times.lastOffset())) {
       times.forgetFrom(0);
@@ -108,8 +109,7 @@ public final class DataAge {
   public void connecting(Sample sample) {
     if (!sample.position().id().equals(id)) {
       ofNextHistory = sample;
-      // As in standAt: this may be the divergence point.
-      times.forgetFrom(received);
+
       return;
     }
     ofNextHistory = null;
@@ -120,6 +120,7 @@ public final class DataAge {
 
   /** Takes a sample from while the link is up; false if it is of another history, and ignored. */
   public boolean sampled(Sample sample) {
+    ofNextHistory = null;
     if (!sample.position().id().equals(id)) {
       return false;
     }
@@ -133,6 +134,7 @@ public final class DataAge {
 
   /** The link works, but the master cannot be asked. The samples so far apply until reached. */
   public void samplingFailed() {
+    ofNextHistory = null;
     sampling = Sampling.FAILING;
   }
 
@@ -198,6 +200,10 @@ public final class DataAge {
   /** The age of what was received. Without a bound, for how long it has certainly been behind. */
   public long lagMillis() {
     long bound = millisAt(received);
+    if (bound == UNKNOWN && ofNextHistory != null) {
+      // A full sync is under way, and nothing shows that the old dataset is recent.
+      return UNBOUNDED;
+    }
     if (bound != UNKNOWN || received >= awaitedOffset) {
       return bound;
     }

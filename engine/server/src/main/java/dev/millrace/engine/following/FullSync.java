@@ -106,6 +106,10 @@ final class FullSync implements MasterLink.Copy {
         beginBeside();
         load(new Kept(rdb, log.draft()), offer.bytes());
       } else {
+        if (!isLittle && log.isResumed() && !hasDataset() && terms.beside(offer.bytes(), room)) {
+          // Clients get LOADING during the transfer, as in the first attempt.
+          beginBeside();
+        }
         loadStored(log.store(rdb));
       }
     } catch (IOException e) {
@@ -137,7 +141,7 @@ final class FullSync implements MasterLink.Copy {
             : "The previous dataset is kept.";
     if (log.canBeResumed()) {
       LOG.warn(
-          "the full sync was interrupted after {} of {} bytes, which are kept to resume it: {}. {}",
+          "the full sync was interrupted after {} of {} bytes, and may be resumed there: {}. {}",
           link.copyBytesRead(),
           offer.bytes(),
           failure.getMessage(),
@@ -152,10 +156,13 @@ final class FullSync implements MasterLink.Copy {
     }
   }
 
+  /** A replica that has never had data must not answer as if the master had none. */
+  private boolean hasDataset() {
+    return terms.keys() > 0 || terms.sameHistory();
+  }
+
   private void beginBeside() throws IOException, InterruptedException {
-    // A replica that has never had data must not answer as if the master had none.
-    Loading.Kind kind =
-        terms.keys() > 0 || terms.sameHistory() ? Loading.Kind.ASYNC : Loading.Kind.FIRST_SYNC;
+    Loading.Kind kind = hasDataset() ? Loading.Kind.ASYNC : Loading.Kind.FIRST_SYNC;
     LOG.info(
         "MASTER <-> REPLICA sync: Loading DB in memory{}",
         kind == Loading.Kind.ASYNC ? ", serving the old dataset in the meantime" : "");

@@ -117,8 +117,7 @@ final class PartialBaseKeeper implements AutoCloseable {
         log == null ? nameless(base) : log.isInMemory() ? null : PartialBase.createIn(log, base);
     if (partial == null) {
       LOG.warn(
-          "No place in {} to keep the {} bytes of the master's base: if the link breaks, the full"
-              + " sync starts again",
+          "This full sync starts again if its link breaks. To be resumed, it needs a writable {} with room for twice the {} bytes of the master's base",
           directory.get(),
           base.bytes());
     } else {
@@ -165,7 +164,10 @@ final class PartialBaseKeeper implements AutoCloseable {
     }
   }
 
-  /** Has the file deleted if it is of no use or in the way. Executor thread; never waits. */
+  /**
+   * Deletes the file in the background if it is useless or the disk is full. Executor thread; never
+   * waits.
+   */
   void review(boolean isReplica) {
     Kept held = kept;
     if (held == null) {

@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.function.LongSupplier;
 
 /**
- * The bases that replicas have been announced and have not loaded yet. Each is claimed while its
+ * The bases that were announced to replicas and are not loaded yet. Each is claimed while its
  * replica is connected, and for {@code aof-retention-grace} after the link has ended.
  *
  * <p>Owned by: executor thread.

@@ -110,7 +110,7 @@ class DataAgeTest {
   void theSampleOfTheHandshakeAppliesOnceAFullSyncHasBroughtItsHistory() {
     beCurrentAt(100);
     age.connecting(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
-    assertThat(age.millis()).as("what the former master confirmed").isEqualTo(UNKNOWN);
+
     assertThat(age.isStale()).isFalse();
 
     history = ReplicationHistory.ofMaster(SUCCESSOR);
@@ -266,5 +266,26 @@ class DataAgeTest {
     receive(100);
 
     assertThat(age.millis()).isEqualTo(HOUR);
+  }
+
+  @Test
+  void theOldDatasetKeepsItsAgeDuringAFullSyncOfAnotherHistory() {
+    beCurrentAt(100);
+    nowMillis += HOUR;
+
+    age.connecting(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
+    receive(100);
+
+    assertThat(age.stalenessMillis()).isEqualTo(HOUR);
+  }
+
+  @Test
+  void anOldDatasetOfUnknownAgeIsStaleDuringAFullSync() {
+    receive(100);
+
+    age.connecting(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
+    receive(100);
+
+    assertThat(age.stalenessMillis()).isEqualTo(UNBOUNDED);
   }
 }

@@ -36,8 +36,10 @@ class ReplicaConditionTest {
   }
 
   @Test
-  void l5_aReplicaShouldNotBePromotedWhileItLoadsNorAfterTheLoadHasCostItsDataset() {
+  void l5_aReplicaShouldNotBePromotedWhileItLoadsInPlaceNorAfterTheLoadHasCostItsDataset() {
     loading.begin(Loading.Kind.ASYNC, 1, 0);
+    assertThat(allowed()).as("beside an intact dataset").isEqualTo("serve save promote");
+    loading.begin(Loading.Kind.BLOCKING, 1, 0);
     assertThat(allowed()).isEqualTo("serve save");
     condition.diverged();
     loading.end();

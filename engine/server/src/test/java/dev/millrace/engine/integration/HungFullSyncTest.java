@@ -91,4 +91,18 @@ class HungFullSyncTest {
     Followers.awaitEqual(master, replica);
     assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
   }
+
+  @Test
+  void aReplicaWithoutKeysIsNeitherReadNorPromotedDuringAResumedTransfer() {
+    BrokenSync.beginAndBreak(link, BASE_BYTES / 20, replica);
+    link.mend();
+    await()
+        .atMost(Followers.PATIENCE)
+        .until(() -> replica.infoNumber("persistence", "loading") == 1);
+    link.fallSilent();
+
+    assertThat(master.infoNumber("replication", "repl_resumed_bases")).isEqualTo(1);
+    assertThat(replica.client().wire("GET", "new:1")).startsWith("-LOADING");
+    assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
+  }
 }

@@ -190,6 +190,7 @@ class LostDataTest {
   void shouldLeaveAMillraceThatHasImportedItsStockPredecessorsAof() {
     String keys = "# Keyspace\r\ndb0:keys=700,expires=0\r\n";
     full.more = keys;
+    emptied.more = keys;
     world.pass(10_000);
     master.more = "millrace_version:1\r\naof_enabled:1\r\nrdb_last_load_keys_loaded:0\r\n" + keys;
     restartMaster("b".repeat(40), 0);
