@@ -58,6 +58,11 @@ public final class RateLimit {
     sleep(environment, done(bytes), inVain);
   }
 
+  /** How many bytes the limit allows in that time; 0 if there is no limit. */
+  public long bytesIn(long nanos) {
+    return (long) ((double) bytesPerSecond.getAsLong() * nanos / SECOND_NANOS);
+  }
+
   /** Sleeps for so many nanoseconds, none if negative, or until there is no reason to any more. */
   public static void sleep(Environment environment, long nanos, BooleanSupplier inVain) {
     long end = environment.nanoTime() + nanos;

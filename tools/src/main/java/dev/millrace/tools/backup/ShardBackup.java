@@ -53,8 +53,7 @@ final class ShardBackup {
    */
   long lagMillis(long nowMillis, long startMillis) throws IOException {
     long complete = target.completeUntilMillis();
-    return Math.max(0, nowMillis - (complete == 0 ? startMillis : complete))
-        + sourceAge.staleMillis();
+    return Math.max(sourceAge.staleMillis(), nowMillis - (complete == 0 ? startMillis : complete));
   }
 
   /** Returns when it is stopped or, with {@code --once}, has caught up. */

@@ -130,7 +130,9 @@ final class AgeWatch implements Periodic, AutoCloseable {
   }
 
   private void report() {
-    if (age.isStale() && link.isConnected() && reported != Reported.STALE) {
+    if (!link.isSet()) {
+      reported = Reported.CURRENT;
+    } else if (age.isStale() && link.isConnected() && reported != Reported.STALE) {
       reported = Reported.STALE;
       LOG.warn(
           "This replica is stale: its data is {}, which exceeds replica-max-staleness. Until it has"

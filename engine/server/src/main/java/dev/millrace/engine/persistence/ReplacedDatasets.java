@@ -84,7 +84,7 @@ public final class ReplacedDatasets {
       return failure == null ? "the snapshot was cancelled" : FileTrouble.of(failure);
     }
     LOG.warn(
-        "The master's dataset is unrelated to this server's, so the {} keys that its full sync"
+        "The master is not known to continue this server's replication history, so the {} keys that its full sync"
             + " replaces were saved to {}. Delete that file if you do not need them.",
         outcome.keys(),
         file);

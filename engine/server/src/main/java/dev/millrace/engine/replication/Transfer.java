@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 final class Transfer implements Runnable {
   private static final int VERIFYING_IS_CHEAPER = 4;
 
+  /** The link is silent meanwhile: under any limit, 64 MB are verified in 2 s. */
+  private static final long VERIFYING_NANOS_PER_BYTE_MAX = 30;
+
   private static final long ACK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final long JOURNAL_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -205,6 +208,7 @@ final class Transfer implements Runnable {
 
   /** Reading and checksumming a segment costs a fraction of sending it. */
   private void keepPaceWhileVerifying(long bytes) {
-    terms.pace().keep(bytes / VERIFYING_IS_CHEAPER, sender::isClosed);
+    long costMax = terms.pace().bytesIn(bytes * VERIFYING_NANOS_PER_BYTE_MAX);
+    terms.pace().keep(Math.min(bytes / VERIFYING_IS_CHEAPER, costMax), sender::isClosed);
   }
 }

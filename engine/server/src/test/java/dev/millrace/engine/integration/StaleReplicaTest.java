@@ -116,6 +116,24 @@ class StaleReplicaTest {
   }
 
   @Test
+  void aCatchUpUnderALowRateLimitBeginsBeforeTheLinkTimesOut() {
+    try (InProcessServer master = InProcessServer.start("--repl-backlog-size", "16kb");
+        InProcessServer replica = replicaOf(master.port(), "--appendonly", "yes")) {
+      awaitCurrent(master, replica);
+      long left = replica.offset();
+      replica.stop();
+      Traffic.set(master.port(), "key", 4000, 1000, 4 * GAP_BYTES);
+      // Verifying the segment at a fraction of this rate would take many minutes.
+      master.client().text("CONFIG", "SET", "repl-transfer-max-rate", 2000);
+
+      replica.restart();
+
+      awaitField(replica, "slave_repl_offset", offset -> offset > left + 1000);
+      assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
+    }
+  }
+
+  @Test
   void theAgeBecomesUnknownIfAStockMasterRefusesInfo() {
     try (RealRedis master = RealRedis.start("--repl-diskless-sync-delay", "0")) {
       master

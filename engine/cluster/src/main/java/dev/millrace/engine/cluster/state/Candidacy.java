@@ -148,8 +148,8 @@ final class Candidacy {
     }
     if (refusalLog.restartIfOver(world.now())) {
       LOG.warn(
-          "Currently unable to failover: this replica was disconnected or behind for too long. Its data is {}, which is more than cluster-replica-validity-factor allows. CLUSTER FAILOVER FORCE promotes it anyway, and discards the writes that it lacks.",
-          DataAge.describe(age));
+          "Currently unable to failover: this replica has been disconnected or behind for longer than cluster-replica-validity-factor allows, or not connected since its start. Its data is {}. CLUSTER FAILOVER FORCE promotes it anyway, and discards the writes that it lacks.",
+          DataAge.describe(host.ageOfData() >= 0 ? host.ageOfData() : age));
     }
     return false;
   }
