@@ -5,6 +5,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a voter that may have lost Raft entries from voting until it has them again. Otherwise it
@@ -17,6 +18,7 @@ final class CatchUp {
   private final Path marker;
   private volatile boolean mayVote;
   private volatile List<String> electable = List.of();
+  private @Nullable VoterReport firstLeader;
 
   /** Call this before Ratis creates its storage in the voter's directory. */
   CatchUp(Path directory) throws IOException {
@@ -53,6 +55,7 @@ final class CatchUp {
 
   void begin() throws IOException {
     mayVote = false;
+    firstLeader = null;
     Files.write(marker, new byte[0]);
     syncDirectory();
   }
@@ -88,6 +91,21 @@ final class CatchUp {
     return own.state() == VoterState.LEADER
         || (reachable.stream().allMatch(each -> each.lastIndex() < 0)
             && reachable.size() + 1 > own.voters().size() / 2);
+  }
+
+  /**
+   * Whether this voter has all that the current leader had when it was first seen, which includes
+   * whatever this voter has lost. While proposals keep coming, it may never have the leader's last
+   * entry.
+   */
+  boolean hasWhatItLost(VoterReport own, @Nullable VoterReport leader) {
+    if (leader == null) {
+      return false;
+    }
+    if (firstLeader == null || firstLeader.term() != leader.term()) {
+      firstLeader = leader;
+    }
+    return isComplete(own, List.of(firstLeader));
   }
 
   /** Whether the leader has seen this voter commit entries that it no longer has. */

@@ -175,7 +175,8 @@ final class VoterHealth implements AutoCloseable {
       fail("the Raft server has stopped");
     } else if (leader != null && finding == Finding.STUCK && needsNewLeader(now, leader)) {
       recover(now, leader, others);
-    } else if (!catchUp.mayVote() && CatchUp.isComplete(now, others)) {
+    } else if (!catchUp.mayVote()
+        && (CatchUp.isComplete(now, others) || catchUp.hasWhatItLost(now, leader))) {
       catchUp.end();
     }
   }

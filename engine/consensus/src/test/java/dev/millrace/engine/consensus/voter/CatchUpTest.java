@@ -56,6 +56,17 @@ class CatchUpTest {
   }
 
   @Test
+  void shouldVoteOnceItHasWhatTheLeaderFirstHadAlthoughProposalsKeepComing(@TempDir Path directory)
+      throws IOException {
+    CatchUp catchUp = new CatchUp(directory);
+
+    assertThat(catchUp.hasWhatItLost(report(A, FOLLOWER, 8), report(B, LEADER, 9))).isFalse();
+    assertThat(catchUp.hasWhatItLost(report(A, FOLLOWER, 10), report(B, LEADER, 11))).isTrue();
+    catchUp.begin();
+    assertThat(catchUp.hasWhatItLost(report(A, FOLLOWER, 10), report(B, LEADER, 11))).isFalse();
+  }
+
+  @Test
   void shouldTellLostEntriesFromLag() {
     assertThat(CatchUp.hasLostEntries(report(A, FOLLOWER, 6), report(B, LEADER, 9))).isTrue();
     assertThat(CatchUp.hasLostEntries(report(A, FOLLOWER, 7), report(B, LEADER, 9))).isFalse();
