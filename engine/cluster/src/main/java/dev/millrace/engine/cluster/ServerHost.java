@@ -6,14 +6,12 @@ import dev.millrace.engine.cluster.state.SlotRange;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
 import dev.millrace.engine.command.Pauses;
-import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.Replica;
-import dev.millrace.engine.replication.Role;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
@@ -88,18 +86,12 @@ final class ServerHost implements Host {
 
   @Override
   public long ageOfData() {
-    return server().role().age().stalenessMillis();
+    return server().role().stalenessMillis();
   }
 
   @Override
   public @Nullable String handoverObstacle() {
-    Role role = server().role();
-    if (role.age().isStale()) {
-      return "its data is "
-          + DataAge.describe(role.age().lagMillis())
-          + ", which exceeds replica-max-staleness";
-    }
-    return role.writeObstacle();
+    return server().role().handoverObstacle();
   }
 
   @Override

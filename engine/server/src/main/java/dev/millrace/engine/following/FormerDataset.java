@@ -31,10 +31,12 @@ final class FormerDataset {
   private static final Logger LOG = LoggerFactory.getLogger(FormerDataset.class);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** Each attempt on a volume that is too small fills it for a moment. */
-  private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
+  /** An attempt on a volume that is too small fills it, so the pause is this many times as long. */
+  private static final int PAUSE_FACTOR = 30;
 
-  private record Failure(String cause, long nanos) {}
+  private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+
+  private record Failure(String cause, long retryNanos) {}
 
   /** A state of the dataset. */
   private record Version(ReplicationId id, long offset) {}
@@ -119,13 +121,15 @@ final class FormerDataset {
       return Optional.of(
           "this delayed replica has not applied all that it has received (see MILLRACE APPLY)");
     }
+    long startNanos = executor.environment().nanoTime();
     Failure last = lastFailure;
-    if (last != null && executor.environment().nanoTime() - last.nanos < RETRY_NANOS) {
+    if (last != null && startNanos - last.retryNanos < 0) {
       return Optional.of(last.cause);
     }
     Optional<String> failure = write(link);
-    lastFailure =
-        failure.map(cause -> new Failure(cause, executor.environment().nanoTime())).orElse(null);
+    long endNanos = executor.environment().nanoTime();
+    long retryNanos = endNanos + Math.min(PAUSE_FACTOR * (endNanos - startNanos), PAUSE_NANOS_MAX);
+    lastFailure = failure.map(cause -> new Failure(cause, retryNanos)).orElse(null);
     return failure;
   }
 

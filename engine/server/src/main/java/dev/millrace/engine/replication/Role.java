@@ -61,6 +61,23 @@ public interface Role {
   /** How old this replica's data is. */
   DataAge age();
 
+  /** The age by which a failover judges this replica; negative if it is unknown or not to count. */
+  default long stalenessMillis() {
+    return age().stalenessMillis();
+  }
+
+  /** A staleness that is not negative, for a message. */
+  static String describeAge(long millis) {
+    return DataAge.describe(millis);
+  }
+
+  /** Why a planned failover should not hand over to this replica now; null if it may. */
+  default @Nullable String handoverObstacle() {
+    return age().isStale()
+        ? "its data is " + describeAge(age().lagMillis()) + ", which exceeds replica-max-staleness"
+        : writeObstacle();
+  }
+
   /** Why this replica could not accept writes if it were promoted; null if it could. */
   @Nullable String writeObstacle();
 

@@ -1,7 +1,7 @@
 package dev.millrace.engine.cluster.state;
 
 import dev.millrace.backlog.Cooldown;
-import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.replication.Role;
 import java.util.HashSet;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -149,7 +149,7 @@ final class Candidacy {
     if (refusalLog.restartIfOver(world.now())) {
       LOG.warn(
           "Currently unable to failover: this replica has been disconnected or behind for longer than cluster-replica-validity-factor allows, or not connected since its start. Its data is {}. CLUSTER FAILOVER FORCE promotes it anyway, and discards the writes that it lacks.",
-          DataAge.describe(host.ageOfData() >= 0 ? host.ageOfData() : age));
+          Role.describeAge(host.ageOfData() >= 0 ? host.ageOfData() : age));
     }
     return false;
   }
