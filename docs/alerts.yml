@@ -57,6 +57,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'A file of the AOF on {{ $labels.instance }} is missing or corrupt. Until a new base is written, a crash loses the dataset.'
+      - alert: MillraceAofInDoubt
+        expr: millrace_aof_doubtful_commands > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'A power cut may have corrupted a value on {{ $labels.instance }}. millrace aof verify says what to do.'
       - alert: MillraceAofFileBad
         expr: delta(millrace_aof_bad_files[1h]) > 0
         labels: {severity: warning}

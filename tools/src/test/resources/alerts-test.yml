@@ -24,6 +24,7 @@ tests:
       - {series: 'redis_connected_slave_offset_bytes{job="millrace",instance="a",slave_state="online"}', values: 1+0x15}
       - {series: 'millrace_aof_needs_repair{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'millrace_aof_bad_files{job="millrace",instance="a"}', values: 0+1x15}
+      - {series: 'millrace_aof_doubtful_commands{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'millrace_replica_lag_seconds{job="millrace",instance="a"}', values: 90+0x15}
       - {series: 'millrace_replica_left_seconds{job="millrace",instance="a"}', values: 60+0x15}
       - {series: 'millrace_absent_replica_left_seconds{job="millrace",instance="a"}', values: 60+0x15}
@@ -38,7 +39,7 @@ tests:
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing"}))
         eval_time: 10m
-        exp_samples: [{labels: '{}', value: 24}]
+        exp_samples: [{labels: '{}', value: 25}]
 
   - name: no alert fires for a healthy server
     interval: 1m
@@ -60,6 +61,7 @@ tests:
       - {series: 'redis_connected_slave_offset_bytes{job="millrace",instance="a",slave_state="online"}', values: 299999000+0x15}
       - {series: 'millrace_aof_needs_repair{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'millrace_aof_bad_files{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_aof_doubtful_commands{job="millrace",instance="a"}', values: 0+0x15}
       - {series: 'millrace_replica_lag_seconds{job="millrace",instance="a"}', values: 1+0x15}
       - {series: 'millrace_replica_left_seconds{job="millrace",instance="a"}', values: 3600+0x15}
       - {series: 'millrace_absent_replica_left_seconds{job="millrace",instance="a"}', values: 3600+0x15}

@@ -61,7 +61,7 @@ final class BackgroundSync {
       if (!closed && failure == null) {
         health.withRoom(cycle);
         if (retirementWanted.getAndSet(false)) {
-          log.retire();
+          health.withRoom(log::retire);
         }
       }
     } catch (IOException | RuntimeException | Error e) {

@@ -6,6 +6,7 @@ import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,12 +29,16 @@ public final class FileChecks {
   /** From {@link #repairOffset}: a restart needs no bad file. */
   public static final long NO_REPAIR = -1;
 
+  /** How much a shutdown reads at most, apart from the rest of a segment. */
+  private static final long RECENT_BYTES = 128L << 20;
+
   private final SegmentedLog log;
   private final SegmentStore store;
   private final StreamScanner scanner;
   private final HeldSegments segments;
   private final HeldBases bases;
   private final AtomicLong badFiles = new AtomicLong();
+  private volatile List<Long> doubts = List.of();
 
   FileChecks(SegmentedLog log, StreamScanner scanner, HeldSegments segments, HeldBases bases) {
     this.log = log;
@@ -46,6 +51,16 @@ public final class FileChecks {
   /** How many files were found missing or corrupt since the AOF was opened. */
   public long badFiles() {
     return badFiles.get();
+  }
+
+  /** How many commands were loaded although a power cut may have corrupted them. Never blocks. */
+  public int doubts() {
+    return doubts.size();
+  }
+
+  /** Learns which doubts remain. */
+  void readDoubts() throws IOException {
+    doubts = Doubts.in(store);
   }
 
   /** The least offset at which a new base makes the AOF loadable again, or {@link #NO_REPAIR}. */
@@ -101,11 +116,31 @@ public final class FileChecks {
     }
   }
 
-  /** Checks what a restart needs. Of the files that have not changed it reads only the open one. */
+  /** Returns if the segments from {@code offset} on may be replayed. */
+  public void requireIntactFrom(long offset) throws IOException {
+    for (Segment segment : segments.all()) {
+      if (segment.end(Long.MAX_VALUE) > offset) {
+        requireIntact(segment, true, read -> {});
+      }
+    }
+  }
+
+  /**
+   * Checks what a restart needs. Of the files that have not changed it reads only the newest
+   * segments that were never verified: a change while one was open has left no trace in its stamp.
+   */
   public void checkForRestart() throws IOException {
     log.restoreManifest();
     checkStampsForRestart();
-    verify(segments.open(), bytes -> {});
+    long from = bases.all().isEmpty() ? 0 : bases.all().getFirst().offset();
+    long recent = log.writtenOffset() - RECENT_BYTES;
+    for (Segment segment : segments.all()) {
+      if (segment.start() >= from
+          && segment.end(Long.MAX_VALUE) > recent
+          && segment.verifiedMillis() == CheckedFile.NEVER) {
+        verify(segment, bytes -> {});
+      }
+    }
   }
 
   /** The same without the manifest and the content of the open segment. */
@@ -214,8 +249,14 @@ public final class FileChecks {
     if (file instanceof Segment segment) {
       try (SegmentFile open = file.open(store);
           Arena arena = Arena.ofShared()) {
-        if (scanner.wholeUnitsEnd(open.map(arena, bytes)) != bytes) {
+        MemorySegment content = open.map(arena, bytes);
+        if (scanner.wholeUnitsEnd(content) != bytes) {
           return "is corrupt (not whole commands)";
+        }
+        if (TailCheck.of(store, segment.name(), content, segment.start(), scanner)
+            .torn()
+            .isPresent()) {
+          return "is corrupt (wrong checksum of a command)";
         }
       }
       long end = segment.start() + bytes;

@@ -55,6 +55,11 @@ public final class FileTrouble {
     };
   }
 
+  /** Whether the process or the system had too many open files. */
+  static boolean isLackOfDescriptors(IOException failure) {
+    return String.valueOf(failure.getMessage()).contains("Too many open files");
+  }
+
   /** The same with these words as its message; what says itself what is wrong is as it was. */
   public static Exception inWords(Exception failure) {
     boolean mute =

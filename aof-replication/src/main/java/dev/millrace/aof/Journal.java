@@ -5,12 +5,10 @@ import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
-import dev.millrace.backlog.Check;
 import dev.millrace.backlog.Hold;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.StreamEvent;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
@@ -37,7 +35,7 @@ public final class Journal implements EventHandler<StreamEvent> {
   static final int UNSYNCED_SEGMENTS_MAX = 16;
 
   private static final int WAITING_REQUESTS_MAX = 4096;
-  private static final int WRITE_BYTES_MAX = 8 << 20;
+
   private static final long SECOND_NANOS = 1_000_000_000L;
   private static final long UNSETTLED_IDLE_NANOS = 50_000_000L;
   private static final long BASE_RETRY_NANOS = 5_000_000L;
@@ -47,6 +45,7 @@ public final class Journal implements EventHandler<StreamEvent> {
   private final BacklogReader reader;
   private final Hold hold;
   private final LogWriter writer;
+  private final SectorFeed feed;
   private final LogSyncer syncer;
   private final JournalHealth health;
   private final BackgroundSync background;
@@ -111,6 +110,8 @@ public final class Journal implements EventHandler<StreamEvent> {
       hold.close();
       throw e;
     }
+
+    this.feed = new SectorFeed(reader, writer);
     this.syncer = writer.syncer();
     this.health = new JournalHealth(log, failureListener);
     this.background = new BackgroundSync(log, syncer, health, syncThread);
@@ -139,6 +140,15 @@ public final class Journal implements EventHandler<StreamEvent> {
     boolean isSettled = writer.bytesSinceCheckpoint() == 0 && log.durableOffset() >= toFsync;
     // Retention is due every second, because segments age and other programs fill the volume.
     return isSettled || health.isOver() ? SECOND_NANOS : UNSETTLED_IDLE_NANOS;
+  }
+
+  /** Notes IDs that changed before this journal took its first event. Journal thread. */
+  public void catchUp(ReplicationHistory history) {
+    try {
+      log.changeHistory(writer.written(), history);
+    } catch (IOException e) {
+      fail(e.toString());
+    }
   }
 
   /** Its state. Any thread. */
@@ -185,6 +195,7 @@ public final class Journal implements EventHandler<StreamEvent> {
       return;
     }
     try {
+      writePending();
       afterBatch();
     } catch (IOException e) {
       fail(e.toString());
@@ -202,6 +213,9 @@ public final class Journal implements EventHandler<StreamEvent> {
 
   private void writePending() throws IOException {
     background.requireSound();
+    if (writer.isMisreadNew()) {
+      health.withRoom(writer::raiseBarrier);
+    }
     while (writer.written() < pending) {
       awaitBaseShortOfRoom();
       health.withRoom(writingNext);
@@ -232,13 +246,8 @@ public final class Journal implements EventHandler<StreamEvent> {
   }
 
   private void writeNext() throws IOException {
-    log.finishStart();
-    ByteBuffer bytes =
-        Check.present(
-            reader.peek(WRITE_BYTES_MAX, pending), "the backlog lost bytes the journal holds");
-    int count = bytes.remaining();
-    writer.write(bytes);
-    reader.advance(count);
+    writer.raiseBarrier();
+    feed.writeNext(pending);
   }
 
   private void control(StreamEvent event) throws IOException {
@@ -276,6 +285,7 @@ public final class Journal implements EventHandler<StreamEvent> {
       }
       case STOP -> {
         if (payload == this) {
+
           writer.finish(selectedDb);
           background.complete();
           release(JournalState.STOPPED, "");
@@ -290,7 +300,7 @@ public final class Journal implements EventHandler<StreamEvent> {
     boolean due =
         switch (log.options().fsync()) {
           case ALWAYS -> true;
-          case EVERYSEC -> now - lastFsyncNanos >= SECOND_NANOS;
+          case EVERYSEC -> isFsyncOverdue(now);
           case NO -> false;
         };
     if (due && fsyncRequestedUpTo < writer.written()) {
@@ -307,6 +317,10 @@ public final class Journal implements EventHandler<StreamEvent> {
       requestRetirement();
     }
     startRequests();
+  }
+
+  private boolean isFsyncOverdue(long now) {
+    return now - lastFsyncNanos >= SECOND_NANOS;
   }
 
   private void requestFsync() {

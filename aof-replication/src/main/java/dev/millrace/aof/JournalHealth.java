@@ -7,8 +7,8 @@ import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
 
 /**
- * The state of a journal, and its wait for space on a full disk. It is DISK_FULL for as long as
- * either of its two threads waits.
+ * The state of a journal, and its wait for disk space or file descriptors. It is waiting for as
+ * long as either of its two threads is.
  *
  * <p>Threads: any.
  */
@@ -27,7 +27,7 @@ final class JournalHealth {
   private volatile boolean givenUp;
 
   // Guarded by this.
-  private int threadsWithoutSpace;
+  private int waitingThreads;
 
   JournalHealth(SegmentedLog log, FailureListener listener) {
     this.environment = log.environment();
@@ -40,7 +40,7 @@ final class JournalHealth {
   }
 
   boolean isOver() {
-    return state == JournalState.FAILED || state == JournalState.STOPPED;
+    return state.isOver();
   }
 
   /** Ends every wait for space, now and later. */
@@ -52,7 +52,10 @@ final class JournalHealth {
     return givenUp;
   }
 
-  /** Repeats a step until the disk has space for it. Meanwhile the server refuses writes. */
+  /**
+   * Repeats a step until it has the space and the descriptors it needs. Meanwhile the server
+   * refuses writes.
+   */
   void withRoom(DiskStep step) throws IOException {
     boolean waiting = false;
     int quietRetries = 0;
@@ -61,7 +64,7 @@ final class JournalHealth {
       try {
         step.run();
         if (waiting) {
-          foundSpace();
+          goesOn();
         }
         return;
       } catch (InterruptedIOException e) {
@@ -79,23 +82,32 @@ final class JournalHealth {
         quietRetries = log.retire() ? RETRIES_AFTER_DELETION : Math.max(0, quietRetries - 1);
         if (!waiting && quietRetries == 0) {
           waiting = true;
-          lacksSpace(String.valueOf(e.getMessage()));
+          lacks(JournalState.DISK_FULL, e);
+        }
+        environment.parkNanos(FULL_RETRY_NANOS);
+      } catch (IOException e) {
+        if (givenUp || !FileTrouble.isLackOfDescriptors(e)) {
+          throw e;
+        }
+        if (!waiting) {
+          waiting = true;
+          lacks(JournalState.NO_DESCRIPTORS, e);
         }
         environment.parkNanos(FULL_RETRY_NANOS);
       }
     }
   }
 
-  private synchronized void lacksSpace(String why) {
-    threadsWithoutSpace++;
+  private synchronized void lacks(JournalState resource, IOException cause) {
+    waitingThreads++;
     if (state == JournalState.RUNNING) {
-      enter(JournalState.DISK_FULL, why);
+      enter(resource, String.valueOf(cause.getMessage()));
     }
   }
 
-  private synchronized void foundSpace() {
-    threadsWithoutSpace--;
-    if (threadsWithoutSpace == 0 && state == JournalState.DISK_FULL) {
+  private synchronized void goesOn() {
+    waitingThreads--;
+    if (waitingThreads == 0 && state.isWaiting()) {
       enter(JournalState.RUNNING, "");
     }
   }

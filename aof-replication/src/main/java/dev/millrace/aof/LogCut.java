@@ -84,8 +84,9 @@ public final class LogCut implements AutoCloseable {
       ReplicationHistory shorter = log.history().backAt(step.fork());
       long now = log.nowMillis();
       begin();
-      LogRollback.finish(log.options(), store, log.ledger(), now, step, shorter);
-      return LogRollback.shorter(before, log.baseFiles(), step.fork(), shorter, now);
+      Manifest manifest =
+          LogRollback.finish(log.options(), store, log.ledger(), now, step, shorter);
+      return LogRollback.shorter(manifest, before, log.baseFiles(), step.fork(), shorter, now);
     });
   }
 

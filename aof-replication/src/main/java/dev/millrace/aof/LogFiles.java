@@ -34,8 +34,7 @@ record LogFiles(
       boolean isPlain = SegmentName.parse(name).isPresent();
       SegmentName.parseStored(name).ifPresent(isPlain ? segments::add : compressed::add);
       BaseName.parse(name).ifPresent(bases::add);
-      boolean isTemporary = name.startsWith(TEMPORARY_PREFIX) || Manifest.isTemporary(name);
-      if (isTemporary && PartialBase.identityOf(name) == null) {
+      if (TemporaryNames.matches(name) && PartialBase.identityOf(name) == null) {
         leftovers.add(name);
       }
       replicasOnly |= name.equals(REPLICAS_ONLY);

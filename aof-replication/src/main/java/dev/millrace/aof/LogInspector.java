@@ -153,6 +153,12 @@ public final class LogInspector {
    * @param torn true when a crash can have caused it, so that a start mends it unaided
    */
   public record Finding(String file, long offset, String problem, boolean torn) {
+
+    /** Whether it is only a doubt, which the operator can dismiss. */
+    public boolean isDoubt() {
+      return file.equals(Doubts.fileName(offset));
+    }
+
     @Override
     public String toString() {
       return file + (offset < 0 ? "" : " at replication offset " + offset) + ": " + problem;
@@ -191,6 +197,12 @@ public final class LogInspector {
               name.startOffset(),
               "was never fsynced and follows a torn segment",
               true));
+    }
+    for (long offset : Doubts.in(store)) {
+      if (before != null && offset < before.end()) {
+        findings.add(
+            new Finding(Doubts.fileName(offset), offset, Doubts.describe(store, offset), false));
+      }
     }
     return findings;
   }
@@ -234,7 +246,7 @@ public final class LogInspector {
         check.requireWhole(state, scanner);
         return;
       }
-      long openEnd = check.openEnd(state, new ArrayList<>());
+      long openEnd = check.openEnd(state, scanner, new ArrayList<>());
       if (openEnd < state.durable()) {
         findings.add(new Finding(name.fileName(), openEnd, state.endsTooEarly(openEnd), false));
       }

@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -79,7 +81,11 @@ final class LogRecovery {
       }
       SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, found);
       log.baseClaims().restore();
-      log.retireForSpaceOnly();
+      log.checks().readDoubts();
+      // The replicas that still need old segments are not known yet, so only space counts.
+      log.claim(List.of(Claim.connectedAt(0)));
+      log.retire();
+      log.claim(List.of());
       opened = true;
       return log;
     } finally {
@@ -124,7 +130,8 @@ final class LogRecovery {
   }
 
   private boolean finishChange() throws IOException {
-    for (String name : store.list()) {
+    // A replacement sorts before a rollback, which it supersedes.
+    for (String name : store.list().stream().sorted().toList()) {
       LogStart.Replacement replacement = LogStart.Replacement.parse(name);
       if (replacement != null) {
         report.add("finished replacing the AOF with " + name);
@@ -217,30 +224,49 @@ final class LogRecovery {
       check.requireWhole(state, scanner);
     }
     SegmentCheck last = checks.getLast();
-    long end = last.openEnd(state, report);
+    long end = last.openEnd(state, scanner, report);
     boolean clean = !ledgerLost && state.cleanStop() == end && end == last.fileEnd();
+    forkAtCleanStop(end);
     if (end < state.durable()) {
       requireMayEndEarly(last.name(), end, state.endsTooEarly(end));
     }
     if (end < last.fileEnd() || end < state.durable() || state.notesPast(end)) {
       cut(last, end);
     }
-    reportDoubtfulCommand(checks, end);
+    markDoubts(ProvisionalSegments.of(files, listed), checks, end);
     return assemble(files, listed, base, chain, checks, end, clean);
   }
 
-  private void reportDoubtfulCommand(List<SegmentCheck> checks, long end) throws IOException {
+  /**
+   * What follows a clean stop was written after a start whose ID the ledger has lost (L5). This
+   * comes before any other record, which would hide that stop.
+   */
+  private void forkAtCleanStop(long end) {
+    ReplicationHistory known = state.history();
+    long stop = state.cleanStop();
+    if (known != null && stop >= 0 && stop < end) {
+      LedgerRecord fork =
+          new LedgerRecord.HistoryChanged(
+              stop, clockMillis.getAsLong(), known.fork(ReplicationId.random(random), stop));
+      ledger.append(fork);
+      state.apply(fork);
+    }
+  }
+
+  /** Before the tail gets a checksum, after which nothing would tell that it was in doubt. */
+  private void markDoubts(ProvisionalSegments provisional, List<SegmentCheck> checks, long end)
+      throws IOException {
+    Doubts.forgetFrom(store, end);
+    SortedSet<Long> doubts = new TreeSet<>(Doubts.in(store));
     for (SegmentCheck check : checks) {
-      OptionalLong doubtful = check.doubtfulCommand(state, scanner, end);
-      if (doubtful.isPresent()) {
-        report.add(
-            ("the command at offset %d has a run of zero bytes and no checksum. Unless your values"
-                    + " contain such runs, a power cut has corrupted it: stop the server and run"
-                    + " `millrace aof truncate %s %d`")
-                .formatted(doubtful.getAsLong(), store.directory(), doubtful.getAsLong()));
-        return;
+      if (check.equals(checks.getLast()) || provisional.unsealed().contains(check.name())) {
+        OptionalLong doubt = check.doubtfulCommand(state, scanner, end);
+        if (doubt.isPresent() && doubts.add(doubt.getAsLong())) {
+          late.add(() -> Doubts.mark(store, doubt.getAsLong()));
+        }
       }
     }
+    doubts.forEach(offset -> report.add(Doubts.describe(store, offset)));
   }
 
   /**
@@ -418,8 +444,10 @@ final class LogRecovery {
       });
     }
     segments.add(open);
-    Manifest manifest = chain.manifest(listed, base, open.name());
-    if (!manifest.equals(listed)) {
+    Manifest all = chain.manifest(listed, base, open.name());
+    Manifest manifest =
+        listed == null || all.misread() >= end ? StockBarrier.suspect(store, all) : all;
+    if (!manifest.isStoredIn(store, options.name())) {
       late.add(() -> manifest.write(store, options.name()));
     }
     if (!late.isFinished()) {
@@ -525,9 +553,9 @@ final class LogRecovery {
     // elsewhere. So the stream goes on under another ID, and replicas that have no more than what
     // was recovered may still continue.
     ReplicationId id = ReplicationId.random(random);
-    long known = state.cleanStop() < 0 ? end : Math.min(end, state.cleanStop());
+
     ReplicationHistory forked =
-        before == null ? ReplicationHistory.startingWith(id) : before.fork(id, known);
+        before == null ? ReplicationHistory.startingWith(id) : before.fork(id, end);
     // In this order: whoever finds that it was started knows under which ID.
     ledger.append(new LedgerRecord.HistoryChanged(end, now, forked));
     ledger.append(new LedgerRecord.Started(end, now));

@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  * 2. rename that to rollback-‹fork›-…, or the     from here on the start finishes what follows
  *    segment itself where it begins at the fork;
  *    force the directory
- * 3. delete the manifest and later bases          crash: the same
+ * 3. delete later bases                           crash: the same
  * 4. rename later segments to cut-…, end the      crash: the same
  *    fork's, begin one at the fork; force them
  * 5. note it in the ledger, forced                crash: the same
- * 6. rename rollback-… to cut-…, force the        crash: a log without a manifest, which the start
- *    directory                                    writes
- * 7. write the manifest
+ * 6. replace the manifest                         crash: the same
+ * 7. rename rollback-… to cut-…, force the
+ *    directory
  * </pre>
  */
 final class LogRollback {
@@ -75,7 +75,7 @@ final class LogRollback {
   }
 
   /** Steps 3 to 7; may be repeated from the third on, however often it was interrupted. */
-  static void finish(
+  static Manifest finish(
       LogOptions options,
       SegmentStore store,
       Ledger ledger,
@@ -85,8 +85,7 @@ final class LogRollback {
       throws IOException {
     long end = step.fork().offset();
     LogFiles files = LogFiles.list(store);
-    // The manifest first: a stock server must not open what is half gone.
-    store.delete(Manifest.fileName(options.name()));
+    Doubts.forgetFrom(store, end);
     BaseName base = null;
     for (BaseName each : files.bases()) {
       if (each.offset() > end) {
@@ -116,9 +115,11 @@ final class LogRollback {
       ledger.append(record);
     }
     ledger.sync();
+    Manifest manifest = StockBarrier.suspect(store, manifest(base, kept));
+    manifest.write(store, options.name());
     store.rename(step.fileName(), step.cut().fileName());
     store.syncDirectory();
-    manifest(base, kept).write(store, options.name());
+    return manifest;
   }
 
   /** What the ledger is told: checkpoints, seals and bases past the fork are void. */
@@ -165,7 +166,12 @@ final class LogRollback {
 
   /** The same log after {@link #finish}: what it holds up to the fork. */
   static RecoveredLog shorter(
-      Segment[] before, List<Base> bases, ForkPoint fork, ReplicationHistory history, long now) {
+      Manifest manifest,
+      Segment[] before,
+      List<Base> bases,
+      ForkPoint fork,
+      ReplicationHistory history,
+      long now) {
     long end = fork.offset();
     List<Segment> kept = new ArrayList<>();
     for (Segment segment : before) {
@@ -178,7 +184,7 @@ final class LogRollback {
     kept.add(open);
     List<Base> left = bases.stream().filter(base -> base.start() <= end).toList();
     BaseInfo newest = left.isEmpty() ? null : left.getFirst().info();
-    BaseName base = newest == null ? null : new BaseName(newest.offset());
+
     long from = newest == null ? kept.getFirst().start() : newest.offset();
     Recovery recovery =
         new Recovery(
@@ -195,14 +201,7 @@ final class LogRollback {
             0,
             false,
             List.of());
-    return new RecoveredLog(
-        manifest(base, kept.stream().map(Segment::name).toList()),
-        true,
-        kept,
-        left,
-        new CRC32C(),
-        recovery,
-        new LateSteps());
+    return new RecoveredLog(manifest, true, kept, left, new CRC32C(), recovery, new LateSteps());
   }
 
   /** Its checksum is found when it is sent, as where the ledger has lost one. */

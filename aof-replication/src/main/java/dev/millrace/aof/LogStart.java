@@ -24,15 +24,17 @@ import org.jspecify.annotations.Nullable;
  * 1. force the received dataset             crash: a leftover temporary file, removed at start
  * 2. rename it to restart-‹offset›-‹id›.rdb,
  *    force the directory                    from here on the start finishes what follows
- * 3. delete manifest, segments and bases    crash: the same
+ * 3. delete segments and bases              crash: the same
  * 4. create the first segment, force the
  *    directory                              crash: the same
  * 5. note it in the ledger, forced          crash: the same
- * 6. rename the dataset to base-‹offset›.rdb,
- *    force the directory                    crash: a base and its segment without a manifest, which
- *                                           the start writes
- * 7. write the manifest
+ * 6. replace the manifest                   crash: the same
+ * 7. rename the dataset to base-‹offset›.rdb,
+ *    force the directory
  * </pre>
+ *
+ * <p>From step 3 until step 7 the manifest lists a missing file, so a stock server refuses to
+ * start. Without a manifest it would start empty.
  */
 final class LogStart {
   private static final String RESTART_PREFIX = "restart-";
@@ -148,7 +150,8 @@ final class LogStart {
       Replacement replacement,
       ReplicationHistory history)
       throws IOException {
-    deleteAll(store, options.name());
+    deleteData(store);
+    endEarlierChanges(store, replacement);
     SegmentName first = new SegmentName(replacement.offset());
     store.create(first.fileName()).close();
     store.delete(LogFiles.REPLICAS_ONLY);
@@ -156,11 +159,24 @@ final class LogStart {
     note(ledger, replacement.offset(), nowMillis, history);
     ledger.sync();
     BaseName base = new BaseName(replacement.offset());
+    new Manifest(base, 1, List.of()).plus(first).write(store, options.name());
     store.rename(replacement.file(), base.fileName());
     store.syncDirectory();
-    new Manifest(base, 1, List.of()).plus(first).write(store, options.name());
     try (SegmentFile file = store.openToRead(base.fileName())) {
       return LogFiles.baseInfo(store, base, file.size());
+    }
+  }
+
+  /** An I/O error may have interrupted one, and a start would finish it. */
+  private static void endEarlierChanges(SegmentStore store, Replacement replacement)
+      throws IOException {
+    for (String name : store.list()) {
+      LogRollback.Step rollback = LogRollback.Step.parse(name);
+      if (rollback != null) {
+        store.rename(name, rollback.cut().fileName());
+      } else if (Replacement.parse(name) != null && !name.equals(replacement.file())) {
+        store.delete(name);
+      }
     }
   }
 
@@ -171,9 +187,13 @@ final class LogStart {
 
   /** Deletes manifest, segments, bases and leftovers; the ledger stays. */
   static void deleteAll(SegmentStore store, String logName) throws IOException {
-    LogFiles files = LogFiles.list(store);
-    // The manifest first: a stock server must not open what is half gone.
     store.delete(Manifest.fileName(logName));
+    deleteData(store);
+  }
+
+  private static void deleteData(SegmentStore store) throws IOException {
+    LogFiles files = LogFiles.list(store);
+    Doubts.forgetFrom(store, 0);
     for (SegmentName segment : files.allSegments()) {
       SegmentFiles.delete(store, segment);
     }

@@ -56,7 +56,10 @@ final class LogSyncer {
     final List<LongFunction<LedgerRecord>> notes = new ArrayList<>();
 
     final List<DurableListener> waiting = new ArrayList<>();
-    boolean fsync;
+
+    /** The offset to fsync up to. The journal asks between two units, so it is the end of one. */
+    long fsyncUpTo;
+
     boolean stop;
   }
 
@@ -93,12 +96,12 @@ final class LogSyncer {
 
   /** Requests an fsync of all that is written. */
   synchronized void fsync() {
-    requests.fsync = true;
+    requests.fsyncUpTo = log.writtenOffset();
   }
 
   /** The same, and {@code waiting} is called once when it is done. */
   synchronized void fsync(DurableListener waiting) {
-    requests.fsync = true;
+    fsync();
     requests.waiting.add(waiting);
   }
 
@@ -133,7 +136,7 @@ final class LogSyncer {
 
   /** Requests the last cycle: nothing more will be written. */
   synchronized void stop() {
-    requests.fsync = true;
+    fsync();
     requests.stop = true;
     requests.notes.add(durable -> new LedgerRecord.StoppedCleanly(durable, log.nowMillis()));
   }
@@ -172,8 +175,7 @@ final class LogSyncer {
     requests = new Requests();
     OpenFile last = open;
     long start = Math.max(last.segment().start(), log.durableOffset());
-    // The writer writes beyond this segment only after it has called rolled().
-    long end = cycle.fsync ? log.writtenOffset() : start;
+    long end = Math.max(start, cycle.fsyncUpTo);
     boolean rolled = !cycle.ended.isEmpty();
     for (OpenFile ended : cycle.ended) {
       long endOfSegment = ended.segment().end(end);

@@ -119,6 +119,6 @@ public final class LogTruncation {
     }
     List<Manifest.Entry> kept =
         manifest.segments().stream().filter(e -> e.segment().startOffset() <= end).toList();
-    new Manifest(manifest.base(), manifest.baseSequence(), kept).write(store, options.name());
+    manifest.withSegments(kept).write(store, options.name());
   }
 }

@@ -28,6 +28,8 @@ public final class LogWriter {
   private SegmentFile file;
   private long written;
   private long checkpointed;
+  private long barrierSegment = -1;
+  private long barrierMisread;
 
   // The checksum of the open segment up to the last checkpoint.
   private int wholeCrc;
@@ -46,6 +48,7 @@ public final class LogWriter {
     this.wholeCrc = wholeCrc;
     this.written = log.writtenOffset();
     this.checkpointed = written;
+    this.barrierMisread = log.stockBarrier().misread();
     this.file = store.open(open.name().fileName());
     this.syncer =
         new LogSyncer(log, new LogSyncer.OpenFile(open, file), original, this::writtenAtRest);
@@ -58,6 +61,27 @@ public final class LogWriter {
 
   long written() {
     return written;
+  }
+
+  /** The length of the open segment. */
+  long position() {
+    return written - open.start();
+  }
+
+  /** Lets no stock server load wrong data from what is written next. */
+  void raiseBarrier() throws IOException {
+    log.finishStart();
+    if (barrierSegment != open.start() || isMisreadNew()) {
+      long misread = log.stockBarrier().misread();
+      log.stockBarrier().raiseFor(open.start());
+      barrierSegment = open.start();
+      barrierMisread = misread;
+    }
+  }
+
+  /** Whether a segment has turned out to be misread since the barrier was last raised. */
+  boolean isMisreadNew() {
+    return barrierMisread != log.stockBarrier().misread();
   }
 
   /** The written offset, after a write that is under way has ended. Any thread. */

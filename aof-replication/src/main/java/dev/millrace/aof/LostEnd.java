@@ -70,7 +70,7 @@ record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
         listed.segments().stream()
             .filter(e -> !missing.contains(e.segment()) && !empty.contains(e.segment()))
             .toList();
-    return new Manifest(listed.base(), listed.baseSequence(), kept);
+    return listed.withSegments(kept);
   }
 
   /** How many of these bytes are there: what is only zeros at their end was never written. */

@@ -25,8 +25,24 @@ import org.jspecify.annotations.Nullable;
  * @param base the base, null while there is none
  * @param baseSequence the base's sequence number, 0 without one
  * @param segments the segments in order of offset
+ * @param misread the newest segment from the base on that a stock server would apply to the wrong
+ *     database, see {@link StockBarrier}; or {@link #NOT_MISREAD}
  */
-public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> segments) {
+public record Manifest(
+    @Nullable BaseName base, long baseSequence, List<Entry> segments, long misread) {
+
+  /** A stock server would apply every segment to the right database. */
+  public static final long NOT_MISREAD = -1;
+
+  // A stock server refuses a file name that is a path, and prints the line. Millrace has always
+  // skipped lines of type h.
+  private static final String BARRIER = "file start-and-stop-Millrace-first/";
+  private static final String BARRIER_END = " seq 1 type h";
+  private static final String MISREAD = BARRIER + "no-SELECT-at-";
+
+  /** Makes a stock server refuse a manifest that does not list all segments. */
+  static final String UNLISTED_LINE = BARRIER + "unlisted-segments" + BARRIER_END + "\n";
+
   /**
    * One listed segment.
    *
@@ -40,6 +56,12 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
 
   public Manifest {
     segments = List.copyOf(segments);
+    misread = base != null && misread < base.offset() ? NOT_MISREAD : misread;
+  }
+
+  /** One that a stock server can load. */
+  public Manifest(@Nullable BaseName base, long baseSequence, List<Entry> segments) {
+    this(base, baseSequence, segments, NOT_MISREAD);
   }
 
   /** The manifest's file name for a log of this name. */
@@ -60,14 +82,28 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
   public Manifest plus(SegmentName segment) {
     List<Entry> all = new ArrayList<>(segments);
     all.add(new Entry(segment, nextSequence()));
-    return new Manifest(base, baseSequence, all);
+    return withSegments(all);
+  }
+
+  Manifest withSegments(List<Entry> others) {
+    return new Manifest(base, baseSequence, others, misread);
+  }
+
+  /** The same, where a stock server would apply that segment to the wrong database. */
+  public Manifest misreadAt(long segment) {
+    boolean isNew = segment > misread && (base == null || segment >= base.offset());
+    return isNew ? new Manifest(base, baseSequence, segments, segment) : this;
+  }
+
+  long lastSegment() {
+    return segments.isEmpty() ? -1 : segments.getLast().segment().startOffset();
   }
 
   /** A new base takes the place of the old one, and of the segments before it. */
   public Manifest withBase(BaseName newBase) {
     List<Entry> after =
         segments.stream().filter(e -> e.segment().startOffset() >= newBase.offset()).toList();
-    return new Manifest(newBase, baseSequence + 1, after);
+    return new Manifest(newBase, baseSequence + 1, after, misread);
   }
 
   private long nextSequence() {
@@ -83,7 +119,11 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
     for (Entry entry : segments) {
       line(text, entry.segment().fileName(), entry.sequence(), 'i');
     }
-    return text.toString();
+    return misread == NOT_MISREAD ? text.toString() : text + misreadLine(misread);
+  }
+
+  static String misreadLine(long segment) {
+    return MISREAD + segment + BARRIER_END + "\n";
   }
 
   private static void line(StringBuilder text, String file, long sequence, char type) {
@@ -97,7 +137,9 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
    *
    * @throws IllegalArgumentException naming the line that is not understood
    */
-  public static Manifest parse(String text) {
+  public static Manifest parse(String stored) {
+    String text = withoutTornBarrier(stored);
+    long misread = NOT_MISREAD;
     BaseName base = null;
     long baseSequence = 0;
     List<Entry> segments = new ArrayList<>();
@@ -141,11 +183,26 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
           }
           segments.add(new Entry(name, sequence));
         }
-        case "h" -> {}
+        case "h" -> {
+          if (line.startsWith(MISREAD) && line.endsWith(BARRIER_END)) {
+            int end = line.length() - BARRIER_END.length();
+            misread = Math.max(misread, SegmentName.parseOffset(line, MISREAD.length(), end));
+          }
+        }
         default -> throw notUnderstood(number, line);
       }
     }
-    return new Manifest(base, baseSequence, segments);
+    return new Manifest(base, baseSequence, segments, misread);
+  }
+
+  /** A barrier is appended without an fsync, so a power cut can leave any part of it. */
+  private static String withoutTornBarrier(String text) {
+    int end = text.indexOf(0) < 0 ? text.length() : text.indexOf(0);
+    int start = text.lastIndexOf('\n', end - 1) + 1;
+    String torn = text.substring(start, end);
+    return start > 0 && (BARRIER.startsWith(torn) || torn.startsWith(BARRIER))
+        ? text.substring(0, start)
+        : text;
   }
 
   private static IllegalArgumentException notUnderstood(int number, String line) {
@@ -155,6 +212,24 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
   /** Reads a log's manifest; null when there is none. */
   static @Nullable Manifest read(SegmentStore store, String logName)
       throws IOException, IllegalArgumentException {
+    String text = textIn(store, logName);
+    if (text == null) {
+      return null;
+    }
+    Manifest manifest = parse(text);
+    if (manifest.segments().isEmpty()) {
+      // No log of ours is without a segment: an empty file must not make its base look unlisted.
+      throw new IllegalArgumentException("it lists no segment");
+    }
+    return manifest;
+  }
+
+  /** Whether the file has exactly this text. */
+  boolean isStoredIn(SegmentStore store, String logName) throws IOException {
+    return format().equals(textIn(store, logName));
+  }
+
+  private static @Nullable String textIn(SegmentStore store, String logName) throws IOException {
     if (!store.exists(fileName(logName))) {
       return null;
     }
@@ -167,12 +242,7 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
       if (!file.readFully(bytes, 0)) {
         throw new IOException("the manifest was truncated while it was being read");
       }
-      Manifest manifest = parse(StandardCharsets.UTF_8.decode(bytes.flip()).toString());
-      if (manifest.segments().isEmpty()) {
-        // No log of ours is without a segment: an empty file must not make its base look unlisted.
-        throw new IllegalArgumentException("it lists no segment");
-      }
-      return manifest;
+      return StandardCharsets.UTF_8.decode(bytes.flip()).toString();
     }
   }
 
@@ -187,6 +257,12 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
    * </pre>
    */
   public void write(SegmentStore store, String logName) throws IOException {
+    store.rename(writeTemporary(store, logName), fileName(logName));
+    store.syncDirectory();
+  }
+
+  /** Steps 1 and 2; returns the name of the file. */
+  String writeTemporary(SegmentStore store, String logName) throws IOException {
     String temporary = temporaryName(logName);
     store.delete(temporary);
     try (SegmentFile file = store.create(temporary)) {
@@ -196,7 +272,6 @@ public record Manifest(@Nullable BaseName base, long baseSequence, List<Entry> s
       store.delete(temporary);
       throw e;
     }
-    store.rename(temporary, fileName(logName));
-    store.syncDirectory();
+    return temporary;
   }
 }

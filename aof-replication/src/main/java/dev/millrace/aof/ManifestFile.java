@@ -3,6 +3,7 @@ package dev.millrace.aof;
 import dev.millrace.aof.files.SegmentStore;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The manifest of an open log: what it lists now, and the only way to rewrite it.
@@ -15,6 +16,7 @@ import java.util.List;
 final class ManifestFile {
   private final SegmentStore store;
   private final String logName;
+  private final StockBarrier barrier;
   private Manifest manifest;
   private volatile LateSteps late;
   // Never goes back to false.
@@ -26,6 +28,12 @@ final class ManifestFile {
     this.manifest = found.manifest();
     this.late = found.late();
     this.listed = found.listed();
+    this.barrier = new StockBarrier(store, logName);
+    barrier.reset(listed ? manifest : null);
+  }
+
+  StockBarrier barrier() {
+    return barrier;
   }
 
   /** Whether a manifest is kept on disk, so that a restart recovers from the log. */
@@ -38,6 +46,7 @@ final class ManifestFile {
     manifest = found.manifest();
     late = found.late();
     listed = true;
+    barrier.reset(manifest);
   }
 
   /** Lists new segments, if a manifest is kept. */
@@ -61,7 +70,7 @@ final class ManifestFile {
     try {
       write(with);
     } catch (IOException e) {
-      if (!base.equals(manifest.base()) && !isListedOnDisk(base)) {
+      if (!base.equals(manifest.base()) && !base.equals(onDisk().base())) {
         store.delete(base.fileName());
       }
       throw e;
@@ -72,18 +81,18 @@ final class ManifestFile {
     }
   }
 
-  private boolean isListedOnDisk(BaseName base) throws IOException {
+  /** What the file lists; nothing if it is missing or unreadable. */
+  private Manifest onDisk() throws IOException {
     try {
-      Manifest onDisk = Manifest.read(store, logName);
-      return onDisk != null && base.equals(onDisk.base());
+      return Objects.requireNonNullElse(Manifest.read(store, logName), Manifest.EMPTY);
     } catch (IllegalArgumentException unreadable) {
-      return false;
+      return Manifest.EMPTY;
     }
   }
 
   /** Writes the manifest again if another program has deleted or changed it. */
   void restore() throws IOException {
-    if (listed && late.isFinished() && !isIntact()) {
+    if (listed && late.isFinished() && !isIntact(onDisk())) {
       write(manifest);
       SegmentedLog.LOGGER.warn(
           "AOF manifest {} was missing or changed, and has been rewritten.",
@@ -91,12 +100,9 @@ final class ManifestFile {
     }
   }
 
-  private boolean isIntact() throws IOException {
-    try {
-      return manifest.equals(Manifest.read(store, logName));
-    } catch (IllegalArgumentException unreadable) {
-      return false;
-    }
+  private boolean isIntact(Manifest found) {
+    return Objects.equals(found.base(), manifest.base())
+        && found.segments().equals(manifest.segments());
   }
 
   /** Whether the start has postponed anything that is not written yet. Any thread. */
@@ -111,7 +117,7 @@ final class ManifestFile {
 
   private void write(Manifest with) throws IOException {
     late.finish();
-    with.write(store, logName);
+    barrier.write(with);
     manifest = with;
   }
 }

@@ -46,6 +46,9 @@ public final class Scrub {
   /** Takes one step, which reads about {@code bytesMax} of files that have not changed. */
   public void step(long bytesMax) throws IOException {
     log.restoreManifest();
+    if (checks.doubts() > 0) {
+      checks.readDoubts();
+    }
     List<CheckedFile> files = checks.files();
     for (int i = 0; i < Math.min(files.size(), STAMPS_PER_STEP); i++) {
       nextStamp = (nextStamp + 1) % files.size();

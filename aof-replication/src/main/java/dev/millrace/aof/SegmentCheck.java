@@ -22,10 +22,6 @@ import java.util.zip.CRC32C;
  */
 final class SegmentCheck {
   private static final int REWRITTEN_BYTES = 1 << 20;
-  private static final int SECTOR_BYTES = 512;
-
-  /** A lost sector can keep an earlier version of its start, so only its end is examined. */
-  private static final MemorySegment ZEROED_SECTOR_END = MemorySegment.ofArray(new byte[64]);
 
   private final SegmentStore store;
   private final SegmentChain.Link link;
@@ -112,6 +108,10 @@ final class SegmentCheck {
     if (units < link.end() - name().startOffset()) {
       throw damaged(name().startOffset() + units, "no complete command");
     }
+    OptionalLong torn = tail(checksummedEnd(state), link.end(), scanner).torn();
+    if (torn.isPresent()) {
+      throw damaged(torn.getAsLong(), "checksum mismatch in a command");
+    }
   }
 
   private Optional<LedgerRecord.Checkpoint> firstWrong(List<LedgerRecord.Checkpoint> checkpoints)
@@ -134,11 +134,11 @@ final class SegmentCheck {
 
   /**
    * Where the open segment ends once its torn tail is cut: at the last whole command, and before
-   * the first bytes whose checksum fails. What the ledger knows to be durable cannot be torn: where
-   * it is there and wrong it is damage. Where it is not there the log ends before {@link
-   * LedgerState#durable}, and whether that may be is for the caller to say.
+   * the first bytes that contradict a checkpoint or a {@link Proof}. What the ledger knows to be
+   * durable cannot be torn: where it is there and wrong it is damage. Where it is not there the log
+   * ends before {@link LedgerState#durable}, and whether that may be is for the caller to say.
    */
-  long openEnd(LedgerState state, List<String> report) throws IOException {
+  long openEnd(LedgerState state, StreamScanner scanner, List<String> report) throws IOException {
     long start = name().startOffset();
     long end = wholeUnitsEnd;
     LedgerRecord.Checkpoint wrong = firstWrong(state.checkpoints(start)).orElse(null);
@@ -149,8 +149,13 @@ final class SegmentCheck {
       }
       if (wrong.offset() <= bytesEnd) {
         report.add("bytes from " + trusted + " to " + wrong.offset() + " were torn by a crash");
-        end = Math.min(end, trusted);
+        end = lastUnitEnd(Math.min(end, trusted), scanner);
       }
+    }
+    OptionalLong torn = tail(durableEnd(state), end, scanner).torn();
+    if (torn.isPresent()) {
+      report.add("the command at offset " + torn.getAsLong() + " was torn by a crash");
+      end = lastUnitEnd(torn.getAsLong(), scanner);
     }
     if (end < state.durable() && state.durable() <= bytesEnd) {
       throw damaged(end, "no complete command in data that had been fsynced");
@@ -161,31 +166,38 @@ final class SegmentCheck {
     return end;
   }
 
-  /**
-   * The offset of the first command that may have lost a sector in a power cut. A lost sector reads
-   * as zeros, which inside a value are valid RESP. Where no checksum covers them, they cannot be
-   * told from zeros that a client wrote and that were fsynced, so they must not be truncated.
-   */
+  /** The offset of the first command before {@code end} that may have lost a sector. */
   OptionalLong doubtfulCommand(LedgerState state, StreamScanner scanner, long end)
       throws IOException {
-    long start = name().startOffset();
-    long from = Math.max(checksummedEnd(state), state.durable()) - start;
-    if (start + from >= Math.min(end, link.end())) {
-      return OptionalLong.empty();
+    return tail(Math.max(checksummedEnd(state), durableEnd(state)), end, scanner).doubtful();
+  }
+
+  private TailCheck tail(long from, long end, StreamScanner scanner) throws IOException {
+    long to = Math.min(end, link.end());
+    if (from >= to) {
+      return new TailCheck(OptionalLong.empty(), OptionalLong.empty());
     }
     return withContent(
         store,
-        new SegmentChain.Link(name(), Math.min(end, link.end())),
-        content -> {
-          long sectorEnd = (from / SECTOR_BYTES + 1) * SECTOR_BYTES;
-          for (; sectorEnd <= content.byteSize(); sectorEnd += SECTOR_BYTES) {
-            long zeros = sectorEnd - ZEROED_SECTOR_END.byteSize();
-            if (content.asSlice(zeros, sectorEnd - zeros).mismatch(ZEROED_SECTOR_END) < 0) {
-              return OptionalLong.of(start + scanner.wholeUnitsEnd(content.asSlice(0, zeros)));
-            }
-          }
-          return OptionalLong.empty();
-        });
+        new SegmentChain.Link(name(), to),
+        content -> TailCheck.of(store, name(), content, from, scanner));
+  }
+
+  /** The end of the last checkpoint that is known to be durable, which is a command boundary. */
+  private long durableEnd(LedgerState state) {
+    if (state.durable() >= link.end()) {
+      return link.end();
+    }
+    return state.checkpoints(name().startOffset()).stream()
+        .mapToLong(LedgerRecord.Checkpoint::offset)
+        .filter(offset -> offset <= state.durable())
+        .max()
+        .orElse(name().startOffset());
+  }
+
+  private long lastUnitEnd(long offset, StreamScanner scanner) throws IOException {
+    return name().startOffset()
+        + withContent(store, new SegmentChain.Link(name(), offset), scanner::wholeUnitsEnd);
   }
 
   private long checksummedEnd(LedgerState state) {

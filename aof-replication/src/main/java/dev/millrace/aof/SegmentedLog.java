@@ -239,6 +239,11 @@ public final class SegmentedLog implements AutoCloseable {
     return checks;
   }
 
+  /** What keeps a stock server from loading wrong data. Any thread. */
+  public StockBarrier stockBarrier() {
+    return manifest.barrier();
+  }
+
   /** What compresses older segments. Any thread. */
   public SegmentCompression compression() {
     return compression;
@@ -520,13 +525,6 @@ public final class SegmentedLog implements AutoCloseable {
   long reservedBytes() {
     BaseDraft underWay = draft;
     return underWay == null ? 0 : underWay.reservedBytes();
-  }
-
-  /** At the start, when the replicas that still need old segments are not known yet. */
-  void retireForSpaceOnly() throws IOException {
-    claim(List.of(Claim.connectedAt(0)));
-    retire();
-    claim(List.of());
   }
 
   /** Runs a step while no file is added or deleted, unless the log is closed: then false. */

@@ -2,11 +2,7 @@ package dev.millrace.aof;
 
 import java.lang.foreign.MemorySegment;
 
-/**
- * Knows where commands end. Supplied from outside, for this module knows bytes and offsets and no
- * command.
- */
-@FunctionalInterface
+/** Knows where commands end. Supplied from outside, because this module does not parse RESP. */
 public interface StreamScanner {
   /**
    * How much of {@code bytes}, which begin at a command boundary outside any transaction, is made
@@ -17,4 +13,9 @@ public interface StreamScanner {
    * @return a position in {@code [0, bytes.byteSize()]}
    */
   long wholeUnitsEnd(MemorySegment bytes);
+
+  /**
+   * Where the command that begins at {@code from} ends; -1 if it is incomplete or not a command.
+   */
+  long commandEnd(MemorySegment bytes, long from);
 }

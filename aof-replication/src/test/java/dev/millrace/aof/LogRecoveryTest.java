@@ -112,6 +112,19 @@ class LogRecoveryTest {
   }
 
   @Test
+  void l5_aTornTailShouldNotHideTheCleanStopBeforeIt() throws IOException {
+    LogFixture fixture = LogFixture.threeSegments(stream);
+    fixture.writer.finish(0);
+    long stopped = stream.end();
+    MemoryStore store = fixture.store.copy();
+    LogFixture next = new LogFixture(store, fixture.ledger.reopened(), LogFixture.OPTIONS);
+    next.write(stream.next());
+    next.write(new byte[] {'*'});
+    SegmentedLog log = reopen(store.copy(), fixture.ledger.reopened());
+    assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(stopped);
+  }
+
+  @Test
   void l5_historyForksAtTheRecoveredOffsetAfterAnUncleanStop() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentedLog log = reopen(fixture.store.copy(), fixture.ledger.reopened());

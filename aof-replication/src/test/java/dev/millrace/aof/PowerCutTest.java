@@ -105,7 +105,7 @@ class PowerCutTest {
     LogFixture fixture = new LogFixture(store, ledger, LogFixture.OPTIONS);
     fixture.write(stream.add(TestStream.select(0)));
     for (int i = 0; i < 60; i++) {
-      fixture.write(stream.next());
+      fixture.write(i % 6 == 3 ? stream.nextLong() : stream.next());
       if (syncing == Syncing.LATE && random.nextInt(4) > 0) {
         requestOnly(fixture, random.nextInt(5));
         continue;
@@ -163,6 +163,7 @@ class PowerCutTest {
     }
     Recovery recovery = log.recovery();
     assertThat(recovery.end()).as(when).isGreaterThanOrEqualTo(state.durable());
+    assertThat(log.checks().doubts()).as(when).isZero();
     assertThat(stream.isBoundary(recovery.end())).as(when).isTrue();
     long from = recovery.replayFrom();
     assertThat(LogFixture.replayed(log, from))

@@ -30,6 +30,12 @@ final class RespScanner implements StreamScanner {
     }
   }
 
+  @Override
+  public long commandEnd(MemorySegment bytes, long from) {
+    long[] end = new long[2];
+    return command(bytes, from, end) == null ? -1 : end[0];
+  }
+
   private static @Nullable String command(MemorySegment bytes, long from, long[] end) {
     long[] number = new long[2];
     if (!number(bytes, from, '*', number) || number[0] < 1) {

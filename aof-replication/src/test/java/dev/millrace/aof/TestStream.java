@@ -4,6 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.TreeSet;
+import java.util.zip.CRC32C;
 
 /** A stream of commands from a seed: all its bytes, and every offset where a unit ends. */
 final class TestStream {
@@ -27,6 +28,22 @@ final class TestStream {
 
   static byte[] select(int db) {
     return command("SELECT", Integer.toString(db));
+  }
+
+  static byte[] proof(byte[] command) {
+    CRC32C crc = new CRC32C();
+    crc.update(command);
+    return command("PING", "crc32c:%08x".formatted(crc.getValue()));
+  }
+
+  /** A SET of more than a page, after its proof. Every other value consists of zeros. */
+  byte[] nextLong() {
+    String value = (random.nextBoolean() ? "v" : "\0").repeat(random.nextInt(4100, 6000));
+    byte[] set = command("SET", "long", value);
+    ByteArrayOutputStream both = new ByteArrayOutputStream();
+    both.writeBytes(add(proof(set)));
+    both.writeBytes(add(set));
+    return both.toByteArray();
   }
 
   byte[] add(byte[] unit) {

@@ -243,7 +243,7 @@ class EngineArchitectureTest {
               E + "statefile..")
           // These use a path as a label, or read /proc.
           .and()
-          .haveNameNotMatching(".*\\.(Bases|LogRenewal|LogDirectories|AgeFile)")
+          .haveNameNotMatching(".*\\.(Bases|LogMaker|LogDirectories|AgeFile)")
           .should()
           .callMethod(Path.class, "of", String.class, String[].class)
           .orShould()

@@ -102,7 +102,11 @@ public final class HistoryCommand implements Callable<Integer> {
       throws IOException {
     String first = command.length(0) > 8 ? "" : word(command, 0).toLowerCase(Locale.ROOT);
     if (first.equals("exec") || first.equals("ping")) {
-      migration = first.equals("ping") && command.count() == 2 ? remark(word(command, 1)) : "";
+      if (first.equals("exec")) {
+        migration = "";
+      } else if (migration.isEmpty() && command.count() == 2) {
+        migration = remark(word(command, 1));
+      }
       return false;
     }
     if (first.equals("select")) {

@@ -6,6 +6,7 @@ import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.RequestWriter;
+import dev.millrace.engine.offline.CopiedLog;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.StreamCheck;
@@ -97,7 +98,7 @@ final class RestoredDirectory {
         }
         manifest = manifest.plus(new SegmentName(segment.start()));
       }
-      manifest.write(store, logName);
+      CopiedLog.completed(store, manifest).write(store, logName);
       if (master != null) {
         NewReplica.writeLedger(store, master, point.offset());
       }

@@ -95,7 +95,8 @@ final class ShardMoves {
 
   private void take(Request request, long millis) {
     if (request.is(0, PING)) {
-      label = MigrationLabel.of(request);
+      // The proof of a long command is a PING too.
+      label = label == null ? MigrationLabel.of(request) : label;
     } else if (request.is(0, EXEC)) {
       label = null;
     } else if (isFlush(request)) {

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
     name = "verify",
     description = "Read every byte of an AOF and report the first corrupt one.",
     mixinStandardHelpOptions = true,
-    footer = {"", "Exit code: 0 if the AOF is intact, 1 if it is corrupt."})
+    footer = {"", "Exit code: 0 if the AOF is intact, 1 if it is corrupt or may be."})
 final class VerifyCommand implements Callable<Integer> {
   private static final int DAMAGED = 1;
 
@@ -121,7 +121,9 @@ final class VerifyCommand implements Callable<Integer> {
     }
     findings.sort(Comparator.comparingLong(Finding::offset));
     for (Finding finding : findings) {
-      out.println((finding.torn() ? "NOTE     " : "CORRUPT  ") + place(finding));
+      out.println(
+          (finding.torn() ? "NOTE     " : finding.isDoubt() ? "DOUBT    " : "CORRUPT  ")
+              + place(finding));
     }
     List<Finding> damage = findings.stream().filter(f -> !f.torn()).toList();
     if (!damage.isEmpty()) {
@@ -179,7 +181,8 @@ final class VerifyCommand implements Callable<Integer> {
               + ": the server starts without that part and never serves it; a replica that needs"
               + " it gets a full sync.");
     }
-    if (damage.stream().anyMatch(f -> SegmentName.parseStored(f.file()).isEmpty())) {
+    if (damage.stream()
+        .anyMatch(f -> !f.isDoubt() && SegmentName.parseStored(f.file()).isEmpty())) {
       out.println("A corrupt base or manifest can only be restored from a backup.");
     }
   }

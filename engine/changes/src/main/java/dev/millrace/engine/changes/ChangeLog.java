@@ -244,7 +244,7 @@ final class ChangeLog implements AutoCloseable {
     } else if (exec.equals(command)) {
       transaction = NO_TRANSACTION;
       migration = null;
-    } else if (ping.equals(command) && transaction != NO_TRANSACTION) {
+    } else if (ping.equals(command) && transaction != NO_TRANSACTION && migration == null) {
       takeLabel(request);
     }
     if (!unshown.contains(command) && !CopyMarks.areChangedBy(request)) {

@@ -1,6 +1,5 @@
 package dev.millrace.engine.consensus;
 
-import dev.millrace.aof.JournalState;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.config.Config;
@@ -191,8 +190,7 @@ final class ServerHost implements Host {
 
   @Override
   public boolean isDiskLost() {
-    JournalState state = server.replication().log().state();
-    return state == JournalState.DISK_FULL || state == JournalState.FAILED;
+    return server.replication().log().state().isFailing();
   }
 
   @Override

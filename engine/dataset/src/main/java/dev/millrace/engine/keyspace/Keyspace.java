@@ -38,6 +38,7 @@ public final class Keyspace implements AutoCloseable {
   private final ExpiryTurns expiryTurns;
   private final Eviction eviction;
   private final ActiveDefrag defrag;
+  private boolean hasLocalWrites;
   private final Database[] databases;
   private final Database aside;
   private final @Nullable Slots slots;
@@ -312,6 +313,17 @@ public final class Keyspace implements AutoCloseable {
     return skipped;
   }
 
+  /**
+   * Whether the clients of a writable replica have changed it, which no replication stream shows.
+   */
+  public boolean hasLocalWrites() {
+    return hasLocalWrites;
+  }
+
+  public void localWrites(boolean has) {
+    hasLocalWrites = has;
+  }
+
   /** What can be said about one entry. */
   public Inspection inspection() {
     return inspection;
@@ -456,6 +468,9 @@ public final class Keyspace implements AutoCloseable {
     }
     aside.tables().exchange(other.aside.tables());
     skipped.exchange(other.skipped);
+    boolean had = hasLocalWrites;
+    hasLocalWrites = other.hasLocalWrites;
+    other.hasLocalWrites = had;
   }
 
   /** Frees everything; the keyspace is not to be used afterwards. */

@@ -114,6 +114,9 @@ public final class KeyspaceLoader implements RdbVisitor {
   @Override
   public void aux(String name, String value) {
     aux.put(name, value);
+    if (name.equals(RdbHeader.ReplicationPoint.LOCAL_WRITES)) {
+      keyspace.localWrites(true);
+    }
   }
 
   @Override

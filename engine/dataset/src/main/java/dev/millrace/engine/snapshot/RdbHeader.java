@@ -24,6 +24,17 @@ public record RdbHeader(
    * @param id the replication ID, 40 hex digits
    * @param offset the replication offset
    * @param selectedDatabase the database the stream has selected there, -1 when none yet
+   * @param hasLocalWrites whether a writable replica's clients have changed the dataset too
    */
-  public record ReplicationPoint(String id, long offset, int selectedDatabase) {}
+  public record ReplicationPoint(
+      String id, long offset, int selectedDatabase, boolean hasLocalWrites) {
+
+    /** The aux field of {@link #hasLocalWrites}. */
+    public static final String LOCAL_WRITES = "millrace-local-writes";
+
+    /** Of a dataset that is exactly what the stream has made. */
+    public ReplicationPoint(String id, long offset, int selectedDatabase) {
+      this(id, offset, selectedDatabase, false);
+    }
+  }
 }

@@ -58,6 +58,9 @@ public final class RdbWriter implements AutoCloseable {
       aux("repl-stream-db", Integer.toString(replication.selectedDatabase()));
       aux("repl-id", replication.id());
       aux("repl-offset", Long.toString(replication.offset()));
+      if (replication.hasLocalWrites()) {
+        aux(ReplicationPoint.LOCAL_WRITES, "1");
+      }
     }
     aux("aof-base", header.aofBase() ? "1" : "0");
   }

@@ -36,4 +36,7 @@ public interface Lifecycle {
 
   /** Gives up a shutdown that waits; false when there is none. */
   boolean abortShutdown();
+
+  /** A shutdown with FORCE will follow, unless the executor hangs. Any thread. */
+  default void forcing() {}
 }

@@ -37,6 +37,7 @@ public final class Call {
   private long changes;
   private boolean replaced;
   private long changesTotal;
+  private boolean isOnReplica;
 
   /**
    * Binds the parts that do not change from command to command.
@@ -99,10 +100,18 @@ public final class Call {
   public void end() {
     if (changes > 0) {
       changesTotal += changes;
+      if (isOnReplica && !client.isMasterOrInternal() && command.isWrite()) {
+        keyspace.localWrites(true);
+      }
       if (!replaced) {
         effects.verbatim(client.database(), request);
       }
     }
+  }
+
+  /** Sets whether the server is a replica, where the writes of clients enter no stream. */
+  public void isOnReplica(boolean is) {
+    isOnReplica = is;
   }
 
   /** The version that the server reports. */

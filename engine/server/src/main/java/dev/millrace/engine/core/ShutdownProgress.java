@@ -1,6 +1,7 @@
 package dev.millrace.engine.core;
 
 import dev.millrace.backlog.Check;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * How far a shutdown has come. The rules in {@code server/ServerLifecycle} advance it, and the
@@ -23,7 +24,18 @@ public final class ShutdownProgress {
     EXITING
   }
 
+  private final AtomicLong steps = new AtomicLong();
   private volatile Stage stage = Stage.SERVING;
+
+  /** Notes that the shutdown is getting on. Any thread. */
+  public void step() {
+    steps.incrementAndGet();
+  }
+
+  /** A number that grows with each stage and each {@link #step}. */
+  public long steps() {
+    return steps.get();
+  }
 
   public Stage stage() {
     return stage;
@@ -44,6 +56,9 @@ public final class ShutdownProgress {
     Check.that(stage != Stage.EXITING, "an exit cannot be undone");
     Check.that(
         isUnderWay() || next == Stage.AWAITS_REPLICAS, "a shutdown begins with the replicas");
+    if (next != stage) {
+      step();
+    }
     stage = next;
   }
 }

@@ -160,12 +160,12 @@ final class CopyTakeover {
 
   /** Begins the change of the log; null while others are at work on the one there is. */
   LogKeeper.@Nullable Change beginChange() {
-    return isLogInUse.getAsBoolean() || keeper.isChanging() ? null : keeper.begin(keeper.state());
+    return isLogInUse.getAsBoolean() ? null : keeper.beginSwitch();
   }
 
-  /** Whether the log from before has all of the stream, and nobody is at work on it. */
+  /** Whether no thread is at work on the former AOF any more. */
   boolean isFormerAtRest(LogKeeper.Change change) {
-    return !isLogInUse.getAsBoolean() && change.isFormerWritten();
+    return !isLogInUse.getAsBoolean() && change.hasJournalEnded();
   }
 
   /**
@@ -182,10 +182,15 @@ final class CopyTakeover {
     return ours;
   }
 
+  /** Whether the former AOF still leads to the dataset, although its switch is cancelled. */
+  boolean mayFormerContinue() {
+    return !condition.isDiverged();
+  }
+
   /** The log goes with it by now: the dataset and its offset in the master's history are ours. */
   Exchange switchTo(MasterLink from, LogKeeper.Change change, DatasetSwitch.Next next) {
     if (!link.is(from)) {
-      change.giveUp();
+
       return Exchange.GIVEN_UP;
     }
     if (!change.isDrained()) {

@@ -1,18 +1,18 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.aof.JournalState;
+import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.engine.following.CopyTakeover.Exchange;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.persistence.LogKeeper;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  */
 final class DatasetSwitch {
   private static final Logger LOG = LoggerFactory.getLogger(DatasetSwitch.class);
-  private static final int PIN_ATTEMPTS = 1000;
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final int READER_POLLS_MAX = 1000;
 
   /**
    * A dataset that is to be ours.
@@ -51,8 +52,8 @@ final class DatasetSwitch {
     /** The log whose place is to be taken; null when there is none. */
     @Nullable SegmentedLog former();
 
-    /** Whether it still fits to that one, on which nobody is at work any more. */
-    default boolean isPossible() {
+    /** Whether it still fits to that one, whose journal has ended. */
+    default boolean isPossible(boolean isFormerComplete) {
       return true;
     }
 
@@ -60,29 +61,39 @@ final class DatasetSwitch {
     void replaceFormer(ReplicationHistory history) throws IOException;
   }
 
+  /** The steps, in their order. One that cannot be taken yet is tried again. */
+  private enum Step {
+    /** Until no snapshot and no other change is at work on the AOF. */
+    BEGIN_CHANGE,
+    AWAIT_JOURNAL_END,
+    /** From here on the dataset is not what the AOF holds. */
+    LEAVE_FORMER,
+    /** Transfers to the replicas that were disconnected end with their next piece. */
+    AWAIT_READERS,
+    REPLACE_FILES,
+    /** As soon as the readers of the stream have taken all of it. */
+    EXCHANGE_DATASETS,
+    START_JOURNAL,
+    DONE,
+    CANCELLED
+  }
+
   private final Environment environment;
   private final ExecutorCalls executor;
   private final CopyTakeover takeover;
   private final DiskLog disk;
-  private final Runnable fatal;
 
-  /**
-   * Exchanges nothing yet.
-   *
-   * @param fatal ends the server, which cannot go on
-   */
-  DatasetSwitch(ExecutorCalls executor, CopyTakeover takeover, DiskLog disk, Runnable fatal) {
+  DatasetSwitch(ExecutorCalls executor, CopyTakeover takeover, DiskLog disk) {
     this.environment = executor.environment();
     this.executor = executor;
     this.takeover = takeover;
     this.disk = disk;
-    this.fatal = fatal;
   }
 
   /**
    * Takes all steps.
    *
-   * @throws IOException when dataset and log are as they were, or the server ends
+   * @throws IOException if the next dataset is not in place, or has no AOF
    */
   void run(MasterLink link, NextLog log, Next next) throws IOException, InterruptedException {
     if (!next.libraries().isEmpty()) {
@@ -93,79 +104,111 @@ final class DatasetSwitch {
     if (refusal != null) {
       throw new IOException(refusal);
     }
-    boolean isLogWhole = false;
-    boolean isTaken;
-    try {
-      LogKeeper.Change change = beginChange(link, log);
-      isTaken = change != null && replace(link, log, change, next);
-      isLogWhole = true;
-    } finally {
-      if (!isLogWhole) {
-        // The log is neither the old one nor the new one; the next start finishes what was begun.
-        LOG.error("Cannot replace the AOF with that of the new dataset. Exiting...");
-        fatal.run();
+    if (new Session(link, log, next).run() == Step.CANCELLED) {
+      throw new IOException(
+          "the master link was closed, or the AOF changed, before the new dataset was in place");
+    }
+  }
+
+  private final class Session {
+
+    private final MasterLink link;
+    private final NextLog log;
+    private final Next next;
+    private LogKeeper.@Nullable Change change;
+    private int readerPolls;
+
+    Session(MasterLink link, NextLog log, Next next) {
+      this.link = link;
+      this.log = log;
+      this.next = next;
+    }
+
+    Step run() throws IOException, InterruptedException {
+      Step step = Step.BEGIN_CHANGE;
+      Consumer<LogKeeper.Change> end = begun -> begun.failed("the switch was interrupted");
+      try {
+        while (step != Step.DONE && step != Step.CANCELLED) {
+          Step following = take(step);
+          if (following == step) {
+            environment.sleep(POLL_NANOS);
+          }
+          step = following;
+        }
+        end =
+            step == Step.DONE ? LogKeeper.Change::done : begun -> begun.undone("it is not wanted");
+        return step;
+      } catch (IOException e) {
+        LOG.error("Cannot replace the AOF, will retry: {}", FileTrouble.of(e));
+        throw e;
+      } finally {
+        endChange(end);
       }
     }
-    if (!isTaken) {
-      throw new IOException(
-          "the master link was closed, or an AOF was started, before the new dataset"
-              + " was in place");
-    }
-  }
 
-  /** Null when the link was given up meanwhile. */
-  private LogKeeper.@Nullable Change beginChange(MasterLink link, NextLog log)
-      throws IOException, InterruptedException {
-    LogKeeper.Change begun = executor.call(takeover::beginChange);
-    while (begun == null && !link.isClosed()) {
-      awaitNextLook(log);
-      begun = executor.call(takeover::beginChange);
+    private void endChange(Consumer<LogKeeper.Change> end) {
+      LogKeeper.Change begun = change;
+      if (begun != null) {
+        executor.submit(() -> end.accept(begun));
+      }
     }
-    return begun;
-  }
 
-  /** Whether log and dataset are the next ones now; else the dataset is as it was. */
-  private boolean replace(MasterLink link, NextLog log, LogKeeper.Change change, Next next)
-      throws IOException, InterruptedException {
-    while (!executor.call(() -> takeover.isFormerAtRest(change))
-        && !(link.isClosed() && change.isFormerWritten())) {
-      awaitNextLook(log);
+    private Step take(Step step) throws IOException, InterruptedException {
+      return switch (step) {
+        case BEGIN_CHANGE -> {
+          change = executor.call(takeover::beginChange);
+          yield change != null ? Step.AWAIT_JOURNAL_END : link.isClosed() ? Step.CANCELLED : step;
+        }
+        case AWAIT_JOURNAL_END ->
+            executor.call(() -> takeover.isFormerAtRest(change()))
+                    || (link.isClosed() && change().hasJournalEnded())
+                ? Step.LEAVE_FORMER
+                : step;
+        case LEAVE_FORMER -> leaveFormer();
+        case AWAIT_READERS -> {
+          SegmentedLog former = log.former();
+          if (former == null || !former.isPinned()) {
+            yield Step.REPLACE_FILES;
+          }
+          if (++readerPolls == READER_POLLS_MAX) {
+            throw new IOException("the previous AOF is still being read");
+          }
+          yield step;
+        }
+        case REPLACE_FILES -> {
+          log.replaceFormer(next.history());
+          next.content().handOver();
+          yield Step.EXCHANGE_DATASETS;
+        }
+        case EXCHANGE_DATASETS ->
+            switch (executor.call(() -> takeover.switchTo(link, change(), next))) {
+              case DONE -> Step.START_JOURNAL;
+              case NOT_YET -> step;
+              case GIVEN_UP -> Step.CANCELLED;
+            };
+        case START_JOURNAL -> {
+          change().startJournal(log.former());
+          yield Step.DONE;
+        }
+        case DONE, CANCELLED -> step;
+      };
     }
-    // A log may have been started before this change began.
-    if (disk.log() != log.former()
-        || !log.isPossible()
-        || !executor.call(() -> takeover.leaveFormer(link))) {
-      change.undo();
-      executor.submit(() -> change.ended(false));
-      return false;
-    }
-    awaitReaders(log.former());
-    log.replaceFormer(next.history());
-    next.content().handOver();
-    Supplier<Exchange> switching = () -> takeover.switchTo(link, change, next);
-    Exchange exchange = executor.call(switching);
-    while (exchange == Exchange.NOT_YET) {
-      environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
-      exchange = executor.call(switching);
-    }
-    if (exchange == Exchange.DONE) {
-      change.carryOn(log.former());
-      executor.submit(() -> change.ended(true));
-    }
-    return exchange == Exchange.DONE;
-  }
 
-  private void awaitNextLook(NextLog log) throws IOException, InterruptedException {
-    if (log.former() != null && disk.state() == JournalState.FAILED) {
-      throw new IOException("the journal has failed");
+    private Step leaveFormer() throws IOException, InterruptedException {
+      // An AOF may have been started before this change began.
+      if (disk.log() == log.former()
+          && log.isPossible(change().isFormerComplete())
+          && executor.call(() -> takeover.leaveFormer(link))) {
+        return Step.AWAIT_READERS;
+      }
+      if (executor.call(takeover::mayFormerContinue)) {
+        change().resumeFormer();
+      }
+      return Step.CANCELLED;
     }
-    environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
-  }
 
-  /** Transfers to replicas whose links were closed end with their next piece. */
-  private void awaitReaders(@Nullable SegmentedLog log) throws InterruptedException {
-    for (int attempt = 1; log != null && log.isPinned() && attempt < PIN_ATTEMPTS; attempt++) {
-      environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
+    private LogKeeper.Change change() {
+      return Objects.requireNonNull(change);
     }
   }
 }

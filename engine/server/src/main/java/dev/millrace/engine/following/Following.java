@@ -11,6 +11,7 @@ import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.following.link.MasterLinkSettings;
+import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
@@ -61,6 +62,7 @@ public final class Following implements AutoCloseable {
   private final ReplicaPosition position;
   private final MasterStreamQueue queue;
   private final RollbackProgress rollbackProgress;
+  private final StreamOwnership ownership;
   private final ReplicaRole role;
   private final Failover failover;
   private final AgeWatch ageWatch;
@@ -142,7 +144,7 @@ public final class Following implements AutoCloseable {
             offset -> new LogReread(store.log(), core.requests()).start(offset),
             limitFile,
             dataset.clock,
-            storage::isBaseReadyToStart);
+            storage.baseRequests()::isBaseDue);
     position = new ReplicaPosition(core.condition(), delay);
     queue =
         new MasterStreamQueue(
@@ -154,11 +156,18 @@ public final class Following implements AutoCloseable {
             clients,
             storage.snapshots()::isCongested);
 
-    StreamOwnership ownership =
+    ownership =
         new StreamOwnership(
-            store.stream(), replication, core.condition(), dataset, clients, storage.renewal());
+            store.stream(),
+            replication,
+            core.condition(),
+            dataset,
+            clients,
+            storage.keeper(),
+            storage.baseRequests());
+    storage.dismissReadersBy(replication::closeReplicas);
     LostMaster lostMaster = new LostMaster(clients, dataset.keyspace, dataset.clock);
-    LinkFollower follower = newFollower(ownership, lostMaster, plugins, listeners);
+    LinkFollower follower = newFollower(lostMaster, plugins, listeners);
     role =
         new ReplicaRole(
             config.replication,
@@ -176,10 +185,7 @@ public final class Following implements AutoCloseable {
 
   /** Wires the two ways in which a link replaces the dataset: a full sync and a rollback. */
   private LinkFollower newFollower(
-      StreamOwnership ownership,
-      LostMaster lostMaster,
-      PluginCommands plugins,
-      Listeners listeners) {
+      LostMaster lostMaster, PluginCommands plugins, Listeners listeners) {
     Config config = core.config();
     Dataset dataset = core.dataset();
     DiskLog disk = storage.store().log();
@@ -204,7 +210,7 @@ public final class Following implements AutoCloseable {
             () -> snapshots.isRunning() || delay.holdsLogYet(),
             replication,
             dataset.clock);
-    DatasetSwitch switching = new DatasetSwitch(executor, takeover, disk, listeners.fatal());
+    DatasetSwitch switching = new DatasetSwitch(executor, takeover, disk);
     Rollback rollback =
         new Rollback(
             config,
@@ -265,12 +271,20 @@ public final class Following implements AutoCloseable {
     ageWatch.start(isReplica && log != null);
     partialBase.restore();
     if (isReplica && log != null && DelayAtStart.isWanted(core.config())) {
+      if (offset < log.writtenOffset()) {
+        // Only a replay tells which database is selected where.
+        log.stockBarrier().suspectAll();
+      }
+      storage.store().stream().databaseAtEnd(offset < log.writtenOffset() ? -1 : database);
       delay.beginAt(offset, database, DelayAtStart.arrivals(log, core.clock().getAsLong()), saved);
     } else {
       storage.store().stream().databaseAtEnd(database);
     }
     if (isReplica) {
       role.follow(role.master());
+    } else if (core.dataset().keyspace.hasLocalWrites()) {
+      // A writable replica starts as a master.
+      ownership.takeOver();
     }
   }
 
@@ -327,7 +341,7 @@ public final class Following implements AutoCloseable {
     stuckFile.writeIfDue();
     partialBase.review(role.master().isSet());
     // Until a promotion has its base, a restart finds the AOF that the limit was set for.
-    if (!storage.renewal().isUnderWay()) {
+    if (!storage.baseRequests().has(BaseRequests.Cause.PROMOTION)) {
       delay.updateSavedLimit();
     }
   }

@@ -1,7 +1,6 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.JournalState;
 import dev.millrace.aof.LogCut;
 import dev.millrace.aof.Pin;
 import dev.millrace.aof.SegmentedLog;
@@ -107,7 +106,7 @@ final class Rollback {
       throws IOException, InterruptedException {
     requireOurs(executor.call(() -> start.begin(link)));
     while (!executor.call(start::isLogFree) || log.writtenOffset() < terms.end()) {
-      if (link.isClosed() || disk.state() != JournalState.RUNNING) {
+      if (link.isClosed() || !disk.isWriting()) {
         throw new IOException("the replication stream could not be written to the AOF completely");
       }
       environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
@@ -133,6 +132,7 @@ final class Rollback {
         if (pin == null) {
           throw new IOException("the AOF from offset " + from + " is no longer retained");
         }
+        log.checks().requireIntactFrom(from);
         offset = UnitPlaces.lastEnd(log, new UnitScanner(), fork.offset());
         long bytes = (base == null ? 0 : base.bytes()) + offset - from;
         progress.begin(offset, bytes);
@@ -202,8 +202,9 @@ final class Rollback {
   private record ShorterLog(SegmentedLog former, LogCut cut, @Nullable BaseInfo base)
       implements DatasetSwitch.NextLog {
     @Override
-    public boolean isPossible() {
-      return base == null ? former.bases().isEmpty() : former.bases().contains(base);
+    public boolean isPossible(boolean isFormerComplete) {
+      return isFormerComplete
+          && (base == null ? former.bases().isEmpty() : former.bases().contains(base));
     }
 
     @Override

@@ -79,9 +79,9 @@ final class RollbackStart {
   }
 
   private String refusal() {
-    if (keeper.state() != LogKeeper.State.FOR_GOOD || keeper.isChanging()) {
+    if (!keeper.mayRollBack()) {
       // One for replicas goes with the next start, and what is given up would go with it.
-      return "there is no AOF to keep the discarded writes (appendonly is no)";
+      return "there is no AOF to keep the discarded writes (appendonly is no, or the AOF has failed)";
     }
     if (!condition.matchesHistory()) {
       return "the dataset does not match the AOF";

@@ -3,14 +3,15 @@ package dev.millrace.engine.following;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.ExpiryMode;
-import dev.millrace.engine.persistence.LogRenewal;
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.persistence.BaseRequests;
+import dev.millrace.engine.persistence.LogKeeper;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.replication.Replication;
 
@@ -30,7 +31,8 @@ final class StreamOwnership {
   private final ReplicaCondition condition;
   private final Dataset dataset;
   private final Clients clients;
-  private final LogRenewal renewal;
+  private final LogKeeper keeper;
+  private final BaseRequests requests;
 
   StreamOwnership(
       ReplicationStream stream,
@@ -38,14 +40,16 @@ final class StreamOwnership {
       ReplicaCondition condition,
       Dataset dataset,
       Clients clients,
-      LogRenewal renewal) {
+      LogKeeper keeper,
+      BaseRequests requests) {
     this.environment = dataset.environment;
     this.stream = stream;
     this.replication = replication;
     this.condition = condition;
     this.dataset = dataset;
     this.clients = clients;
-    this.renewal = renewal;
+    this.keeper = keeper;
+    this.requests = requests;
   }
 
   /** Where the stream ends. */
@@ -65,7 +69,7 @@ final class StreamOwnership {
 
   /** From here on it is a master's. */
   void handOver() {
-    renewal.giveUp();
+    requests.demoted();
     clients.roleChanged();
 
     // Inside a transaction: what it did so far is a master's no more, and goes to nobody.
@@ -76,22 +80,28 @@ final class StreamOwnership {
     effects.truncate(0);
     stream.publish();
     stream.following(true);
+    dataset.call.isOnReplica(true);
     dataset.keyspace.expiryMode(ExpiryMode.HIDE);
   }
 
   /** From here on it is ours, under an ID of its own. */
   void takeOver() {
+
     stream.publish();
     stream.following(false);
+    dataset.call.isOnReplica(false);
     stream.forgetSelected();
     dataset.keyspace.expiryMode(ExpiryMode.DELETE);
     ReplicationId id = ReplicationId.random(environment.newRandom());
-    if (!condition.matchesHistory() || dataset.keyspace.skipped().isAllowed()) {
+    Keyspace keyspace = dataset.keyspace;
+    if (!condition.matchesHistory()
+        || keyspace.skipped().isAllowed()
+        || keyspace.hasLocalWrites()) {
       // The dataset is no part of the history so far: nobody may continue from that.
       replication.history(ReplicationHistory.startingWith(id));
       replication.closeReplicas();
-      renewal.begin();
-      condition.promoted(renewal.isUnderWay());
+      keyspace.localWrites(false);
+      condition.promoted(requests.promoted());
     } else {
       condition.promoted(false);
       rename(replication.history().fork(id, stream.offset()));
@@ -109,7 +119,7 @@ final class StreamOwnership {
   /** The stream goes under other IDs from here on: replicas are to ask again under those. */
   private void rename(ReplicationHistory changed) {
     replication.history(changed);
-    stream.control(StreamEvent.Kind.REPLICATION_ID, changed);
+    keeper.historyChanged(changed);
     replication.closeReplicas();
   }
 

@@ -87,7 +87,7 @@ public final class Limits {
             propagateEvictions);
     WriteGuard writes =
         new WriteGuard(
-            storage.keeper()::stateForWrites,
+            storage.keeper()::obstacleToWrites,
             storage::lastSaveForbidsWrites,
             minReplicas::refusal,
             dataset.clock);

@@ -30,7 +30,7 @@ final class WriteGuard implements Gatekeeper {
           + " (stop-writes-on-bgsave-error option). Please check the Redis logs for details about"
           + " the RDB error.";
 
-  private final Supplier<JournalState> journal;
+  private final Supplier<@Nullable JournalState> journal;
   private final BooleanSupplier saveFailed;
   private final ReplicaRule replicas;
   private final LongSupplier clockMillis;
@@ -38,10 +38,11 @@ final class WriteGuard implements Gatekeeper {
   /**
    * Guards the writes.
    *
+   * @param journal the state that keeps the AOF from taking writes, or null
    * @param saveFailed whether the last save failed and that is to stop writes
    */
   WriteGuard(
-      Supplier<JournalState> journal,
+      Supplier<@Nullable JournalState> journal,
       BooleanSupplier saveFailed,
       ReplicaRule replicas,
       LongSupplier clockMillis) {
@@ -67,6 +68,9 @@ final class WriteGuard implements Gatekeeper {
     JournalState state = journal.get();
     if (state == JournalState.DISK_FULL) {
       return "MISCONF Errors writing to the AOF file: No space left on device";
+    }
+    if (state == JournalState.NO_DESCRIPTORS) {
+      return "MISCONF Errors writing to the AOF file: Too many open files";
     }
     if (state == JournalState.FAILED) {
       return "MISCONF Errors writing to the AOF file: Input/output error";

@@ -1,7 +1,6 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.FileTrouble;
-import dev.millrace.aof.JournalState;
 import dev.millrace.aof.RateLimit;
 import dev.millrace.aof.SegmentCompression;
 import dev.millrace.aof.SegmentedLog;
@@ -62,7 +61,7 @@ final class BackgroundCompression implements Periodic {
       return;
     }
     SegmentCompression segments = log.compression();
-    if (disk.state() == JournalState.RUNNING && segments.hasWork()) {
+    if (disk.isWriting() && segments.hasWork()) {
       state = State.RUNNING;
       ThreadPriority.threadGivingWay(environment, "aof-compression", NICE, () -> run(segments))
           .start();

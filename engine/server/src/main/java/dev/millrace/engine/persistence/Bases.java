@@ -64,7 +64,7 @@ public final class Bases {
   }
 
   private final Snapshots snapshots;
-  private final BooleanSupplier isLogChanging;
+  private final BooleanSupplier logAllows;
   private final LongSupplier cut;
   private final LongFunction<RdbHeader> header;
   private final List<Listener> listeners = new ArrayList<>();
@@ -82,27 +82,24 @@ public final class Bases {
   /**
    * Takes bases.
    *
-   * @param isLogChanging whether another log is about to replace the present one
+   * @param logAllows whether the state of the AOF allows a base
    * @param cut ends the segment where the dataset stands, and says where that is
    * @param header what a base taken at an offset says about itself
    */
   public Bases(
       Snapshots snapshots,
-      BooleanSupplier isLogChanging,
+      BooleanSupplier logAllows,
       LongSupplier cut,
       LongFunction<RdbHeader> header) {
     this.snapshots = snapshots;
-    this.isLogChanging = isLogChanging;
+    this.logAllows = logAllows;
     this.cut = cut;
     this.header = header;
   }
 
-  /**
-   * Whether a base can begin. It cannot while the log is being replaced: no journal would begin its
-   * segment, and the first base of the next log would wait for it.
-   */
-  public boolean canBegin() {
-    return !snapshots.isRunning() && !isLogChanging.getAsBoolean();
+  /** Whether a base can begin. */
+  boolean canBegin() {
+    return !snapshots.isRunning() && logAllows.getAsBoolean();
   }
 
   /** True while a base is being written that others may {@link #join}. */
@@ -163,7 +160,7 @@ public final class Bases {
   }
 
   /** Takes a base now, which {@link #canBegin} must allow. */
-  public void take(SegmentedLog log, Listener listener, long nowMillis) {
+  void take(SegmentedLog log, Listener listener, long nowMillis) {
     long offset = begin(nowMillis, false);
     Pin pin = log.pin(offset);
     Check.that(pin != null, "cannot pin the AOF at its end, offset %d", offset);

@@ -69,6 +69,11 @@ public final class DatasetPosition {
     return delayed != null;
   }
 
+  /** Whether the dataset is the state of the stream at its end, and will stay so. */
+  boolean isAtEnd() {
+    return mayBeSaved() && !isDelayed();
+  }
+
   /** Whether {@link #offset} describes the dataset, so that a saved file may name it. */
   boolean mayBeSaved() {
     return condition.mayBeSaved();

@@ -6,10 +6,12 @@ import dev.millrace.aof.DurableListener;
 import dev.millrace.aof.FailureListener;
 import dev.millrace.aof.Journal;
 import dev.millrace.aof.JournalState;
+import dev.millrace.aof.Manifest;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.Pace;
+import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.StreamEvent;
 import java.io.IOException;
 import java.util.List;
@@ -35,8 +37,13 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   // Published by open(): the log before the journal, so that whoever sees the journal sees the log.
   private volatile @Nullable SegmentedLog log;
   private volatile @Nullable Journal journal;
+  private volatile @Nullable ReplicationHistory historyOfNextJournal;
+  private volatile long misread = Manifest.NOT_MISREAD;
   private volatile boolean writesAwaited;
   private volatile Runnable afterWrite = () -> {};
+
+  // The journal thread's own.
+  private @Nullable Journal caughtUp;
 
   // Guarded by this.
   private @Nullable Pace pace;
@@ -70,8 +77,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
 
   private synchronized void adjustPace() {
     if (pace != null) {
-      boolean writes = journal != null && state() != JournalState.STOPPED;
-      pace.napNanos(writes ? writingNapNanos : IDLE_NAP_NANOS);
+      pace.napNanos(state() == JournalState.STOPPED ? IDLE_NAP_NANOS : writingNapNanos);
       pace.hurry();
     }
   }
@@ -88,29 +94,42 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
    * @throws IOException when the segment there cannot be opened
    */
   public void open(SegmentedLog opened) throws IOException {
-    if (log != null && state() != JournalState.STOPPED && state() != JournalState.FAILED) {
+    if (!state().isOver()) {
       throw new IllegalStateException("the journal is still running");
     }
-    Journal writer = newJournal(opened);
+    Journal writer =
+        new Journal(opened, backlog, durableListener, failureListener, environment::nanoTime);
+    writer.afterWrite(afterWrite);
     log = opened;
     journal = writer;
     adjustPace();
   }
 
-  /** Goes on writing to the same log after the journal has stopped, from where it ends. */
-  public void reopen() throws IOException {
-    if (state() != JournalState.STOPPED) {
-      throw new IllegalStateException("the journal is still running");
-    }
-    journal = newJournal(require());
-    adjustPace();
+  /** Sets the IDs that a new journal must note first, because it may have missed their event. */
+  void historyOfNextJournal(@Nullable ReplicationHistory history) {
+    historyOfNextJournal = history;
   }
 
-  private Journal newJournal(SegmentedLog to) throws IOException {
-    Journal writer =
-        new Journal(to, backlog, durableListener, failureListener, environment::nanoTime);
-    writer.afterWrite(afterWrite);
-    return writer;
+  /** A stock server would apply the segment at this offset to the wrong database. */
+  void misreadAt(long segment) {
+    misread = segment;
+  }
+
+  /** The stream continues elsewhere. */
+  void forgetMisread() {
+    misread = Manifest.NOT_MISREAD;
+  }
+
+  /** Whether a stock server would apply a segment after the newest base to the wrong database. */
+  boolean isMisread() {
+    List<BaseInfo> bases = require().bases();
+    return Math.max(misread, require().stockBarrier().misread())
+        >= (bases.isEmpty() ? 0 : bases.getFirst().offset());
+  }
+
+  /** Whether a journal is at work, and does not wait. */
+  public boolean isWriting() {
+    return state() == JournalState.RUNNING;
   }
 
   /** True once there is a log. */
@@ -160,10 +179,10 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
         : bases.getFirst().bytes() + end - bases.getFirst().offset();
   }
 
-  /** How the journal fares; RUNNING when there is none, for then nothing can fail. */
+  /** The state of the newest journal; STOPPED while there has been none. */
   public JournalState state() {
     Journal writer = journal;
-    return writer == null ? JournalState.RUNNING : writer.state();
+    return writer == null ? JournalState.STOPPED : writer.state();
   }
 
   /** Replication offset up to which the stream is durable; everything when there is no log. */
@@ -182,7 +201,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
 
   @Override
   public void onEvent(StreamEvent event, long sequence, boolean endOfBatch) {
-    Journal writer = journal;
+    Journal writer = prepared();
     if (writer != null) {
       writer.onEvent(event, sequence, endOfBatch);
       if (event.kind() == StreamEvent.Kind.STOP) {
@@ -194,6 +213,23 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     }
   }
 
+  /** The journal, once it knows what must be on disk before it writes. Journal thread. */
+  private @Nullable Journal prepared() {
+    Journal writer = journal;
+    if (writer == null || writer.state().isOver()) {
+      return writer;
+    }
+    if (misread != Manifest.NOT_MISREAD) {
+      require().stockBarrier().misreadAt(misread);
+    }
+    ReplicationHistory missed = historyOfNextJournal;
+    if (writer != caughtUp && missed != null) {
+      writer.catchUp(missed);
+    }
+    caughtUp = writer;
+    return writer;
+  }
+
   /** See {@link Journal#idleNanos}. Journal thread. */
   long idleNanos() {
     Journal writer = journal;
@@ -202,7 +238,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
 
   @Override
   public void onTimeout(long sequence) {
-    Journal writer = journal;
+    Journal writer = prepared();
     if (writer != null) {
       writer.onTimeout(sequence);
     }

@@ -31,6 +31,11 @@ final class DiskPressure implements BackPressure {
     /** Up to where a crash loses nothing; the largest offset if waiting would not change that. */
     long writtenOffset();
 
+    /** Whether writes are refused because the disk is full or has failed, which beats waiting. */
+    default boolean isFailing() {
+      return false;
+    }
+
     /** Whether the backlog, and the snapshot under way, can take more. */
     boolean hasRoom();
 
@@ -63,7 +68,7 @@ final class DiskPressure implements BackPressure {
 
   @Override
   public Held held(long nowNanos) {
-    boolean late = unwritten.nanosAt(progress.writtenOffset(), nowNanos) >= UNWRITTEN_NANOS_MAX;
+    boolean late = isJournalLate(nowNanos);
     Held next = !progress.hasRoom() ? Held.ALL_WRITES : late ? Held.DATA_WRITES : Held.NOTHING;
     if (held == Held.NOTHING && next != Held.NOTHING) {
       stalls++;
@@ -75,6 +80,11 @@ final class DiskPressure implements BackPressure {
     }
     held = next;
     return next;
+  }
+
+  private boolean isJournalLate(long nowNanos) {
+    return !progress.isFailing()
+        && unwritten.nanosAt(progress.writtenOffset(), nowNanos) >= UNWRITTEN_NANOS_MAX;
   }
 
   /** For how long writers have been waiting now; 0 when they are not. */

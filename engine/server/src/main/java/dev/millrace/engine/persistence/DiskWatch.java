@@ -104,7 +104,7 @@ final class DiskWatch implements Periodic {
         new DiskStatus.Stalls(
             pressure.stalls(), pressure.currentStallNanos(), pressure.totalStallNanos());
     if (log == null) {
-      return new DiskStatus(0, 0, 0, DiskStatus.Fsyncs.NONE, stalls, 0, false);
+      return new DiskStatus(0, 0, 0, DiskStatus.Fsyncs.NONE, stalls, 0, false, 0);
     }
     FsyncTimes fsyncs = log.fsyncs();
     return new DiskStatus(
@@ -115,7 +115,8 @@ final class DiskWatch implements Periodic {
             fsyncs.isRunning(), fsyncs.currentNanos(), fsyncs.lastNanos(), slowFsync.count),
         stalls,
         log.checks().badFiles(),
-        log.checks().needsRepair());
+        log.checks().needsRepair(),
+        log.checks().doubts());
   }
 
   /** CONFIG RESETSTAT. */

@@ -1,48 +1,56 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.pipeline.Periodic;
-import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Begins the snapshots that nobody asks for: one at a time, and none while a dataset is being
- * loaded or the server shuts down.
+ * Begins the save that a save point calls for, or requests a base when the AOF has grown enough.
  *
  * <p>Owned by: executor thread.
  */
-final class DueSnapshots implements Periodic {
-  private final Snapshots snapshots;
-  private final BooleanSupplier isSuspended;
-  private final BooleanSupplier isLogWanted;
-  private final DueSaves saves;
-  private final DueBases bases;
+record DueSnapshots(
+    PersistenceSettings settings,
+    Snapshots snapshots,
+    DueSaves saves,
+    StreamStore store,
+    Bases bases,
+    BaseRequests requests)
+    implements Periodic {
 
-  /**
-   * Begins these.
-   *
-   * @param isLogWanted the setting {@code appendonly}, with which save points are not asked
-   */
-  DueSnapshots(
-      Snapshots snapshots,
-      BooleanSupplier isSuspended,
-      BooleanSupplier isLogWanted,
-      DueSaves saves,
-      DueBases bases) {
-    this.snapshots = snapshots;
-    this.isSuspended = isSuspended;
-    this.isLogWanted = isLogWanted;
-    this.saves = saves;
-    this.bases = bases;
-  }
+  private static final Logger LOG = LoggerFactory.getLogger(DueSnapshots.class);
 
   @Override
   public void tick(long nowMillis) {
-    if (snapshots.isRunning() || isSuspended.getAsBoolean()) {
+    if (snapshots.isRunning()
+        || saves.retry(nowMillis)
+        || (!settings.appendonly.value() && saves.start(nowMillis))) {
       return;
     }
-    if (saves.retry(nowMillis) || (!isLogWanted.getAsBoolean() && saves.start(nowMillis))) {
-      return;
+    // Also for an AOF that only replicas need, which would otherwise grow for ever.
+    if (requests.mayAddAutomatic() && !requests.isBaseQueued() && hasGrown(store.log().require())) {
+      requests.add(BaseRequests.Cause.GROWTH);
+      requests.startBase(nowMillis);
     }
-    // Also of a log that runs for replicas only, which without new bases would grow for ever.
-    bases.take(nowMillis);
+  }
+
+  private boolean hasGrown(SegmentedLog log) {
+    long baseBytes = store.log().baseBytes();
+    long total = store.log().bytesToRead(store.position().offset());
+    BaseRule rule =
+        new BaseRule(
+            settings.autoAofRewritePercentage.value(), settings.autoAofRewriteMinSize.value());
+    long duringBytes = bases.bytesDuringNewest(log);
+    if (log.isInMemory()
+        || !rule.isDue(baseBytes, duringBytes, total, snapshots.datasetBytes(), log.roomBytes())) {
+      return false;
+    }
+    LOG.info(
+        "writing a new AOF base: a restart would read {} bytes, and the last base has {} bytes",
+        total,
+        baseBytes);
+    return true;
   }
 }

@@ -4,10 +4,8 @@ package dev.millrace.engine.persistence;
  * How far the journal of a running server is behind its stream.
  *
  * <p>Owned by: executor thread.
- *
- * @param kept the AOF that the next start reads
  */
-record JournalProgress(StreamStore store, KeptLog kept, LogKeeper keeper, Snapshots snapshots)
+record JournalProgress(StreamStore store, LogKeeper keeper, Snapshots snapshots)
     implements DiskPressure.Progress {
   @Override
   public long appendedOffset() {
@@ -16,15 +14,12 @@ record JournalProgress(StreamStore store, KeptLog kept, LogKeeper keeper, Snapsh
 
   @Override
   public long writtenOffset() {
-    // While the disk is full or the journal has failed, writes are refused, which beats waiting.
-    return keeper.isFailing() ? Long.MAX_VALUE : crashSafeOffset();
+    return keeper.crashSafeOffset();
   }
 
-  /**
-   * The written offset of the AOF; the largest offset while there is none that a start would read.
-   */
-  long crashSafeOffset() {
-    return kept.durableOffset() < 0 ? Long.MAX_VALUE : store.log().require().writtenOffset();
+  @Override
+  public boolean isFailing() {
+    return keeper.isFailing();
   }
 
   @Override

@@ -18,23 +18,23 @@ final class JournalWatch implements FailureListener {
   private static final Logger LOG = LoggerFactory.getLogger(JournalWatch.class);
 
   private final PersistenceSettings settings;
-  private final BooleanSupplier isForReplicas;
+  private final BooleanSupplier isNeededByClients;
   private final Runnable wake;
   private final Runnable onFatal;
 
   /**
    * Of one journal.
    *
-   * @param isForReplicas whether nothing in its log is promised to clients
+   * @param isNeededByClients whether its AOF keeps what clients are promised
    * @param wake has the executor look
    */
   JournalWatch(
       PersistenceSettings settings,
-      BooleanSupplier isForReplicas,
+      BooleanSupplier isNeededByClients,
       Runnable wake,
       Runnable onFatal) {
     this.settings = settings;
-    this.isForReplicas = isForReplicas;
+    this.isNeededByClients = isNeededByClients;
     this.wake = wake;
     this.onFatal = onFatal;
   }
@@ -45,7 +45,7 @@ final class JournalWatch implements FailureListener {
     ReplyGate.Until until = DiskLogSettings.repliesWait(settings);
     if (state == JournalState.FAILED
         && until != ReplyGate.Until.NOW
-        && !isForReplicas.getAsBoolean()) {
+        && isNeededByClients.getAsBoolean()) {
       // What was promised cannot be kept, and the held replies must never leave.
       LOG.error(
           "Can't recover from AOF write error when {} ({}). Exiting...",

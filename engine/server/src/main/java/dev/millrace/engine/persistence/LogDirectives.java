@@ -4,11 +4,16 @@ import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.DirectoryInUseException;
 import dev.millrace.backlog.StreamEvent;
+import dev.millrace.engine.command.Call;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.core.ShutdownProgress;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.ReplyGate;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Puts the directives of the log into effect when they change.
@@ -16,32 +21,40 @@ import dev.millrace.engine.pipeline.ReplyGate;
  * <p>Owned by: executor thread.
  */
 final class LogDirectives {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LogDirectives.class);
+
   private final PersistenceSettings settings;
   private final StreamStore store;
   private final DiskLog log;
   private final LogKeeper keeper;
   private final ReplicationStream stream;
   private final ReplyGate gate;
-  private final AppendOnly appendOnly;
+  private final Storage storage;
+  private final BaseRequests requests;
   private final DatasetPosition position;
   private final Loading loading;
+  private final ShutdownProgress shutdown;
+  private final Call call;
 
   LogDirectives(
+      Storage storage,
       PersistenceSettings settings,
-      StreamStore store,
-      LogKeeper keeper,
-      ReplyGate gate,
-      AppendOnly appendOnly,
-      Loading loading) {
+      Call call,
+      Loading loading,
+      ShutdownProgress shutdown) {
+    this.storage = storage;
     this.settings = settings;
-    this.store = store;
+    this.store = storage.store();
     this.log = store.log();
-    this.keeper = keeper;
+    this.keeper = storage.keeper();
     this.stream = store.stream();
-    this.gate = gate;
-    this.appendOnly = appendOnly;
+    this.gate = storage.replyGate();
+    this.requests = storage.baseRequests();
     this.position = store.position();
+    this.call = call;
     this.loading = loading;
+    this.shutdown = shutdown;
   }
 
   /** Sees to it that changes have effect; the log was opened by what is set now. */
@@ -83,17 +96,38 @@ final class LogDirectives {
         throw new ConfigException(
             "repl-apply-delay requires the AOF: set repl-apply-delay to 0 first");
       }
-      appendOnly.turnedOff();
+      if (requests.appendonlyOff()) {
+        LOG.info("Killing running AOF rewrite child: the thread that writes the base");
+      }
       return;
     }
     if (loading.isBlocking()) {
       throw new ConfigException(
           "the dataset is being loaded: set appendonly after loading has finished");
     }
+    if (shutdown.stage() == ShutdownProgress.Stage.EXITING) {
+      throw new ConfigException("the server is shutting down");
+    }
     try {
-      appendOnly.turnedOn();
+      storage.directories().own(settings.logDirectory(), Duration.ZERO);
     } catch (DirectoryInUseException e) {
       throw new ConfigException(String.valueOf(e.getMessage()));
+    }
+    turnOn();
+  }
+
+  private void turnOn() {
+    if (call.client().isExecuting()) {
+      LOG.info(
+          "AOF was enabled during a transaction. An AOF background was scheduled to start when possible.");
+    } else if (storage.snapshots().isRunning()) {
+      LOG.info(
+          "AOF was enabled but there is already another background operation. An AOF background was scheduled to start when possible.");
+    }
+    if (keeper.isForRestart() && keeper.state() != LogState.STARTING) {
+      storage.persistence().takeBase();
+    } else {
+      requests.add(BaseRequests.Cause.APPENDONLY);
     }
   }
 }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.aof.TemporaryNames;
 import dev.millrace.aof.files.DirectoryInUseException;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.backlog.Environment;
@@ -123,11 +124,7 @@ public final class LogDirectories implements AutoCloseable {
   public void deleteTemporaryFiles(Path logDirectory) {
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(
-            logDirectory,
-            file ->
-                String.valueOf(file.getFileName())
-                    .matches(
-                        "temp-((.*base-\\d+|partial-.*)\\.rdb|compressing\\.zst|(rollback|expanding)\\.aof)"))) {
+            logDirectory, file -> TemporaryNames.matches(String.valueOf(file.getFileName())))) {
       for (Path file : files) {
         try (DirectoryLock _ =
             DirectoryLock.take(environment, logDirectory, owner, Duration.ZERO)) {

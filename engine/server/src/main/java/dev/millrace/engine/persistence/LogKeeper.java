@@ -1,96 +1,73 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.FsyncPolicy;
+import dev.millrace.aof.Journal;
 import dev.millrace.aof.JournalState;
 import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.Backlog;
-import dev.millrace.backlog.Environment;
+import dev.millrace.backlog.Check;
 import dev.millrace.backlog.Hold;
+import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import java.io.IOException;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Owns the log that carries the stream, and has another take its place: one for replicas or for
- * good where there was none or one for replicas ({@link LogStarter}), the same one begun anew with
- * another dataset, ours ({@link LogRenewal}) or a master's ({@code FullSync}), or a shorter one
- * ({@code Rollback}). What is appended meanwhile waits in the backlog, which bounds it (L7).
- *
- * <p>What a start finds after a crash behind each step:
+ * Owns the {@link LogState} of the AOF, and answers the questions that depend on it. {@link
+ * BaseRequests} decides when it changes. Every replacement of the AOF is a {@link Change}:
  *
  * <pre>
- *                                          a log for good              a log begun anew
- * 1. the segment ends at the offset X,     what there was before:      the log as it was
- *    the backlog is held there, and the    an older log, or the RDB
- *    journal is told to stop               file
- * 2. the journal has written all up to X   the same                    the log as it was, up to X
- * 3. the next log is made, beginning at X  the RDB file: without a     the next log, with the dataset
- *                                          base it is none to go on    at X; half made, the start makes
- *                                          from, and is removed        the rest (LogStart)
- *    (a full copy: dataset and stream                                  the next log
- *    become the master's)
- * 4. the journal writes there, the hold    the same, until the first   the next log
- *    goes                                  base is adopted
+ *                                         a start after a crash finds
+ * 1. the segment ends at the offset X,    the former AOF, or the RDB file
+ *    and the backlog is held there (L7)
+ * 2. the journal writes up to X and stops the same, up to X
+ * 3. the next AOF is made                 the former or the next one; it completes what is half made
+ *                                         ({@code LogStart}, {@code LogRollback}), and deletes an AOF
+ *                                         that has no base yet
+ * 4. a new journal writes there           the next one
  * </pre>
  *
- * <p>A full copy differs in one thing: its log begins where the master's stream goes on, not at X,
- * and so stream and hold have to follow it there. Nothing that came after X is of use then.
- *
- * <p>So does a rollback to a fork F before X, whose steps behind these leave
- *
- * <pre>
- * 1., 2. as above                        the log as it was, up to X
- * 3. what follows F is moved out of      the log as it was, or up to F: half done, the start does
- *    the log                             the rest (LogRollback)
- *    dataset and stream stand at F       the log up to F
- * 4. the journal writes there            the log up to F, and what the master sends after it
- * </pre>
- *
- * <p>No start reads a log for replicas: whatever there is of it is deleted.
- *
- * <p>Owned by: executor thread.
+ * <p>Owned by: executor thread, except where a method says otherwise.
  */
-public final class LogKeeper {
-  private static final long JOURNAL_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+public final class LogKeeper implements KeptLog {
 
-  /** In memory a segment that is open cannot go. */
+  private static final Logger LOG = LoggerFactory.getLogger(LogKeeper.class);
+
+  /** In memory, an open segment cannot be deleted. */
   private static final long MEMORY_SEGMENT_BYTES_MAX = 4 << 20;
 
-  /** What the log is for; while it changes, what the next one is for. */
-  public enum State {
-    /** There is none, for nobody needs it. */
+  /** What the AOF is for; during a change, what the next one is for. */
+  enum Purpose {
     NONE,
-    /** For replicas only: nothing of a client's depends on it. */
-    FOR_REPLICAS,
-    /** For the next start. */
-    FOR_GOOD
+    /** No start reads it, and no client waits for it. */
+    REPLICAS,
+    RESTART
   }
 
-  /** Makes the log that is to carry the stream from a change's offset on. */
-  @FunctionalInterface
-  interface Next {
-    /** Does I/O. The journal before has ended. */
-    SegmentedLog open() throws IOException;
-  }
-
-  private final Environment environment;
   private final Config config;
   private final DiskLog disk;
   private final Backlog backlog;
   private final ReplicationStream stream;
   private final Runnable flushEffects;
+
+  // Read by the snapshot thread too.
+  private volatile LogState state = LogState.OFF;
+
+  /** The last state that was not a change. */
+  private LogState settled = LogState.OFF;
+
   // Read by the journal's thread too.
-  private volatile State state = State.NONE;
-  private @Nullable Change underWay;
+  private volatile Purpose purpose = Purpose.NONE;
 
   /**
-   * There is no log yet.
+   * There is no AOF yet.
    *
-   * @param flushEffects brings what the present unit did so far into the stream
+   * @param flushEffects appends what the current unit has done so far to the stream
    */
   LogKeeper(
       Config config,
@@ -98,189 +75,226 @@ public final class LogKeeper {
       Backlog backlog,
       ReplicationStream stream,
       Runnable flushEffects) {
-    this.environment = disk.environment();
     this.config = config;
     this.disk = disk;
     this.backlog = backlog;
     this.stream = stream;
     this.flushEffects = flushEffects;
+    stream.onMisread(disk::misreadAt);
   }
 
-  /** The stream goes on where a log ends that the start has found. */
+  private void enter(LogState next, Purpose nextPurpose, String reason) {
+    Check.that(state.leadsTo(next), "the AOF cannot go from %s to %s", state, next);
+    LOG.debug("AOF state: {} -> {}, because {}", state, next, reason);
+    state = next;
+    settled = next.isChanging() ? settled : next;
+    purpose = nextPurpose;
+    stream.segmentBytes(segmentBytes());
+  }
+
+  /** The stream continues where the AOF ends that the start has found. */
   public void goOn(SegmentedLog found) throws IOException {
     disk.open(found);
     stream.continueSegment(found.openSegmentStart());
-    state = State.FOR_GOOD;
+    enter(LogState.RUNNING, Purpose.RESTART, "the start has found it");
   }
 
-  /** What the log is for. Any thread. */
-  public State state() {
-    return state;
-  }
-
-  /** Whether the log runs for the sake of replicas only. */
-  public boolean isForReplicas() {
-    return state() == State.FOR_REPLICAS;
-  }
-
-  /**
-   * Whether it is the log for the next start, and {@code appendonly} has not been turned off. Any
-   * thread.
-   */
-  boolean isNeededByClients() {
-    return state == State.FOR_GOOD && config.persistence.appendonly.value();
-  }
-
-  /** True from the end of one log until the next carries the stream. */
-  public boolean isChanging() {
-    return underWay != null;
-  }
-
-  /** Whether the log still is that one, or there still is none where that is null. */
-  public boolean isStill(@Nullable SegmentedLog known) {
-    return disk.log() == known && !isChanging();
-  }
-
-  /** How the log fares that clients' writes depend on. */
-  public JournalState stateForWrites() {
-    return state == State.FOR_REPLICAS ? JournalState.RUNNING : disk.state();
-  }
-
-  /** Replication offset up to which clients have no disk to wait for. */
-  public long durableOffset() {
-    return state == State.FOR_REPLICAS ? Long.MAX_VALUE : disk.durableOffset();
-  }
-
-  /** Whether the next start would fail because of a missing or corrupt file. Does I/O. */
-  boolean needsBadFile() throws IOException {
-    SegmentedLog log = disk.log();
-    if (state != State.FOR_GOOD || log == null) {
-      return false;
+  /** Follows what other threads have done. */
+  void update() {
+    if (state.hasJournal() && disk.state() == JournalState.FAILED) {
+      enter(LogState.FAILED, purpose, "its journal has failed");
+    } else if (state == LogState.AWAITS_BASE && disk.require().isRecoverable()) {
+      enter(LogState.RUNNING, purpose, "it has its first base");
     }
-    log.checks().checkStampsForRestart();
-    return log.checks().needsRepair();
   }
 
-  /**
-   * The offset up to which the stream survives a crash of the process, if the journal is on its way
-   * to write the rest; otherwise {@link Long#MAX_VALUE}. Any thread.
-   */
-  public long awaitedWriteOffset() {
-    SegmentedLog log = disk.log();
-    return state == State.FOR_GOOD && log != null && disk.state() == JournalState.RUNNING
-        ? log.writtenOffset()
-        : Long.MAX_VALUE;
-  }
-
-  /** Whether all is on disk that is to be there, once the journal is over. */
-  public boolean isKept() {
-    return disk.state() == JournalState.STOPPED || durableOffset() >= stream.offset();
-  }
-
-  /** Bytes of the stream that a journal which cannot write has not written. */
-  long unwritableBytes() {
-    return state == State.FOR_GOOD && isFailing()
-        ? Math.max(0, stream.offset() - disk.require().writtenOffset())
-        : 0;
-  }
-
-  /** Whether the journal cannot write. */
-  boolean isFailing() {
-    JournalState now = disk.state();
-    return now == JournalState.DISK_FULL || now == JournalState.FAILED;
-  }
-
-  /** What a start would read. */
-  long bytes() {
-    return disk.bytesToRead(stream.offset());
-  }
-
-  /** Length of the newest base; 0 when there is none. */
-  long baseBytes() {
-    return disk.baseBytes();
-  }
-
-  /** How long a segment may become; 0 while none may end. */
-  long segmentBytes() {
-    if (underWay != null) {
-      // A segment ended while no journal is at work would be one that nobody has begun.
-      return 0;
+  /** Lets nothing more into the AOF, if anything still gets there. */
+  void detach(String reason) {
+    if (state.hasJournal()) {
+      end();
+      enter(LogState.DETACHED, purpose, reason);
     }
-    long set = config.persistence.aofSegmentSize.value();
-    SegmentedLog log = disk.log();
-    return log != null && log.isInMemory() ? Math.min(set, MEMORY_SEGMENT_BYTES_MAX) : set;
   }
 
-  /** How the log is to be kept. */
-  LogOptions options() {
-    LogOptions set = DiskLogSettings.options(environment, config.persistence);
-    // Nobody goes back in one for replicas.
-    return state == State.FOR_REPLICAS ? set.withFsync(FsyncPolicy.NO).withBasesKept(1) : set;
-  }
-
-  /**
-   * Takes the first step towards another log, between two units. A change that has failed may be
-   * begun again; else none may be under way.
-   */
-  public Change begin(State next) {
-    Change earlier = underWay;
-    flushEffects.run();
-    long offset = stream.roll();
-    stream.publish();
-    Change begun = new Change(state, disk.isRunning(), offset);
-    underWay = begun;
-    stream.segmentBytes(segmentBytes());
-    if (earlier != null) {
-      earlier.hold.close();
-    }
-    JournalState now = disk.state();
-    // One that waits for room reads nothing before there is some: it is told once.
-    if (disk.isRunning()
-        && (now == JournalState.RUNNING || (now == JournalState.DISK_FULL && earlier == null))) {
-      stream.control(StreamEvent.Kind.STOP, disk.journal());
-    }
-    state = next;
-    return begun;
-  }
-
-  /** The stream ends here: the journal writes all there is, and stops. */
+  /** The journal writes all there is, and stops. */
   void end() {
     flushEffects.run();
     stream.publish();
     stream.control(StreamEvent.Kind.STOP, disk.journal());
   }
 
-  private boolean isJournalOver() {
-    JournalState now = disk.state();
-    return now == JournalState.STOPPED || now == JournalState.FAILED;
+  /** The stream goes under other IDs from here on. */
+  public void historyChanged(ReplicationHistory changed) {
+    disk.historyOfNextJournal(changed);
+    stream.control(StreamEvent.Kind.REPLICATION_ID, changed);
+  }
+
+  LogState state() {
+    return state;
+  }
+
+  Purpose purpose() {
+    return purpose;
+  }
+
+  /** Whether there is an AOF that a start reads, or will be once it has a base. */
+  public boolean isForRestart() {
+    return purpose == Purpose.RESTART;
+  }
+
+  /** The same, and {@code appendonly} has not been turned off since. Any thread. */
+  boolean isNeededByClients() {
+    return isForRestart() && isWanted();
+  }
+
+  @Override
+  public boolean isWanted() {
+    return config.persistence.appendonly.value();
+  }
+
+  /** Whether a start would read the AOF. */
+  boolean isReadAtStart() {
+    return isNeededByClients() && state != LogState.STARTING && disk.require().isRecoverable();
+  }
+
+  @Override
+  public long durableOffset() {
+    return isReadAtStart() && settled != LogState.DETACHED ? disk.durableOffset() : -1;
+  }
+
+  /** The offset up to which replies need not wait for an fsync. */
+  long acknowledgeableOffset() {
+    return purpose == Purpose.REPLICAS ? Long.MAX_VALUE : disk.durableOffset();
+  }
+
+  /** The offset up to which replies need not wait for a write. */
+  long crashSafeOffset() {
+    return isReadAtStart() ? disk.require().writtenOffset() : Long.MAX_VALUE;
+  }
+
+  /** The offset up to which replicas may be sent the stream. Any thread. */
+  public long sendableOffset() {
+    SegmentedLog log = disk.log();
+    return isForRestart() && log != null && disk.isWriting() ? log.writtenOffset() : Long.MAX_VALUE;
+  }
+
+  /** Why writes must be refused; null if they need not be. */
+  public @Nullable JournalState obstacleToWrites() {
+    return !isFailing() || !isNeededByClients()
+        ? null
+        : hasFailed() ? JournalState.FAILED : disk.state();
+  }
+
+  /** Whether the AOF cannot be written. */
+  public boolean isFailing() {
+    return settled == LogState.FAILED || disk.state().isFailing();
+  }
+
+  /** Whether only another AOF can help. */
+  boolean hasFailed() {
+    return settled == LogState.FAILED || disk.state() == JournalState.FAILED;
+  }
+
+  /** Whether a base may begin. It needs a journal to begin its segment, if there is an AOF. */
+  boolean mayBeginBase() {
+    return state == LogState.OFF || state.hasJournal();
+  }
+
+  /** Whether a base of the AOF, with the stream after it, leads to the dataset. */
+  public boolean maySendBase() {
+    return state.hasJournal();
+  }
+
+  /** Whether the AOF can keep what a rollback discards. */
+  public boolean mayRollBack() {
+    return isForRestart() && state.hasJournal();
+  }
+
+  /** Whether the AOF still is that one, or there still is none where that is null. */
+  public boolean isStill(@Nullable SegmentedLog known) {
+    return disk.log() == known && !state.isChanging();
+  }
+
+  /** Whether all is on disk that is to be there, once the journal is over. */
+  boolean isKept() {
+    return disk.state() == JournalState.STOPPED || acknowledgeableOffset() >= stream.offset();
+  }
+
+  /** Bytes of the stream that a failing journal has not written. */
+  long unwritableBytes() {
+    return obstacleToWrites() == null
+        ? 0
+        : Math.max(0, stream.offset() - disk.require().writtenOffset());
+  }
+
+  /** What a start would read. */
+  long bytesToRead() {
+    return disk.bytesToRead(stream.offset());
+  }
+
+  /** How long a segment may become; 0 while no journal would begin the next one. */
+  long segmentBytes() {
+    long set = state.hasJournal() ? config.persistence.aofSegmentSize.value() : 0;
+    return set > 0 && disk.require().isInMemory() ? Math.min(set, MEMORY_SEGMENT_BYTES_MAX) : set;
+  }
+
+  /** How the AOF is to be kept. */
+  LogOptions options() {
+    LogOptions set = DiskLogSettings.options(disk.environment(), config.persistence);
+    // An AOF for replicas is never rolled back.
+    return purpose == Purpose.REPLICAS ? set.withFsync(FsyncPolicy.NO).withBasesKept(1) : set;
+  }
+
+  /** Begins the change of a full sync or a rollback; null while another one is under way. */
+  public @Nullable Change beginSwitch() {
+    return state.isChanging()
+        ? null
+        : begin(LogState.SWITCHING, purpose, "the dataset is being replaced");
+  }
+
+  /** Takes step 1, between two units. */
+  Change begin(LogState through, Purpose next, String reason) {
+    flushEffects.run();
+    Change change = new Change(stream.roll());
+    if (state.hasJournal()) {
+      end();
+    }
+    disk.historyOfNextJournal(null);
+    enter(through, next, reason);
+    return change;
   }
 
   /**
-   * One log's way into the place of another.
+   * One replacement of the AOF. It ends with {@link #done}, {@link #undone} or {@link #failed}.
    *
-   * <p>Owned by: executor thread, but for what says otherwise.
+   * <p>Owned by: executor thread, except where a method says otherwise.
    */
   public final class Change {
-    private final State before;
-    private final boolean replaces;
+
+    private final LogState before = state;
+    private final Purpose purposeBefore = purpose;
+    private final @Nullable Journal formerJournal = disk.journal();
     private final long offset;
     private Hold hold;
 
-    private Change(State before, boolean replaces, long offset) {
-      this.before = before;
-      this.replaces = replaces;
+    private Change(long offset) {
       this.offset = offset;
       this.hold = backlog.hold(offset);
     }
 
-    /** Where the log before ends and, unless the stream restarts, the next one begins. */
+    /** Where the former AOF ends and, unless the stream restarts, the next one begins. */
     long offset() {
       return offset;
     }
 
-    /** Whether all up to there is in the log before, if there was one. Any thread. */
-    public boolean isFormerWritten() {
-      return !replaces || disk.state() == JournalState.STOPPED;
+    /** Whether step 2 is over, well or not. Any thread. */
+    public boolean hasJournalEnded() {
+      return disk.state().isOver();
+    }
+
+    /** Whether the former AOF has the whole stream. Any thread. */
+    public boolean isFormerComplete() {
+      return before.hasJournal() && disk.state() == JournalState.STOPPED;
     }
 
     /** Whether the readers of the stream have taken all of it. */
@@ -289,72 +303,62 @@ public final class LogKeeper {
     }
 
     /**
-     * The stream goes on where the next log begins, which is elsewhere. Its readers have taken all
-     * there is.
+     * The stream continues where the next AOF begins. It must be drained.
      *
      * @param database what is selected there
      */
     public void restartStream(long at, int database) {
       hold.close();
       stream.restartAt(at, database);
+      disk.forgetMisread();
       hold = backlog.hold(at);
     }
 
-    /**
-     * Takes the other steps, on a thread that may do I/O. When it fails the backlog is still held:
-     * then comes {@link #undo}, or another {@link #begin}.
-     */
-    void complete(Next next) throws IOException {
-      while (replaces && !isJournalOver()) {
-        environment.parkNanos(JOURNAL_POLL_NANOS);
-      }
-      carryOn(next.open());
-    }
-
-    /**
-     * Takes the last step alone, when the next log is made already. On a thread that may do I/O.
-     *
-     * @param next null where there was no log and is to be none
-     */
-    public void carryOn(@Nullable SegmentedLog next) throws IOException {
+    /** Takes step 4 in the next AOF, if there is one. On a thread that may do I/O. */
+    public void startJournal(@Nullable SegmentedLog next) throws IOException {
       if (next != null) {
         disk.open(next);
       }
-      hold.close();
     }
 
-    /** The log from before goes on, if there was one and it can. On the same thread. */
-    public void undo() throws IOException {
-      try {
-        if (replaces && disk.state() == JournalState.STOPPED) {
-          disk.reopen();
-        }
-      } finally {
-        hold.close();
+    /** Takes step 4 in the former AOF, if that can continue. On a thread that may do I/O. */
+    public void resumeFormer() throws IOException {
+      if (isFormerComplete()) {
+        disk.open(disk.require());
       }
     }
 
-    /**
-     * Goes on with what there is now.
-     *
-     * @param stands whether that is the next log
-     */
-    public void ended(boolean stands) {
-      if (underWay == this) {
-        underWay = null;
-        state = stands ? state : before;
-        stream.segmentBytes(segmentBytes());
-      }
-      // Tells the journal how far the stream has come since.
-      stream.control(StreamEvent.Kind.CONFIGURE, options());
+    /** The next AOF is in place. */
+    public void done() {
+      settle(purpose, LogState.FAILED, "the next AOF is in place");
     }
 
-    /** The next log is not waited for: something else will replace it. */
-    public void giveUp() {
+    /** The next AOF is not wanted any more, or another one will be made. */
+    public void undone(String reason) {
+      settle(purposeBefore, hasFailed() ? LogState.FAILED : LogState.DETACHED, reason);
+    }
+
+    /** The next AOF cannot be made, and the former one may be gone. */
+    public void failed(String cause) {
+      settle(purposeBefore, LogState.FAILED, cause);
+    }
+
+    private void settle(Purpose reached, LogState withoutJournal, String reason) {
       hold.close();
-      if (underWay == this) {
-        underWay = null;
-        stream.segmentBytes(segmentBytes());
+      SegmentedLog log = disk.log();
+      LogState next;
+      if (log == null) {
+        next = LogState.OFF;
+      } else if (disk.journal() == formerJournal) {
+        next = withoutJournal;
+      } else {
+        boolean lacksBase = reached == Purpose.RESTART && !log.isRecoverable();
+        next = lacksBase ? LogState.AWAITS_BASE : LogState.RUNNING;
+      }
+      enter(next, reached, reason);
+      if (next.hasJournal()) {
+        // Also tells the journal how far the stream has come meanwhile.
+        stream.control(StreamEvent.Kind.CONFIGURE, options());
       }
     }
   }

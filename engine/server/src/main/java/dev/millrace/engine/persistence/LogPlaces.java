@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a log begins while the server runs: in the log's directory when it is for good; when it is
- * for replicas only, in a directory beside that, or in memory where no file can be written.
+ * Where a log begins while the server runs: in the log's directory when it is for restarts; when it
+ * is for replicas only, in a directory beside that, or in memory where no file can be written.
  *
  * <p>Threads: any that may do I/O, one at a time; {@link #at} by the executor.
  */
@@ -63,7 +63,7 @@ final class LogPlaces {
   }
 
   /** Begins the log that a start goes on from. What the directory held is put aside. */
-  SegmentedLog forGood(Beginning from) throws IOException {
+  SegmentedLog forRestart(Beginning from) throws IOException {
     directories.own(from.directory, Duration.ZERO);
     OldLogs.putAside(environment, from.directory, from.options.name());
     return in(from.directory, from);

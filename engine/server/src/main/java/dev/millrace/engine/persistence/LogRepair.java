@@ -1,13 +1,12 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.FileChecks;
-import dev.millrace.aof.JournalState;
 import dev.millrace.aof.Scrub;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.pipeline.Periodic;
+import java.io.IOException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -24,17 +23,15 @@ import org.slf4j.LoggerFactory;
  */
 final class LogRepair implements Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
-  private static final long RETRY_MILLIS = 5_000;
 
   private static final long WARN_EVERY_SECONDS = 5;
 
-  /** The check and the repair that one shutdown waits for. */
+  /** The check that one shutdown waits for. */
   private static final class LastCheck {
     long startedNanos;
     // Not reported through the executor, which runs no tasks during a slow script.
     volatile boolean isDone;
     long warnedSeconds;
-    boolean isBaseRequested;
   }
 
   private final Environment environment;
@@ -47,7 +44,7 @@ final class LogRepair implements Periodic {
   private @Nullable Scrub scrub;
   private boolean isScrubbing;
   private String lastFailure = "";
-  private final Cooldown retry = new Cooldown(RETRY_MILLIS);
+
   private boolean isReported;
   private @Nullable LastCheck lastCheck;
 
@@ -84,18 +81,17 @@ final class LogRepair implements Periodic {
     boolean isNeeded = log.checks().needsRepair();
     if (isReported && !isNeeded) {
       LOG.warn("The AOF is repaired: a restart loads it from the new base.");
-      retry.cancel();
     }
     isReported = isNeeded;
-    if (isRepairable(log) && !isBasePending() && retry.restartIfOver(nowMillis)) {
-      bases.add();
+    if (isPossible() && !bases.isBasePending() && bases.mayAddAutomatic()) {
+      bases.add(BaseRequests.Cause.REPAIR);
     }
   }
 
   /** Not while the journal is stopped, when the files are being replaced. */
   private @Nullable SegmentedLog runningLog() {
     SegmentedLog log = disk.log();
-    return log == null || log.isInMemory() || disk.state() != JournalState.RUNNING ? null : log;
+    return log == null || log.isInMemory() || !disk.isWriting() ? null : log;
   }
 
   private void scrub(SegmentedLog log) {
@@ -125,20 +121,25 @@ final class LogRepair implements Periodic {
     lastFailure = cause;
   }
 
-  /** A delayed replica's dataset may be before the bad segment. */
-  private boolean isRepairable(SegmentedLog log) {
-    long offset = log.checks().repairOffset();
+  /**
+   * Whether a base would repair the AOF. A delayed replica's dataset may be before the bad file.
+   */
+  boolean isPossible() {
+    SegmentedLog log = runningLog();
+    long offset = log == null ? FileChecks.NO_REPAIR : log.checks().repairOffset();
     return offset != FileChecks.NO_REPAIR && offset <= datasetOffset.getAsLong();
-  }
-
-  private boolean isBasePending() {
-    return bases.isToCome() || bases.isUnderWay();
   }
 
   /** Whether a restart would fail because of a missing or corrupt file. */
   boolean isNeeded() {
     SegmentedLog log = disk.log();
     return log != null && log.checks().needsRepair();
+  }
+
+  /** The same after one more look at the files. Does I/O, once the executor has ended. */
+  boolean isNeededAfterStop() throws IOException {
+    disk.require().checks().checkStampsForRestart();
+    return isNeeded();
   }
 
   /** For a shutdown: has the files checked, and returns true until that is done. */
@@ -171,20 +172,6 @@ final class LogRepair implements Periodic {
           report(failure);
         });
     return check;
-  }
-
-  /** After that check: requests one repair if it is needed, and returns true until it has ended. */
-  boolean isRepairAwaited() {
-    SegmentedLog log = runningLog();
-    if (log == null || lastCheck == null || !isRepairable(log) || !bases.mayTakeBase()) {
-      return false;
-    }
-    // A base that is under way may have been cut before the bad segment.
-    if (!lastCheck.isBaseRequested && !bases.isUnderWay()) {
-      lastCheck.isBaseRequested = true;
-      bases.add();
-    }
-    return isBasePending();
   }
 
   /** A shutdown has begun or was cancelled: an earlier check does not count for it. */

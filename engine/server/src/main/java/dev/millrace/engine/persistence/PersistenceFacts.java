@@ -21,8 +21,7 @@ final class PersistenceFacts implements PersistenceStatus {
   private final Bases bases;
   private final BaseRequests baseRequests;
   private final LogKeeper keeper;
-  private final LogStarter logStarter;
-  private final BooleanSupplier isLogRenewed;
+  private final DiskLog log;
   private final Supplier<DiskStatus> disk;
   private final BooleanSupplier replicasAwaitBase;
 
@@ -32,8 +31,8 @@ final class PersistenceFacts implements PersistenceStatus {
       SaveRequests saveRequests,
       BaseRequests baseRequests,
       LogKeeper keeper,
-      LogStarter logStarter,
-      BooleanSupplier isLogRenewed,
+      Bases bases,
+      DiskLog log,
       Supplier<DiskStatus> disk,
       BooleanSupplier replicasAwaitBase) {
     this.settings = settings;
@@ -41,11 +40,10 @@ final class PersistenceFacts implements PersistenceStatus {
     this.snapshots = saveRequests.snapshots();
     this.saves = saveRequests.saves();
     this.saveRequests = saveRequests;
-    this.bases = baseRequests.bases();
+    this.bases = bases;
     this.baseRequests = baseRequests;
     this.keeper = keeper;
-    this.logStarter = logStarter;
-    this.isLogRenewed = isLogRenewed;
+    this.log = log;
     this.disk = disk;
     this.replicasAwaitBase = replicasAwaitBase;
   }
@@ -119,16 +117,16 @@ final class PersistenceFacts implements PersistenceStatus {
   @Override
   public boolean isTakingBase() {
     return bases.isUnderWay()
-        || (baseRequests.isToCome() && saveRequests.isSavingFlush())
-        || (logStarter.isStartingForGood() && !snapshots.isRunning())
-        || isLogRenewed.getAsBoolean();
+        || (baseRequests.isBaseQueued() && saveRequests.isSavingFlush())
+        || (baseRequests.isStartingForRestart() && !snapshots.isRunning())
+        || baseRequests.has(BaseRequests.Cause.PROMOTION)
+        || keeper.state() == LogState.RENEWING;
   }
 
   @Override
   public boolean isBaseScheduled() {
-    return baseRequests.isToCome()
-        || (logStarter.isStartingForGood() && snapshots.isRunning())
-        || (isLogOn() && baseRequests.isFirstBaseMissing() && !bases.isUnderWay());
+    return baseRequests.isBaseQueued()
+        || (baseRequests.isStartingForRestart() && snapshots.isRunning());
   }
 
   @Override
@@ -158,12 +156,12 @@ final class PersistenceFacts implements PersistenceStatus {
 
   @Override
   public long logBytes() {
-    return keeper.bytes();
+    return keeper.bytesToRead();
   }
 
   @Override
   public long baseBytes() {
-    return keeper.baseBytes();
+    return log.baseBytes();
   }
 
   @Override

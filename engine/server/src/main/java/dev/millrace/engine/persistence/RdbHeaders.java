@@ -41,7 +41,7 @@ final class RdbHeaders {
     // Also on a master: a server that loads the file may continue in the stream of a successor,
     // which knows nothing of this file and does not select the database again.
     return new RdbHeader.ReplicationPoint(
-        position.history().id().toString(), offset, position.database());
+        position.history().id().toString(), offset, position.database(), keyspace.hasLocalWrites());
   }
 
   private RdbHeader header(RdbHeader.@Nullable ReplicationPoint point, boolean isBase) {

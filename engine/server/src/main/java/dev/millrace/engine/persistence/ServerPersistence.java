@@ -22,7 +22,7 @@ final class ServerPersistence implements Persistence, Slice {
   private final RdbSaves saves;
   private final SaveRequests saveRequests;
   private final BaseRequests baseRequests;
-  private final LogStarter logStarter;
+  private final Bases bases;
 
   ServerPersistence(
       Call call,
@@ -31,14 +31,14 @@ final class ServerPersistence implements Persistence, Slice {
       RdbSaves saves,
       SaveRequests saveRequests,
       BaseRequests baseRequests,
-      LogStarter logStarter) {
+      Bases bases) {
     this.call = call;
     this.clockMillis = clockMillis;
     this.snapshots = snapshots;
     this.saves = saves;
     this.saveRequests = saveRequests;
     this.baseRequests = baseRequests;
-    this.logStarter = logStarter;
+    this.bases = bases;
   }
 
   @Override
@@ -53,18 +53,16 @@ final class ServerPersistence implements Persistence, Slice {
 
   @Override
   public Answer takeBase() {
-    if (baseRequests.isUnderWay() || logStarter.isStartingForGood()) {
+    if (bases.isUnderWay() || baseRequests.isStartingForRestart()) {
       return Answer.ALREADY;
     }
-    // In the midst of a transaction the dataset is ahead of the stream: a base cut there would hold
-    // what the stream after it says again.
-    boolean inTransaction = call.client().isExecuting();
-    boolean atOnce = !snapshots.isRunning() && !inTransaction && baseRequests.mayTakeBase();
-    baseRequests.add();
-    if (atOnce) {
+    baseRequests.add(BaseRequests.Cause.COMMAND);
+    // In a transaction the dataset is ahead of the stream: a base cut there would hold what the
+    // stream after it repeats.
+    if (!call.client().isExecuting()) {
       run(clockMillis.getAsLong());
     }
-    return atOnce ? Answer.STARTED : Answer.SCHEDULED;
+    return bases.isUnderWay() ? Answer.STARTED : Answer.SCHEDULED;
   }
 
   @Override
@@ -75,7 +73,7 @@ final class ServerPersistence implements Persistence, Slice {
   /** See {@link SaveRequests#flushingAll}. */
   @Nullable BooleanSupplier flushingAll() {
     BooleanSupplier isUnsaved = saveRequests.flushingAll();
-    if (isUnsaved != null && baseRequests.bases().isTaking()) {
+    if (isUnsaved != null && bases.isTaking()) {
       // Without an AOF this base is for replicas. As in Redis they start over with the empty
       // dataset, and the reply does not wait for a snapshot of deleted keys.
       snapshots.cancel();
@@ -92,7 +90,7 @@ final class ServerPersistence implements Persistence, Slice {
   @Override
   public boolean run(long nowMillis) {
     if (!snapshots.isRunning() && !saveRequests.startNext(nowMillis)) {
-      baseRequests.startNext(nowMillis);
+      baseRequests.startBase(nowMillis);
     }
     return false;
   }

@@ -15,6 +15,7 @@ import dev.millrace.engine.snapshot.SnapshotStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -46,6 +47,7 @@ public final class Snapshots implements Slice {
   private boolean running;
   private long emittedByWalk; // once it is over
   private long cuts;
+  private final AtomicLong chunksWritten = new AtomicLong();
   private long lastCutNanos;
   private Supplier<List<byte[]>> libraries = List::of;
 
@@ -139,7 +141,7 @@ public final class Snapshots implements Slice {
                 whenEnded.accept(last);
               });
             });
-    SnapshotChannel to = file.libraries(libraries.get()).whenConsumed(ring::wake).start();
+    SnapshotChannel to = file.libraries(libraries.get()).whenConsumed(this::consumed).start();
     channel = to;
     SnapshotEntries into = new SnapshotEntries(to, keyspace);
     entries = into;
@@ -149,6 +151,16 @@ public final class Snapshots implements Slice {
     if (isTorn.getAsBoolean()) {
       cancel();
     }
+  }
+
+  private void consumed() {
+    chunksWritten.incrementAndGet();
+    ring.wake();
+  }
+
+  /** A number that grows for as long as a snapshot is getting on. Any thread. */
+  public long progress() {
+    return chunksWritten.get();
   }
 
   /** Snapshots begun since the start or the last {@link #resetStatistics}. */

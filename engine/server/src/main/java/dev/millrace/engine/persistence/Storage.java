@@ -42,13 +42,11 @@ public final class Storage implements StorageAtShutdown {
   private final Bases bases;
   private final DigestsAtOffset digests;
   private final LogKeeper keeper;
-  private final LogRenewal renewal;
-  private final LogStarter starter;
-  private final KeptLog keptLog;
+  private final LogMaker maker;
   private final SaveRequests saveRequests;
   private final BaseRequests baseRequests;
   private final ServerPersistence persistence;
-  private final UnloggedKeys unlogged;
+  private final LastBase lastBase;
   private final BackgroundThread checker;
   private final LogRepair repair;
   private final BackgroundCompression compression;
@@ -110,51 +108,43 @@ public final class Storage implements StorageAtShutdown {
             store.backlog(),
             store.stream(),
             () -> dataset.dispatching.serving().flushEffects());
-    bases = new Bases(snapshots, keeper::isChanging, position::cut, headers::ofBase);
+    bases = new Bases(snapshots, keeper::mayBeginBase, position::cut, headers::ofBase);
     disk.reportFailuresTo(
-        new JournalWatch(
-            config.persistence, () -> !keeper.isNeededByClients(), requests::wake, fatal));
-    renewal =
-        new LogRenewal(
-            keeper,
-            disk,
-            snapshots,
-            headers::ofBase,
-            position::history,
-            core.condition()::baseWritten);
-    starter =
-        new LogStarter(
+        new JournalWatch(config.persistence, keeper::isNeededByClients, requests::wake, fatal));
+    maker =
+        new LogMaker(
             keeper,
             disk,
             new LogPlaces(environment, config, directories, position::history),
-            requests,
-            () -> snapshots.isRunning() || renewal.isUnderWay() || core.loading().isUnderWay());
-    keptLog = new LogForStart(config.persistence.appendonly, keeper, starter);
-
+            snapshots,
+            headers,
+            requests::submit);
     saveRequests = new SaveRequests(config.persistence, dataset.call, snapshots, saves);
     baseRequests =
         new BaseRequests(
             keeper,
             disk,
+            maker,
             bases,
+            snapshots,
+            new BaseRequests.DatasetFacts(position, core.condition(), core.loading()),
             () -> new LogAtRest(environment, config, directories),
-            position::history,
-            position::mayTakeBase);
+            () -> TimeUnit.NANOSECONDS.toMillis(environment.nanoTime()));
     persistence =
         new ServerPersistence(
-            dataset.call, dataset.clock, snapshots, saves, saveRequests, baseRequests, starter);
-    unlogged = new UnloggedKeys(baseRequests);
+            dataset.call, dataset.clock, snapshots, saves, saveRequests, baseRequests, bases);
     checker = new BackgroundThread(environment, requests::submit);
     repair =
         new LogRepair(
             disk, baseRequests, checker, position::offset, config.persistence.aofScrubRate::value);
+    lastBase = new LastBase(baseRequests, disk, position, repair);
     compression = new BackgroundCompression(environment, config.persistence, disk);
 
-    JournalProgress progress = new JournalProgress(store, keptLog, keeper, snapshots);
-    pressure = new DiskPressure(progress, environment::nanoTime);
+    pressure =
+        new DiskPressure(new JournalProgress(store, keeper, snapshots), environment::nanoTime);
     writeTimes = new WriteTimes(environment, store, dataset.clock, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
-    gate = new ReplyGate(progress::crashSafeOffset, keeper::durableOffset, core.commit());
+    gate = new ReplyGate(keeper::crashSafeOffset, keeper::acknowledgeableOffset, core.commit());
   }
 
   /** The replication stream, with its backlog and its AOF. */
@@ -191,13 +181,18 @@ public final class Storage implements StorageAtShutdown {
     return keeper;
   }
 
-  public LogRenewal renewal() {
-    return renewal;
+  public BaseRequests baseRequests() {
+    return baseRequests;
+  }
+
+  /** Sets what disconnects the replicas when the AOF that they read is renewed. */
+  public void dismissReadersBy(Runnable dismissal) {
+    maker.dismissReadersBy(dismissal);
   }
 
   /** The AOF that the next start reads. */
   public KeptLog keptLog() {
-    return keptLog;
+    return keeper;
   }
 
   /** SAVE, BGSAVE and BGREWRITEAOF. */
@@ -205,19 +200,9 @@ public final class Storage implements StorageAtShutdown {
     return persistence;
   }
 
-  /** Starts an AOF for the sake of replicas, unless one is running or starting. */
-  public void startLogForReplicas() {
-    starter.startForReplicas();
-  }
-
   /** Whether {@code appendonly} was turned on and its AOF has not started yet. */
   public boolean isStartingLog() {
-    return starter.isStartingForGood();
-  }
-
-  /** Whether a base waits only for the dataset to reach a place where one can be taken. */
-  public boolean isBaseReadyToStart() {
-    return baseRequests.isToCome() && !snapshots.isRunning();
+    return baseRequests.isStartingForRestart();
   }
 
   /** Whether a snapshot is running that is not a save to the RDB file. */
@@ -241,17 +226,21 @@ public final class Storage implements StorageAtShutdown {
 
   /** DEBUG POPULATE has made keys that are not in the stream. */
   public void populated() {
-    unlogged.made();
+    lastBase.populated();
   }
 
   @Override
   public boolean isComplete() {
-    return starter.isLogComplete() && !renewal.hasFailed();
+    return keeper.isReadAtStart() && !(awaitsRenewal() && baseRequests.isPausing());
+  }
+
+  private boolean awaitsRenewal() {
+    return baseRequests.has(BaseRequests.Cause.PROMOTION);
   }
 
   @Override
   public boolean hasLogFailed() {
-    return keeper.stateForWrites() == JournalState.FAILED;
+    return keeper.obstacleToWrites() == JournalState.FAILED;
   }
 
   @Override
@@ -260,8 +249,8 @@ public final class Storage implements StorageAtShutdown {
   }
 
   @Override
-  public boolean isBaseAwaited() {
-    return unlogged.areBeingKept() || renewal.isUnderWay() || repair.isRepairAwaited();
+  public boolean isBaseAwaited(boolean isForStockToo) {
+    return awaitsRenewal() || lastBase.isAwaited(isForStockToo);
   }
 
   @Override
@@ -277,11 +266,16 @@ public final class Storage implements StorageAtShutdown {
   @Override
   public void forgetLastCheck() {
     repair.forgetLastCheck();
+    lastBase.reset();
   }
 
-  /** Unlimited during a shutdown, because writers wait for it. On the snapshot thread. */
+  /**
+   * Unlimited during a shutdown and a renewal, because writers wait for it. On the snapshot thread.
+   */
   private long snapshotRate() {
-    return core.shutdown().isUnderWay() ? 0 : core.config().persistence.snapshotMaxRate.value();
+    return core.shutdown().isUnderWay() || keeper.state() == LogState.RENEWING
+        ? 0
+        : core.config().persistence.snapshotMaxRate.value();
   }
 
   @Override
@@ -298,7 +292,7 @@ public final class Storage implements StorageAtShutdown {
 
   /** The work under way: the running snapshot, and an AOF that is being started or renewed. */
   public List<Slice> runningWork() {
-    return List.of(snapshots, renewal, starter);
+    return List.of(snapshots, baseRequests);
   }
 
   /** Starts the saves and bases that were requested while a snapshot was running. */
@@ -340,33 +334,17 @@ public final class Storage implements StorageAtShutdown {
    * The job that starts the snapshots that save points, the growth of the AOF or its repair need.
    */
   public Periodic dueSnapshots() {
-    BooleanSupplier isSuspended = () -> core.shutdown().isUnderWay() || core.loading().isUnderWay();
-    Periodic due = dueByGrowth(isSuspended);
+    PersistenceSettings settings = core.config().persistence;
+    DueSaves saves =
+        new DueSaves(settings.save::value, saveRequests.saves(), core.dataset().call::changesTotal);
+    Periodic due = new DueSnapshots(settings, snapshots, saves, store, bases, baseRequests);
     return nowMillis -> {
-      if (!isSuspended.getAsBoolean()) {
+      if (!core.shutdown().isUnderWay() && !core.loading().isUnderWay()) {
         repair.tick(nowMillis);
         compression.tick(nowMillis);
+        due.tick(nowMillis);
       }
-      due.tick(nowMillis);
     };
-  }
-
-  private Periodic dueByGrowth(BooleanSupplier isSuspended) {
-    PersistenceSettings settings = core.config().persistence;
-    Dataset dataset = core.dataset();
-    return new DueSnapshots(
-        snapshots,
-        isSuspended,
-        settings.appendonly::value,
-        new DueSaves(settings.save::value, saveRequests.saves(), dataset.call::changesTotal),
-        new DueBases(
-            settings,
-            store.log(),
-            dataset.keyspace,
-            store.position()::offset,
-            bases,
-            baseRequests,
-            persistence));
   }
 
   /**
@@ -382,8 +360,8 @@ public final class Storage implements StorageAtShutdown {
             saveRequests,
             baseRequests,
             keeper,
-            starter,
-            renewal::isUnderWay,
+            bases,
+            store.log(),
             diskWatch::status,
             replicasAwaitBase);
     return new PersistenceInfo(
@@ -397,36 +375,25 @@ public final class Storage implements StorageAtShutdown {
 
   /** Applies the directives of the AOF, now and whenever they change. */
   public void watchDirectives() {
-    PersistenceSettings settings = core.config().persistence;
-    AppendOnly appendOnly =
-        new AppendOnly(
-            settings,
-            core.dataset().call,
-            snapshots,
-            directories,
-            keeper,
-            starter,
-            persistence,
-            baseRequests);
-    new LogDirectives(settings, store, keeper, gate, appendOnly, core.loading()).watch();
+    new LogDirectives(
+            this, core.config().persistence, core.dataset().call, core.loading(), core.shutdown())
+        .watch();
   }
 
   /**
    * Cancels the running snapshot and ends the AOF where the stream ends. If another AOF is about to
    * replace it, that is the one to end. Any thread but the executor, which still runs.
-   *
-   * @param whileWaiting is run every few seconds for as long as the disk delays the end
    */
-  public void stop(Runnable whileWaiting) throws InterruptedException {
+  public void stop() throws InterruptedException {
     // Read first: the stop also fails a journal on a full disk, which may have lost nothing.
     failedBeforeStop = hasLogFailed();
     ExecutorCalls executor = new ExecutorCalls(core.requests());
+    executor.run(baseRequests::close);
     executor.run(snapshots::cancel);
-    executor.run(starter::end);
     checker.close();
     compression.close();
-    while (executor.call(this::mayAnotherJournalBegin)) {
-      if (store.log().state() == JournalState.DISK_FULL) {
+    while (executor.call(() -> keeper.state().isChanging())) {
+      if (store.log().state().isWaiting()) {
         // No space will appear while we wait.
         store.log().giveUp();
       }
@@ -435,17 +402,12 @@ public final class Storage implements StorageAtShutdown {
     executor.run(writeTimes::end);
     writeTimes.awaitWritten();
     executor.run(keeper::end);
-    store.awaitDrained(executor::submit, whileWaiting);
-  }
-
-  /** Also by the thread of a former master's link, which may be in the middle of a full sync. */
-  private boolean mayAnotherJournalBegin() {
-    return keeper.isChanging() && !renewal.hasFailed();
+    store.awaitDrained(executor::submit);
   }
 
   /** What the AOF lacks after {@link #stop}. On the same thread, once the executor has ended. */
   public AofLoss lossAfterStop() throws IOException {
-    if (keeper.needsBadFile()) {
+    if (keeper.isForRestart() && keeper.state().hasJournal() && repair.isNeededAfterStop()) {
       return AofLoss.MISSING_FILE;
     }
     if (failedBeforeStop) {
@@ -454,7 +416,7 @@ public final class Storage implements StorageAtShutdown {
     if (!keeper.isKept()) {
       return AofLoss.UNWRITTEN_END;
     }
-    return keptLog.isWanted() && renewal.isUnderWay() ? AofLoss.NO_BASE_OF_PROMOTION : AofLoss.NONE;
+    return keeper.isWanted() && awaitsRenewal() ? AofLoss.NO_BASE_OF_PROMOTION : AofLoss.NONE;
   }
 
   public Environment environment() {

@@ -13,7 +13,7 @@ public interface StorageAtShutdown {
   /** False while the AOF lacks its first base, or after its renewal has failed. */
   boolean isComplete();
 
-  /** Whether the AOF has failed for good, so that even what was written to it may be lost. */
+  /** Whether the AOF has failed, so that even what was written to it may be lost. */
   boolean hasLogFailed();
 
   /** Bytes of writes that exist only in memory, because the disk is full or has failed. */
@@ -25,8 +25,10 @@ public interface StorageAtShutdown {
   /**
    * Requests a base if the AOF lacks keys or needs a repair, and returns true until that base is
    * written or has failed.
+   *
+   * @param isForStockToo whether to request one also so that a stock server can load the AOF
    */
-  boolean isBaseAwaited();
+  boolean isBaseAwaited(boolean isForStockToo);
 
   /** Whether a file that the next start needs is missing or corrupt. */
   boolean needsRepair();

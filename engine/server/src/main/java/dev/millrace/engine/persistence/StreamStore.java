@@ -157,10 +157,8 @@ public final class StreamStore {
    * Waits until all consumers have taken all that was published, or the AOF has failed.
    *
    * @param executor runs a task on the thread that appends
-   * @param whileWaiting is run after each warning that this takes long
    */
-  public void awaitDrained(Consumer<Runnable> executor, Runnable whileWaiting)
-      throws InterruptedException {
+  public void awaitDrained(Consumer<Runnable> executor) throws InterruptedException {
     long startNanos = environment.nanoTime();
     long warnedSeconds = 0;
     CompletableFuture<Boolean> drained;
@@ -168,7 +166,7 @@ public final class StreamStore {
       CompletableFuture<Boolean> asked = new CompletableFuture<>();
       executor.accept(() -> asked.complete(stream.isDrained()));
       drained = asked;
-      if (log.state() == JournalState.DISK_FULL) {
+      if (log.state().isWaiting()) {
         // No space will appear while we wait: what is not written stays unwritten, and is reported.
         log.giveUp();
       }
@@ -176,7 +174,6 @@ public final class StreamStore {
       if (seconds >= warnedSeconds + WARN_EVERY_SECONDS) {
         warnedSeconds = seconds;
         LOG.warn("Waiting for the disk to write and fsync the AOF before exiting: {} s", seconds);
-        whileWaiting.run();
       }
       environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
     } while (!drained.join() && log.state() != JournalState.FAILED);

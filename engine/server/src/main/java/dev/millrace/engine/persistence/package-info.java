@@ -7,9 +7,9 @@
  *   <li>{@code Snapshots} walks the dataset in slices, without fork, for bases ({@code Bases}), RDB
  *       files ({@code RdbSaves}) and digests. A base is taken by ending the segment, pinning the
  *       AOF and only then cutting the snapshot (L4).
- *   <li>{@code LogKeeper} replaces one AOF by another: when {@code appendonly} is turned on, a
- *       first replica arrives, a full sync completes, the server rolls back, or the dataset no
- *       longer matches the AOF. Its comment says what a start finds after a crash at each step.
+ *   <li>{@code LogKeeper} owns the {@code LogState} of the AOF, and its comment says what a start
+ *       finds after a crash at each step of a replacement. Whatever wants a base or another AOF
+ *       asks {@code BaseRequests}; {@code LogMaker} does the I/O.
  * </ul>
  */
 @NullMarked

@@ -1,5 +1,7 @@
 package dev.millrace.engine.pipeline;
 
+import dev.millrace.aof.Proof;
+import dev.millrace.aof.StockBarrier;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.StreamEvent;
@@ -7,7 +9,9 @@ import dev.millrace.backlog.StreamRing;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +36,9 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   private final StreamRing ring;
   private final Region constants;
   private final int[] selectLength;
+  private final Prover prover = new Prover();
+  private final byte[] head = new byte[Proof.BYTES];
+  private LongConsumer onMisread = segment -> {};
   private int selected = NO_DATABASE;
   private long segmentStart;
   private long segmentBytes;
@@ -109,9 +116,23 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
    */
   public void appendFromMaster(long address, long bytes, int database) {
     assert following;
+    if (offset() == segmentStart && databaseAtEnd != 0 && !beginsWithSelect(address, bytes)) {
+      onMisread.accept(segmentStart);
+    }
     backlog.append(address, bytes);
     selected = database;
     databaseAtEnd = database;
+  }
+
+  private boolean beginsWithSelect(long address, long bytes) {
+    int length = (int) Math.min(bytes, head.length);
+    Memory.get(address, head, 0, length);
+    return StockBarrier.beginsWithSelect(MemorySegment.ofArray(head).asSlice(0, length));
+  }
+
+  /** Sets what is called before bytes are appended that a stock server would misread. */
+  public void onMisread(LongConsumer segment) {
+    onMisread = segment;
   }
 
   /**
@@ -163,6 +184,9 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
       return;
     }
     select(database);
+    if (bytes > Proof.SECTOR_BYTES) {
+      backlog.append(prover.of(address, bytes), 0, Proof.BYTES);
+    }
     backlog.append(address, bytes);
   }
 
@@ -200,6 +224,13 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     }
     // Even these never come first in a segment: SELECT does.
     select(selected == NO_DATABASE ? 0 : selected);
+    long bytes = 0;
+    for (byte[] part : parts) {
+      bytes += part.length;
+    }
+    if (bytes > Proof.SECTOR_BYTES) {
+      backlog.append(prover.of(parts), 0, Proof.BYTES);
+    }
     for (byte[] part : parts) {
       backlog.append(part, 0, part.length);
     }

@@ -110,6 +110,9 @@ public final class StopSignals {
             modes.contains(ShutdownMode.NOSAVE) ? Boolean.FALSE : save,
             modes.contains(ShutdownMode.NOW),
             modes.contains(ShutdownMode.FORCE));
+    if (how.force()) {
+      lifecycle.forcing();
+    }
     executor.accept(() ->
         lifecycle.shutdown(
             lifecycle.isShuttingDown() ? Lifecycle.Shutdown.DEFAULT : how,

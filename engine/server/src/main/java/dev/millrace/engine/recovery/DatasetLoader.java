@@ -108,6 +108,9 @@ public final class DatasetLoader {
           }
           replay.tells(bytes -> progress.read(baseBytes + bytes));
           SegmentReplay.of(log, from == null ? log.held().start() : from.offset(), to, replay);
+          if (skipUnsupported) {
+            log.stockBarrier().misreadAt(replay.misread());
+          }
           if (replay.skipped() > 0) {
             LOG.warn("Unsupported commands skipped in the AOF: {}", replay.skipped());
           }

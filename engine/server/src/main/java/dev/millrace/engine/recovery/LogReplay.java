@@ -1,6 +1,8 @@
 package dev.millrace.engine.recovery;
 
+import dev.millrace.aof.Manifest;
 import dev.millrace.aof.ReplayTarget;
+import dev.millrace.aof.StockBarrier;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
@@ -56,6 +58,7 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   private long betweenUnits;
   private boolean skipsUnsupported;
   private long skipped;
+  private long misread = Manifest.NOT_MISREAD;
 
   /**
    * A replay.
@@ -99,6 +102,11 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
     return skipped;
   }
 
+  /** The last segment that a stock server would apply to the wrong database, if there was one. */
+  long misread() {
+    return misread;
+  }
+
   /** Commands applied so far. */
   public long commands() {
     return commands;
@@ -136,6 +144,9 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
     Memory.adopt(start, stream.byteSize());
     StreamDecoding decoding = new StreamDecoding(lookup, start, stream.byteSize());
     betweenUnits = offset;
+    if (client.database() != 0 && !StockBarrier.beginsWithSelect(stream)) {
+      misread = offset;
+    }
     try (WorkAhead<DecodedPart> ahead =
         new WorkAhead<>(environment, "log-decoder", parts, decoding)) {
       WorkAhead.Waiting waiting = () -> readListener.accept(bytes);

@@ -21,4 +21,10 @@ public final class UnitScanner implements StreamScanner {
     }
     return whole;
   }
+
+  @Override
+  public long commandEnd(MemorySegment bytes, long from) {
+    CommandScanner commands = new CommandScanner();
+    return commands.scan(bytes, from) == CommandScanner.Found.COMMAND ? commands.position() : -1;
+  }
 }

@@ -1,11 +1,12 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.JournalState;
 import dev.millrace.aof.Pin;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.Bases;
 import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.LogKeeper;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.Slice;
@@ -78,7 +79,8 @@ public final class FullSyncs implements Slice {
   private final Snapshots snapshots;
   private final DiskLog log;
   private final ReplicationStream stream;
-  private final Runnable startLog;
+  private final LogKeeper keeper;
+  private final BaseRequests requests;
   private final BooleanSupplier mayTakeBase;
   private final List<Asked> queue = new ArrayList<>();
 
@@ -88,7 +90,6 @@ public final class FullSyncs implements Slice {
   /**
    * Full syncs from bases of {@code log}.
    *
-   * @param startLog starts the log when there is none yet; it runs some time after
    * @param mayTakeBase whether a base of the dataset may be taken here
    */
   FullSyncs(
@@ -97,14 +98,16 @@ public final class FullSyncs implements Slice {
       Snapshots snapshots,
       DiskLog log,
       ReplicationStream stream,
-      Runnable startLog,
+      LogKeeper keeper,
+      BaseRequests requests,
       BooleanSupplier mayTakeBase) {
     this.bases = bases;
     this.inMemory = inMemory;
     this.snapshots = snapshots;
     this.log = log;
     this.stream = stream;
-    this.startLog = startLog;
+    this.keeper = keeper;
+    this.requests = requests;
     this.mayTakeBase = mayTakeBase;
   }
 
@@ -120,7 +123,7 @@ public final class FullSyncs implements Slice {
   /** Makes sure that there is a log, soon, for a replica that may fall behind what memory holds. */
   void keepLog() {
     if (!log.isRunning()) {
-      startLog.run();
+      requests.startForReplicas();
     }
   }
 
@@ -159,7 +162,7 @@ public final class FullSyncs implements Slice {
       return false;
     }
     if (!log.isRunning()) {
-      startLog.run();
+      keepLog();
       return false;
     }
     if (bases.isTaking()) {
@@ -174,8 +177,7 @@ public final class FullSyncs implements Slice {
 
   private void serveAnother(SegmentedLog open, long nowMillis) {
     Waiting first = queue.getFirst().waiting;
-    boolean isWritable =
-        log.state() != JournalState.DISK_FULL && log.state() != JournalState.FAILED;
+    boolean isWritable = !keeper.isFailing();
     boolean lacksDisk = !isWritable || !bases.isLikelyToFit(open);
     Source next = source == Source.NEW_BASE && lacksDisk ? Source.MEMORY : source;
     if (next == Source.OLD_BASE) {
@@ -188,8 +190,8 @@ public final class FullSyncs implements Slice {
       next = isWritable ? Source.NEW_BASE : Source.MEMORY;
     }
     if (next == Source.NEW_BASE) {
-      if (bases.canBegin()) {
-        bases.take(open, new BaseListener(queue.removeFirst().waiting), nowMillis);
+      if (requests.startForFullSync(nowMillis)) {
+        bases.join(new BaseListener(queue.removeFirst().waiting));
       }
     } else if (!inMemory.isBusy()) {
       List<Waiting> all = queue.stream().map(Asked::waiting).toList();
@@ -215,8 +217,7 @@ public final class FullSyncs implements Slice {
 
   private boolean serveNewest(Waiting waiting, boolean evenIfOld) {
     List<BaseInfo> all = bases();
-    // A log that is being replaced may no longer lead to the dataset.
-    if (all.isEmpty() || !bases.canBegin()) {
+    if (all.isEmpty() || !keeper.maySendBase()) {
       return false;
     }
     // In memory a base goes with whoever it was taken for.

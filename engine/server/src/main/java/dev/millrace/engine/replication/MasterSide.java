@@ -46,7 +46,7 @@ public final class MasterSide implements AutoCloseable {
     Config config = core.config();
     ReplicationSettings settings = config.replication;
     StreamStore store = storage.store();
-    LongSupplier written = storage.keeper()::awaitedWriteOffset;
+    LongSupplier written = storage.keeper()::sendableOffset;
     Feeder feeder = new Feeder(written, store::hurryJournal);
     Pace pace = store.addConsumer("feeder", feeder);
     feeder.pacedBy(pace);
@@ -68,7 +68,8 @@ public final class MasterSide implements AutoCloseable {
             storage.snapshots(),
             store.log(),
             store.stream(),
-            storage::startLogForReplicas,
+            storage.keeper(),
+            storage.baseRequests(),
             store.position()::mayTakeBase);
     replication =
         new Replication(

@@ -1,6 +1,5 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.JournalState;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;
@@ -139,7 +138,7 @@ public final class Replication implements Periodic {
    * of a replica that keeps retrying would fill the stream ring, which stops all commands.
    */
   void noteInLedger(Object note) {
-    if (feeds.log().state() != JournalState.DISK_FULL && stream.takesControl()) {
+    if (!feeds.log().state().isWaiting() && stream.takesControl()) {
       stream.control(StreamEvent.Kind.CONTROL, note);
     }
   }

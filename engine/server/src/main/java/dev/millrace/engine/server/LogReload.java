@@ -51,7 +51,7 @@ final class LogReload {
   void begin(Consumer<@Nullable String> ended) {
     StreamStore store = storage.store();
     SegmentedLog open = store.log().log();
-    if (open == null || storage.keeper().isForReplicas()) {
+    if (open == null || !storage.keeper().isForRestart()) {
       // Not in the midst of this command: those of the log would take its place.
       requests.submit(() -> loadAtRest(ended));
       return;

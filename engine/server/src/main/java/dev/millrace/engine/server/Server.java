@@ -37,6 +37,7 @@ public final class Server {
   private final CurrentLink link;
   private final Subsystems subsystems;
   private final ServerLifecycle lifecycle;
+  private final ForcedEnd forcedEnd;
   private final Executor executor;
   private final StartLoading loading;
   private final Runnable onFatal;
@@ -73,7 +74,8 @@ public final class Server {
     plugins.prepare(config);
     OomScore oomScore = new OomScore(OomScore.OF_THIS_PROCESS, config.server, link::isSet);
     subsystems = Subsystems.build(machine, core, plugins, link, oomScore::roleChanged, onFatal);
-    lifecycle = newLifecycle(subsystems, supervision, onShutdown);
+    forcedEnd = new ForcedEnd(core.environment(), this::shutdownProgress, onFatal);
+    lifecycle = newLifecycle(subsystems, supervision, onShutdown, forcedEnd);
     PausedExpiry pausedExpiry = new PausedExpiry(core, link::isSet);
     Rounds rounds = new Rounds(subsystems, lifecycle, pausedExpiry);
     ServerStatistics statistics = new ServerStatistics(subsystems, lifecycle, supervision);
@@ -109,7 +111,7 @@ public final class Server {
   }
 
   private static ServerLifecycle newLifecycle(
-      Subsystems subsystems, Supervision supervision, Runnable onShutdown) {
+      Subsystems subsystems, Supervision supervision, Runnable onShutdown, ForcedEnd forcedEnd) {
     Core core = subsystems.core();
     Storage storage = subsystems.storage();
     return new ServerLifecycle(
@@ -121,10 +123,16 @@ public final class Server {
         core.loading(),
         core.shutdown(),
         supervision,
-        () -> {
-          core.scripts().engine().end();
-          onShutdown.run();
-        });
+        new ServerLifecycle.Ending(
+            () -> {
+              core.scripts().engine().end();
+              onShutdown.run();
+            },
+            forcedEnd));
+  }
+
+  private long shutdownProgress() {
+    return core.shutdown().steps() + subsystems.storage().snapshots().progress();
   }
 
   private static Executor newExecutor(Subsystems subsystems) {
@@ -248,7 +256,8 @@ public final class Server {
     subsystems.entrances().tls().close();
     subsystems.plugins().stop();
     subsystems.following().stop();
-    storage.stop(this::giveUpIfForced);
+    storage.stop();
+    core.shutdown().step();
     executor.stop();
     Thread thread = executorThread;
     if (thread != null) {
@@ -256,18 +265,9 @@ public final class Server {
     }
     Exit exit = lifecycle.exitAfter(storage.lossAfterStop());
     subsystems.close();
+    forcedEnd.disarm();
     ended.countDown();
     return exit;
-  }
-
-  private void giveUpIfForced() {
-    core.requests()
-        .submit(() -> {
-          if (lifecycle.isForced()) {
-            LOG.error("Exiting without waiting for the disk (FORCE): the last writes may be lost");
-            onFatal.run();
-          }
-        });
   }
 
   /** Waits until {@link #stop} is done. */

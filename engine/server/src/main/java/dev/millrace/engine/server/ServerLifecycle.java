@@ -33,6 +33,13 @@ final class ServerLifecycle implements Lifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLifecycle.class);
   private static final long SECOND_MILLIS = 1000;
 
+  /**
+   * The two ways out.
+   *
+   * @param exit begins the orderly end on another thread and returns
+   */
+  record Ending(Runnable exit, ForcedEnd forced) {}
+
   private final Config config;
   private final LongSupplier clockMillis;
   private final Clients clients;
@@ -41,7 +48,7 @@ final class ServerLifecycle implements Lifecycle {
   private final Loading loading;
   private final ShutdownProgress progress;
   private final Supervision supervision;
-  private final Runnable exit;
+  private final Ending ending;
   private final boolean hadRdbFile;
 
   /** The requesters, who are notified if the server goes on. */
@@ -55,7 +62,6 @@ final class ServerLifecycle implements Lifecycle {
    * The end of a server.
    *
    * @param clockMillis also advances during a script
-   * @param exit begins the end on another thread and returns
    */
   ServerLifecycle(
       Config config,
@@ -66,7 +72,7 @@ final class ServerLifecycle implements Lifecycle {
       Loading loading,
       ShutdownProgress progress,
       Supervision supervision,
-      Runnable exit) {
+      Ending ending) {
     this.config = config;
     this.clockMillis = clockMillis;
     this.clients = clients;
@@ -75,7 +81,7 @@ final class ServerLifecycle implements Lifecycle {
     this.loading = loading;
     this.progress = progress;
     this.supervision = supervision;
-    this.exit = exit;
+    this.ending = ending;
     hadRdbFile = Files.exists(config.persistence.rdbFile());
   }
 
@@ -83,12 +89,20 @@ final class ServerLifecycle implements Lifecycle {
   public void shutdown(Shutdown how, Consumer<String> failed) {
     waiting.add(failed);
     wanted = wanted.and(how);
+    if (wanted.force()) {
+      forcing();
+    }
     if (!progress.isUnderWay()) {
       begin();
     } else if (progress.stage() == Stage.SAVING && Boolean.FALSE.equals(wanted.save())) {
       decide();
     }
     advance();
+  }
+
+  @Override
+  public void forcing() {
+    ending.forced.arm();
   }
 
   private void begin() {
@@ -146,6 +160,8 @@ final class ServerLifecycle implements Lifecycle {
   private void advance() {
     switch (progress.stage()) {
       case AWAITS_REPLICAS -> {
+        // This wait has its own bound.
+        progress.step();
         if (wanted.now() || replicas.haveAllCaughtUp() || remainingMillis() == 0) {
           replicas.tell();
           decide();
@@ -159,11 +175,6 @@ final class ServerLifecycle implements Lifecycle {
   @Override
   public boolean isShuttingDown() {
     return progress.isUnderWay();
-  }
-
-  /** Whether the shutdown under way was asked for with FORCE. */
-  boolean isForced() {
-    return wanted.force();
   }
 
   /** How long a shutdown may still wait for replicas; -1 when there is none. */
@@ -188,7 +199,7 @@ final class ServerLifecycle implements Lifecycle {
     long unwritable = checksLog && !hasFailed ? storage.unwritableBytes() : 0;
     if (hasFailed && wanted.save() == null) {
       LOG.warn(
-          "The AOF has failed, can't exit: the next start may not find the dataset. Save it to the RDB file with SHUTDOWN SAVE, or exit without it with SHUTDOWN NOSAVE.");
+          "The AOF has failed, can't exit: the next start may not find the dataset. Try again once the AOF is renewed, save the dataset to the RDB file with SHUTDOWN SAVE, or exit without it with SHUTDOWN NOSAVE.");
       fail();
     } else if (unwritable > 0 && !Boolean.FALSE.equals(wanted.save())) {
       LOG.warn(
@@ -198,7 +209,9 @@ final class ServerLifecycle implements Lifecycle {
       fail();
     } else if (checksLog && !isLoading && storage.isCheckAwaited()) {
       progress.enter(Stage.AWAITS_CHECK);
-    } else if (checksLog && !isLoading && storage.isBaseAwaited()) {
+    } else if (checksLog
+        && !isLoading
+        && storage.isBaseAwaited(!Boolean.FALSE.equals(wanted.save()))) {
       progress.enter(Stage.AWAITS_BASE);
     } else if (checksLog && wanted.save() == null && storage.needsRepair()) {
       LOG.warn(
@@ -250,7 +263,7 @@ final class ServerLifecycle implements Lifecycle {
 
   private void exit() {
     progress.enter(Stage.EXITING);
-    exit.run();
+    ending.exit.run();
   }
 
   /** The exit status is 1 whenever the AOF may lack acknowledged writes. The executor has ended. */
@@ -279,6 +292,7 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   private void giveUp() {
+    ending.forced.disarm();
     supervision.staysOn();
     progress.enter(Stage.SERVING);
     wanted = Shutdown.DEFAULT;

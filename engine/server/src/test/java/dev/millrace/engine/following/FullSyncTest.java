@@ -69,7 +69,7 @@ class FullSyncTest extends TakeoverFixture {
     assertThat(copy).isCompleted();
     assertThat(history().id()).isEqualTo(MASTERS);
     assertThat(log.bases()).extracting(BaseInfo::offset).containsExactly(MASTERS_OFFSET);
-    assertThat(keeper.isChanging()).isFalse();
+    assertThat(keeper.isStill(log)).isTrue();
     assertThat(loading.isUnderWay()).isFalse();
 
     hear("after");
@@ -83,7 +83,7 @@ class FullSyncTest extends TakeoverFixture {
     isLogInUse = true;
     CompletableFuture<Void> copy = receive();
     roundsUntil(() -> looks > 2);
-    assertThat(keeper.isChanging()).isFalse();
+    assertThat(keeper.isStill(log)).isTrue();
     assertThat(parts.store.log().state()).isEqualTo(JournalState.RUNNING);
     assertThat(log.bases()).isEmpty();
 
@@ -103,7 +103,6 @@ class FullSyncTest extends TakeoverFixture {
     link.close();
     finish(copy);
     assertThat(copy).isCompletedExceptionally();
-    assertThat(isFatal).isFalse();
     assertThat(keeper.isStill(log)).isTrue();
     assertThat(parts.condition.isDiverged()).isFalse();
 
@@ -120,7 +119,6 @@ class FullSyncTest extends TakeoverFixture {
     isLogInUse = false;
     finish(copy);
     assertThat(copy).isCompletedExceptionally();
-    assertThat(isFatal).isFalse();
     assertThat(keeper.isStill(log)).isTrue();
 
     hear("after");
@@ -142,8 +140,7 @@ class FullSyncTest extends TakeoverFixture {
     reader.close();
     finish(copy);
     assertThat(copy).isCompletedExceptionally();
-    assertThat(isFatal).isFalse();
-    assertThat(keeper.isChanging()).isFalse();
+    assertThat(keeper.isStill(log)).isTrue();
     assertThat(parts.stream.offset()).isEqualTo(here);
     assertThat(history()).isEqualTo(StreamOnDisk.HISTORY);
     // So that a master begins the log anew, and a replica asks for everything.
@@ -161,7 +158,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void l5_theServerShouldStopWithItsLogAsItWasWhenTheJournalCannotEnd() throws IOException {
+  void aFullSyncShouldReplaceAnAofThatHasFailed() throws IOException {
     SegmentedLog log = openLog();
     hear("before");
     await().until(() -> log.writtenOffset() == parts.stream.offset());
@@ -172,10 +169,11 @@ class FullSyncTest extends TakeoverFixture {
     Files.createDirectory(directory.resolve("appendonlydir").resolve(next));
     parts.stream.roll();
     await().until(() -> parts.store.log().state() == JournalState.FAILED);
+    isLogInUse = false;
     finish(copy);
-    assertThat(copy).isCompletedExceptionally();
-    assertThat(isFatal).isTrue();
-    assertThat(log.bases()).isEmpty();
-    assertThat(history()).isEqualTo(StreamOnDisk.HISTORY);
+    assertThat(copy).isCompleted();
+    assertThat(keeper.isFailing()).isFalse();
+    assertThat(log.bases()).extracting(BaseInfo::offset).containsExactly(MASTERS_OFFSET);
+    assertThat(history().id()).isEqualTo(MASTERS);
   }
 }

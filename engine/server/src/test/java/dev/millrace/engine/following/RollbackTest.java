@@ -132,7 +132,7 @@ class RollbackTest extends TakeoverFixture {
     assertThat(log.writtenOffset()).isEqualTo(fork);
     assertThat(history().nameOfStream(fork)).isEqualTo(SHARED);
     assertThat(parts.condition.isDiverged()).isFalse();
-    assertThat(keeper.isChanging()).isFalse();
+    assertThat(keeper.isStill(log)).isTrue();
     assertThat(loading.isUnderWay()).isFalse();
     assertThat(cuts()).isEqualTo(1);
 
@@ -175,7 +175,6 @@ class RollbackTest extends TakeoverFixture {
     isLogInUse = false;
     finish(met);
     assertThat(met).isCompletedWithValue(here());
-    assertThat(isFatal).isFalse();
     assertThat(keeper.isStill(log)).isTrue();
     assertThat(parts.condition.isDiverged()).isFalse();
     assertThat(cuts()).isZero();

@@ -26,7 +26,8 @@ class StreamOwnershipTest {
           parts.condition,
           parts.dataset,
           parts.clients,
-          parts.storage.renewal());
+          parts.storage.keeper(),
+          parts.storage.baseRequests());
 
   @BeforeEach
   void follow() throws IOException {

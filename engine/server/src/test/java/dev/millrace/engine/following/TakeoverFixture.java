@@ -49,7 +49,7 @@ abstract class TakeoverFixture {
   final MasterLink link = FollowerParts.newLink();
   boolean isLogInUse;
   int looks;
-  volatile boolean isFatal;
+
   final ExecutorCalls executor = new ExecutorCalls(parts.requests);
   CopyTakeover takeover;
   DatasetSwitch switching;
@@ -88,7 +88,7 @@ abstract class TakeoverFixture {
             this::isLogInUse,
             parts.replication,
             () -> parts.nowMillis);
-    switching = new DatasetSwitch(executor, takeover, parts.store.log(), () -> isFatal = true);
+    switching = new DatasetSwitch(executor, takeover, parts.store.log());
   }
 
   @AfterEach

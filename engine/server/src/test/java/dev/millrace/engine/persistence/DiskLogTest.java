@@ -25,7 +25,7 @@ class DiskLogTest {
       parts.awaitDrained();
       assertThat(parts.pace.napNanos()).isGreaterThan(WRITING_NAP_NANOS);
 
-      parts.disk.reopen();
+      parts.disk.open(parts.disk.require());
       assertThat(parts.pace.napNanos()).isEqualTo(WRITING_NAP_NANOS);
     }
   }

@@ -11,7 +11,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ForkPoint;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.LogKeeper.Change;
-import dev.millrace.engine.persistence.LogKeeper.State;
+import dev.millrace.engine.persistence.LogKeeper.Purpose;
 import dev.millrace.engine.startup.Startup;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,20 +72,21 @@ class LogChangeCrashTest {
   }
 
   @Test
-  void aLogForGoodShouldCountFromItsFirstBaseOn() throws IOException {
+  void aLogForRestartsShouldCountFromItsFirstBaseOn() throws IOException {
     leaveOlderLog();
     try (StreamOnDisk on = new StreamOnDisk(directory)) {
       LogPlaces places = places(on);
       on.say("unheard");
-      Change change = on.keeper.begin(State.FOR_GOOD);
+      Change change = on.start(Purpose.RESTART);
       assertThat(found()).isEqualTo("older");
-      change.complete(() -> {
-        assertThat(found()).isEqualTo("older");
-        SegmentedLog next = places.forGood(places.at(change.offset(), on.keeper.options()));
-        assertThat(found()).isEqualTo(THE_RDB_FILE);
-        return next;
-      });
-      change.ended(true);
+      on.complete(
+          change,
+          () -> {
+            assertThat(found()).isEqualTo("older");
+            SegmentedLog next = places.forRestart(places.at(change.offset(), on.keeper.options()));
+            assertThat(found()).isEqualTo(THE_RDB_FILE);
+            return next;
+          });
       on.say("new");
       on.awaitWritten();
       assertThat(found()).isEqualTo(THE_RDB_FILE);
@@ -102,14 +103,15 @@ class LogChangeCrashTest {
     try (StreamOnDisk on = new StreamOnDisk(directory)) {
       LogPlaces places = places(on);
       on.say("unheard");
-      Change change = on.keeper.begin(State.FOR_REPLICAS);
-      change.complete(() -> {
-        SegmentedLog next =
-            places.forReplicas(places.at(change.offset(), on.keeper.options()), true);
-        assertThat(found()).isEqualTo("older");
-        return next;
-      });
-      change.ended(true);
+      Change change = on.start(Purpose.REPLICAS);
+      on.complete(
+          change,
+          () -> {
+            SegmentedLog next =
+                places.forReplicas(places.at(change.offset(), on.keeper.options()), true);
+            assertThat(found()).isEqualTo("older");
+            return next;
+          });
       on.say("new");
       on.awaitWritten();
       assertThat(directory.resolve("appendonlydir-replicas")).isNotEmptyDirectory();
@@ -124,17 +126,18 @@ class LogChangeCrashTest {
       on.keeper.goOn(log);
       on.say("old");
       on.awaitWritten();
-      Change change = on.keeper.begin(State.FOR_GOOD);
+      Change change = on.start(Purpose.RESTART);
       on.say("meanwhile");
       BaseDraft draft = StreamOnDisk.write(log.newRestartBase(change.offset()), "dataset");
       assertThat(found()).isEqualTo("old");
-      change.complete(() -> {
-        assertThat(found()).isEqualTo("old");
-        log.restart(draft, StreamOnDisk.HISTORY);
-        assertThat(found()).isEqualTo("dataset: ");
-        return log;
-      });
-      change.ended(true);
+      on.complete(
+          change,
+          () -> {
+            assertThat(found()).isEqualTo("old");
+            log.restart(draft, StreamOnDisk.HISTORY);
+            assertThat(found()).isEqualTo("dataset: ");
+            return log;
+          });
       on.awaitWritten();
       assertThat(found()).isEqualTo("dataset: meanwhile");
     }
@@ -151,9 +154,9 @@ class LogChangeCrashTest {
       try (BaseDraft copy = log.newRestartBase(masters)) {
         StreamOnDisk.write(copy, "dataset").force();
         assertThat(found()).isEqualTo("old");
-        Change change = on.keeper.begin(State.FOR_GOOD);
+        Change change = on.start(Purpose.RESTART);
         assertThat(found()).isEqualTo("old");
-        await().until(change::isFormerWritten);
+        await().until(change::isFormerComplete);
         assertThat(found()).isEqualTo("old");
         log.restart(copy, StreamOnDisk.HISTORY);
         assertThat(found()).isEqualTo("dataset: ");
@@ -161,8 +164,8 @@ class LogChangeCrashTest {
         change.restartStream(masters, 0);
         on.say("meanwhile");
         assertThat(found()).isEqualTo("dataset: ");
-        change.carryOn(log);
-        change.ended(true);
+        change.startJournal(log);
+        change.done();
       }
       on.awaitWritten();
       assertThat(found()).isEqualTo("dataset: meanwhile");
@@ -180,9 +183,9 @@ class LogChangeCrashTest {
       on.awaitWritten();
       try (LogCut cut = new LogCut(log, fork)) {
         assertThat(found()).isEqualTo("shared lost");
-        Change change = on.keeper.begin(State.FOR_GOOD);
+        Change change = on.start(Purpose.RESTART);
         assertThat(found()).isEqualTo("shared lost");
-        await().until(change::isFormerWritten);
+        await().until(change::isFormerComplete);
         assertThat(found()).isEqualTo("shared lost");
         cut.rollBack();
         assertThat(found()).isEqualTo("shared");
@@ -190,8 +193,8 @@ class LogChangeCrashTest {
         change.restartStream(fork.offset(), 0);
         on.say("masters");
         assertThat(found()).isEqualTo("shared");
-        change.carryOn(log);
-        change.ended(true);
+        change.startJournal(log);
+        change.done();
       }
       on.awaitWritten();
       assertThat(found()).isEqualTo("shared masters");

@@ -9,12 +9,15 @@ import dev.millrace.aof.JournalState;
 import dev.millrace.aof.LogForReplicas;
 import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.persistence.LogKeeper.Change;
-import dev.millrace.engine.persistence.LogKeeper.State;
+import dev.millrace.engine.persistence.LogKeeper.Purpose;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,44 +42,40 @@ class LogKeeperTest {
     on.close();
   }
 
-  private void change(State next) throws IOException {
-    Change change = on.keeper.begin(next);
-    change.complete(() -> on.inMemory(change.offset()));
-    change.ended(true);
+  private void change(Purpose next) throws IOException {
+    Change change = on.start(next);
+    on.complete(change, () -> on.inMemory(change.offset()));
   }
 
   @Test
   void l2_theNextLogShouldHoldWhatWasSaidMeanwhile() throws IOException {
     on.say("unheard");
-    Change first = on.keeper.begin(State.FOR_REPLICAS);
+    Change first = on.start(Purpose.REPLICAS);
     on.say("meanwhile");
-    first.complete(() -> on.inMemory(first.offset()));
-    first.ended(true);
+    on.complete(first, () -> on.inMemory(first.offset()));
     on.say("later");
     on.awaitWritten();
     SegmentedLog forReplicas = on.disk.require();
 
-    Change second = on.keeper.begin(State.FOR_GOOD);
+    Change second = on.start(Purpose.RESTART);
     on.say("again");
-    second.complete(() -> on.inMemory(second.offset()));
-    second.ended(true);
+    on.complete(second, () -> on.inMemory(second.offset()));
     on.say("last");
     on.awaitWritten();
 
     assertThat(StreamOnDisk.words(forReplicas)).isEqualTo("meanwhile later");
     assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("again last");
-    assertThat(on.keeper.state()).isEqualTo(State.FOR_GOOD);
+    assertThat(on.keeper.purpose()).isEqualTo(Purpose.RESTART);
   }
 
   @Test
   void l3_nothingShouldLeaveTheBacklogUntilTheNextLogIsThere() throws IOException {
-    Change change = on.keeper.begin(State.FOR_REPLICAS);
+    Change change = on.start(Purpose.REPLICAS);
     for (int i = 0; i < 5_000 && on.backlog.hasRoom(1); i++) {
       on.say("x".repeat(1000));
     }
     assertThat(on.backlog.hasRoom(1)).isFalse();
-    change.complete(() -> on.inMemory(change.offset()));
-    change.ended(true);
+    on.complete(change, () -> on.inMemory(change.offset()));
     on.awaitWritten();
     assertThat(on.disk.require().held().start()).isEqualTo(change.offset());
     assertThat(on.backlog.hasRoom(1)).isTrue();
@@ -84,26 +83,20 @@ class LogKeeperTest {
 
   @Test
   void noSegmentShouldEndWhileNoJournalIsAtWork() throws IOException {
-    Change change = on.keeper.begin(State.FOR_REPLICAS);
-    assertThat(on.keeper.isChanging()).isTrue();
+    Change change = on.start(Purpose.REPLICAS);
+    assertThat(on.keeper.state().isChanging()).isTrue();
     assertThat(on.keeper.segmentBytes()).isZero();
-    change.complete(() -> on.inMemory(change.offset()));
-    change.ended(true);
-    assertThat(on.keeper.isChanging()).isFalse();
+    on.complete(change, () -> on.inMemory(change.offset()));
+    assertThat(on.keeper.state().isChanging()).isFalse();
     assertThat(on.keeper.segmentBytes()).isPositive();
   }
 
   @Test
   void whereThereWasNoneThereShouldBeNoneWhenTheNextCannotBeMade() throws IOException {
-    Change change = on.keeper.begin(State.FOR_GOOD);
-    assertThatThrownBy(() ->
-            change.complete(() -> {
-              throw new IOException("no such directory");
-            }))
-        .hasMessage("no such directory");
-    change.undo();
-    change.ended(false);
-    assertThat(on.keeper.state()).isEqualTo(State.NONE);
+    Change change = on.start(Purpose.RESTART);
+    change.resumeFormer();
+    change.failed("no such directory");
+    assertThat(on.keeper.purpose()).isEqualTo(Purpose.NONE);
     assertThat(on.keeper.isKept()).isTrue();
     // Which it refuses while anything is held.
     on.backlog.restartAt(1000);
@@ -111,37 +104,32 @@ class LogKeeperTest {
 
   @Test
   void theLogFromBeforeShouldGoOnWhenTheNextCannotBeMade() throws IOException {
-    change(State.FOR_REPLICAS);
+    change(Purpose.REPLICAS);
     on.say("before");
-    Change change = on.keeper.begin(State.FOR_GOOD);
+    Change change = on.start(Purpose.RESTART);
     on.say("meanwhile");
-    assertThatThrownBy(() ->
-            change.complete(() -> {
-              throw new IOException("No space left on device");
-            }))
-        .hasMessageContaining("space");
-    change.undo();
-    change.ended(false);
+    await().until(change::hasJournalEnded);
+    change.resumeFormer();
+    change.failed("No space left on device");
     on.say("after");
     on.awaitWritten();
-    assertThat(on.keeper.state()).isEqualTo(State.FOR_REPLICAS);
+    assertThat(on.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
     assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("before meanwhile after");
   }
 
   @Test
   void aFailedJournalShouldGiveWay() throws IOException {
     Path place = directory.resolve("appendonlydir-replicas");
-    Change first = on.keeper.begin(State.FOR_REPLICAS);
-    first.complete(() -> onDisk(place, first.offset()));
-    first.ended(true);
+    Change first = on.start(Purpose.REPLICAS);
+    on.complete(first, () -> onDisk(place, first.offset()));
     on.say("before");
     on.awaitWritten();
     Files.createDirectory(place.resolve(new SegmentName(on.stream.offset()).fileName()));
     on.stream.roll();
     await().until(() -> on.disk.state() == JournalState.FAILED);
-    assertThat(on.keeper.stateForWrites()).isEqualTo(JournalState.RUNNING);
+    assertThat(on.keeper.obstacleToWrites()).isNull();
 
-    change(State.FOR_REPLICAS);
+    change(Purpose.REPLICAS);
     on.say("after");
     on.awaitWritten();
     assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("after");
@@ -150,41 +138,39 @@ class LogKeeperTest {
   @Test
   void aJournalWithoutRoomShouldGiveWayWhenItIsGivenUp() throws IOException {
     Path place = directory.resolve("appendonlydir-replicas");
-    Change first = on.keeper.begin(State.FOR_GOOD);
-    first.complete(() -> {
-      SegmentedLog full = onDisk(place, first.offset());
-      Path segment = place.resolve("stream-%020d.aof".formatted(first.offset()));
-      Files.delete(segment);
-      Files.createSymbolicLink(segment, Path.of("/dev/full"));
-      return full;
-    });
-    first.ended(true);
+    Change first = on.start(Purpose.RESTART);
+    on.complete(
+        first,
+        () -> {
+          SegmentedLog full = onDisk(place, first.offset());
+          Path segment = place.resolve("stream-%020d.aof".formatted(first.offset()));
+          Files.delete(segment);
+          Files.createSymbolicLink(segment, Path.of("/dev/full"));
+          return full;
+        });
     on.say("before");
     await().until(() -> on.disk.state() == JournalState.DISK_FULL);
-    assertThat(on.keeper.stateForWrites()).isEqualTo(JournalState.DISK_FULL);
+    assertThat(on.keeper.obstacleToWrites()).isEqualTo(JournalState.DISK_FULL);
     assertThat(on.keeper.isKept()).isFalse();
 
-    Change second = on.keeper.begin(State.FOR_GOOD);
-    // Told once, however often it is tried: it reads nothing before there is room.
-    Change third = on.keeper.begin(State.FOR_GOOD);
+    Change second = on.start(Purpose.RESTART);
+
     on.disk.giveUp();
-    third.complete(() -> on.inMemory(third.offset()));
-    third.ended(true);
+    on.complete(second, () -> on.inMemory(second.offset()));
     on.say("after");
     on.awaitWritten();
     assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("after");
-    assertThat(second.offset()).isEqualTo(third.offset());
   }
 
   @Test
   void l3_aStreamThatRestartsShouldBeHeldWhereTheNextLogBegins() throws Exception {
-    change(State.FOR_REPLICAS);
+    change(Purpose.REPLICAS);
     on.say("before");
     SegmentedLog log = on.disk.require();
     try (BaseDraft copy = log.newRestartBase(ELSEWHERE)) {
-      Change change = on.keeper.begin(on.keeper.state());
+      Change change = on.keeper.begin(LogState.SWITCHING, Purpose.REPLICAS, "a full sync");
       assertThat(on.keeper.isStill(log)).isFalse();
-      await().until(change::isFormerWritten);
+      await().until(change::isFormerComplete);
       assertThat(StreamOnDisk.words(log)).isEqualTo("before");
       log.restart(copy, StreamOnDisk.HISTORY);
       on.awaitDrained();
@@ -193,32 +179,55 @@ class LogKeeperTest {
         on.say("x".repeat(1000));
       }
       assertThat(on.backlog.hasRoom(1)).isFalse();
-      change.carryOn(log);
-      change.ended(true);
+      change.startJournal(log);
+      change.done();
     }
     on.awaitWritten();
     assertThat(log.held().start()).isEqualTo(ELSEWHERE);
     assertThat(on.backlog.hasRoom(1)).isTrue();
     assertThat(on.keeper.isStill(log)).isTrue();
-    assertThat(on.keeper.state()).isEqualTo(State.FOR_REPLICAS);
+    assertThat(on.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
   }
 
   @Test
   void aStreamWithoutALogShouldRestartLikewise() throws IOException {
     on.say("before");
-    Change change = on.keeper.begin(State.NONE);
-    assertThat(change.isFormerWritten()).isTrue();
+    Change change = on.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
+    assertThat(change.hasJournalEnded()).isTrue();
     on.awaitDrained();
     change.restartStream(ELSEWHERE, 0);
-    change.carryOn(null);
-    change.ended(true);
+    change.startJournal(null);
+    change.done();
     assertThat(on.keeper.isStill(null)).isTrue();
 
-    change(State.FOR_REPLICAS);
+    change(Purpose.REPLICAS);
     on.say("after");
     on.awaitWritten();
     assertThat(on.disk.require().held().start()).isEqualTo(ELSEWHERE);
     assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("after");
+  }
+
+  @Test
+  void aTransitionThatTheTableLacksShouldBeRefused() {
+    Change _ = on.start(Purpose.REPLICAS);
+
+    assertThatThrownBy(() -> on.start(Purpose.RESTART))
+        .hasMessageContaining("from STARTING to STARTING");
+    assertThat(on.keeper.beginSwitch()).isNull();
+  }
+
+  @Test
+  void l5_idsThatChangeWhileNoJournalWritesShouldReachTheNextOne() throws IOException {
+    Change change = on.start(Purpose.REPLICAS);
+    ReplicationHistory promoted =
+        StreamOnDisk.HISTORY.adopt(ReplicationId.random(new SplittableRandom(2)), 0);
+    on.keeper.historyChanged(promoted);
+    on.awaitDrained();
+    on.complete(change, () -> on.inMemory(change.offset()));
+    on.say("promoted");
+    on.awaitWritten();
+
+    assertThat(on.disk.require().history()).isEqualTo(promoted);
   }
 
   private SegmentedLog onDisk(Path place, long offset) throws IOException {

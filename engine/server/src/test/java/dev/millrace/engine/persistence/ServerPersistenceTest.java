@@ -9,12 +9,8 @@ import dev.millrace.engine.admin.Persistence.Answer;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.ConfigException;
-import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.DatasetFixture;
-import dev.millrace.engine.core.Loading;
-import dev.millrace.engine.core.ReplicaCondition;
-import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.recovery.DatasetLoader;
 import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
@@ -43,10 +39,10 @@ class ServerPersistenceTest {
   @TempDir Path directory;
   private final DatasetFixture fixture = new DatasetFixture();
   private final Client client = fixture.dataset.call.client();
-  private final RequestRing requests = new RequestRing(Environment.SYSTEM, 16);
+
   private final List<String> told = new ArrayList<>();
   private long nowMillis = 1_000_000;
-  private boolean mayTakeBase = true;
+  private StorageParts parts;
   private Path file;
   private StreamOnDisk on;
   private Snapshots snapshots;
@@ -64,53 +60,23 @@ class ServerPersistenceTest {
     set("save", "900 1");
     fixture.fill(KEYS);
     Dataset dataset = fixture.dataset;
-    DatasetPosition position =
-        new DatasetPosition(
-            Environment.SYSTEM,
-            on.stream,
-            new ReplicaCondition(new Loading(), new DataAge(() -> 0, () -> 10)));
-    position.history(StreamOnDisk.HISTORY);
-    RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, position);
-    snapshots =
-        new Snapshots(
-            dataset.keyspace,
-            dataset.effects::isSealed,
-            requests,
-            () -> SnapshotSettings.options(Environment.SYSTEM, on.config.persistence, () -> 0));
-    saves = new RdbSaves(snapshots, () -> file, () -> headers.ofFile(on.stream.offset()), 0);
-    bases = new Bases(snapshots, on.keeper::isChanging, on.stream::roll, headers::ofBase);
-    LogStarter starter =
-        new LogStarter(
-            on.keeper,
-            on.disk,
-            new LogPlaces(
-                Environment.SYSTEM,
-                on.config,
-                new LogDirectories(Environment.SYSTEM, on.config),
-                () -> StreamOnDisk.HISTORY),
-            requests,
-            snapshots::isRunning);
+    parts = new StorageParts(on, dataset, () -> nowMillis);
+    snapshots = parts.snapshots;
+    bases = parts.bases;
+    saves = new RdbSaves(snapshots, () -> file, () -> parts.headers.ofFile(on.stream.offset()), 0);
     saveRequests = new SaveRequests(on.config.persistence, dataset.call, snapshots, saves);
-    BaseRequests baseRequests =
-        new BaseRequests(
-            on.keeper,
-            on.disk,
-            bases,
-            () -> () -> DiskLogSettings.open(Environment.SYSTEM, on.config),
-            () -> StreamOnDisk.HISTORY,
-            () -> mayTakeBase);
     persistence =
         new ServerPersistence(
-            dataset.call, () -> nowMillis, snapshots, saves, saveRequests, baseRequests, starter);
+            dataset.call, () -> nowMillis, snapshots, saves, saveRequests, parts.requests, bases);
     facts =
         new PersistenceFacts(
             on.config.persistence,
             dataset,
             saveRequests,
-            baseRequests,
+            parts.requests,
             on.keeper,
-            starter,
-            () -> false,
+            bases,
+            on.disk,
             () -> {
               throw new AssertionError("the disk is not asked");
             },
@@ -171,7 +137,7 @@ class ServerPersistenceTest {
         .pollInterval(Duration.ofMillis(1))
         .until(() -> {
           snapshots.run(nowMillis);
-          requests.runControl();
+          parts.ring.runControl();
           return !snapshots.isRunning();
         });
   }
@@ -203,13 +169,12 @@ class ServerPersistenceTest {
 
   @Test
   void noBaseShouldBeginWhileTheLogIsBeingReplaced() throws IOException {
-    LogKeeper.Change change = on.keeper.begin(LogKeeper.State.FOR_REPLICAS);
+    LogKeeper.Change change = on.start(LogKeeper.Purpose.REPLICAS);
     persistence.takeBase();
     assertThat(bases.canBegin()).isFalse();
     assertThat(bases.isUnderWay()).isFalse();
 
-    change.complete(() -> on.inMemory(change.offset()));
-    change.ended(true);
+    on.complete(change, () -> on.inMemory(change.offset()));
     nextRound();
     assertThat(bases.isUnderWay()).isTrue();
   }
@@ -264,11 +229,11 @@ class ServerPersistenceTest {
 
   @Test
   void aBaseShouldWaitForADatasetThatItMayHold() {
-    mayTakeBase = false;
+    parts.condition.diverged();
     assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
     nextRound();
     assertThat(snapshots.isRunning()).isFalse();
-    mayTakeBase = true;
+    parts.condition.baseWritten();
     nextRound();
     assertThat(bases.isUnderWay()).isTrue();
   }

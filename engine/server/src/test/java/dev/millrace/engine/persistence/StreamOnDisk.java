@@ -18,6 +18,8 @@ import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.persistence.LogKeeper.Change;
+import dev.millrace.engine.persistence.LogKeeper.Purpose;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
@@ -79,6 +81,22 @@ public final class StreamOnDisk implements AutoCloseable {
 
   private static String command(String word) {
     return "*2\r\n$4\r\nECHO\r\n$" + word.length() + "\r\n" + word + "\r\n";
+  }
+
+  Change start(Purpose purpose) {
+    return keeper.begin(LogState.STARTING, purpose, "the test wants it");
+  }
+
+  /** Takes the steps of a change that remain after the first. */
+  void complete(Change change, Next next) throws IOException {
+    await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(change::hasJournalEnded);
+    change.startJournal(next.open());
+    change.done();
+  }
+
+  /** Makes the next AOF. */
+  interface Next {
+    SegmentedLog open() throws IOException;
   }
 
   /** Waits until the log has all that was said. */

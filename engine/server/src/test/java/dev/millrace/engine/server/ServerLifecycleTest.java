@@ -2,6 +2,7 @@ package dev.millrace.engine.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.Lifecycle.Shutdown;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ConfigException;
@@ -50,6 +51,7 @@ class ServerLifecycleTest {
   private int savesStarted;
   private Consumer<Result> saveEnded = _ -> {};
   private final ShutdownProgress progress = new ShutdownProgress();
+  private final ForcedEnd forcedEnd = new ForcedEnd(Environment.SYSTEM, progress::steps, () -> {});
   private final ServerLifecycle lifecycle =
       new ServerLifecycle(
           fixture.config,
@@ -60,7 +62,7 @@ class ServerLifecycleTest {
           loading,
           progress,
           Supervision.NONE,
-          () -> ends++);
+          new ServerLifecycle.Ending(() -> ends++, forcedEnd));
 
   /** An AOF that is as the test says, and saves that end when it says so. */
   private final class Disk implements StorageAtShutdown {
@@ -90,7 +92,7 @@ class ServerLifecycleTest {
     }
 
     @Override
-    public boolean isBaseAwaited() {
+    public boolean isBaseAwaited(boolean isForStockToo) {
       return baseAwaited;
     }
 

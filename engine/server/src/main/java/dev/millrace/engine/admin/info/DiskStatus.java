@@ -8,6 +8,7 @@ package dev.millrace.engine.admin.info;
  * @param durableLagMillis the age of the oldest of those bytes
  * @param badFiles how many files were found missing or corrupt
  * @param needsRepair whether a restart needs one of them
+ * @param doubts how many commands were loaded although a power cut may have corrupted them
  */
 public record DiskStatus(
     long unwrittenBytes,
@@ -16,7 +17,8 @@ public record DiskStatus(
     Fsyncs fsyncs,
     Stalls stalls,
     long badFiles,
-    boolean needsRepair) {
+    boolean needsRepair,
+    int doubts) {
   /**
    * The fsyncs of segments.
    *

@@ -79,6 +79,7 @@ public record PersistenceInfo(
       out.field("aof_durable_lag_milliseconds", disk.durableLagMillis());
       out.field("aof_bad_files", disk.badFiles());
       out.field("aof_needs_repair", disk.needsRepair());
+      out.field("aof_doubtful_commands", disk.doubts());
     }
     out.field("write_stalls", disk.stalls().count());
     out.field("write_stall_current_microseconds", disk.stalls().currentNanos() / 1000);

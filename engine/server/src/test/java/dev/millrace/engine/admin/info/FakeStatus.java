@@ -317,7 +317,7 @@ public final class FakeStatus
   @Override
   public DiskStatus disk() {
     return new DiskStatus(
-        0, 0, 0, DiskStatus.Fsyncs.NONE, new DiskStatus.Stalls(0, 0, 0), 0, false);
+        0, 0, 0, DiskStatus.Fsyncs.NONE, new DiskStatus.Stalls(0, 0, 0), 0, false, 0);
   }
 
   @Override

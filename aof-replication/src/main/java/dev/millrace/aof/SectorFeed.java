@@ -1,0 +1,63 @@
+package dev.millrace.aof;
+
+import dev.millrace.backlog.BacklogReader;
+import dev.millrace.backlog.Check;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * Passes the backlog to a {@link LogWriter} in writes that end between two units or with a sector
+ * of the file. A sector that was written back half full, and is then lost, ends in zeros. If those
+ * could begin inside a value, even a short command would need a {@link Proof}.
+ *
+ * <p>Owned by: journal thread.
+ */
+final class SectorFeed {
+
+  private static final int WRITE_BYTES_MAX = 8 << 20;
+
+  private final BacklogReader reader;
+  private final LogWriter writer;
+
+  /** A sector that lies in two blocks of the backlog, until it is written. */
+  private final ByteBuffer joined = ByteBuffer.allocateDirect(Proof.SECTOR_BYTES).limit(0);
+
+  SectorFeed(BacklogReader reader, LogWriter writer) {
+    this.reader = reader;
+    this.writer = writer;
+  }
+
+  /** Does one write towards {@code end}, where a unit ends. It may be repeated if it throws. */
+  void writeNext(long end) throws IOException {
+    if (joined.limit() == 0) {
+      ByteBuffer bytes = peek(WRITE_BYTES_MAX, end);
+      int count = bytes.remaining();
+      if (writer.written() + count < end) {
+        count -= (int) ((writer.position() + count) % Proof.SECTOR_BYTES);
+      }
+      if (count > 0) {
+        writer.write(bytes.limit(bytes.position() + count));
+        reader.advance(count);
+        return;
+      }
+      join(end);
+    }
+    writer.write(joined.position(0));
+    joined.limit(0);
+  }
+
+  private void join(long end) {
+    long restOfSector = Proof.SECTOR_BYTES - writer.position() % Proof.SECTOR_BYTES;
+    joined.limit((int) Math.min(restOfSector, end - writer.written()));
+    while (joined.hasRemaining()) {
+      ByteBuffer bytes = peek(joined.remaining(), end);
+      int count = bytes.remaining();
+      joined.put(bytes);
+      reader.advance(count);
+    }
+  }
+
+  private ByteBuffer peek(int bytesMax, long end) {
+    return Check.present(reader.peek(bytesMax, end), "the backlog lost bytes the journal holds");
+  }
+}

@@ -1,0 +1,93 @@
+package dev.millrace.aof;
+
+import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.files.SegmentStore;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+
+/**
+ * The long commands in a part of a segment that no checksum of the ledger covers, compared with
+ * their {@link Proof}s.
+ *
+ * @param torn the offset of the first command that contradicts its proof
+ * @param doubtful the offset of the first one before that which has no proof and may have lost a
+ *     sector. Its zeros may as well be a client's, and fsynced, so it must not be truncated
+ */
+public record TailCheck(OptionalLong torn, OptionalLong doubtful) {
+
+  /** Other writers' lost sectors can keep an earlier version of their start. */
+  private static final MemorySegment ZEROED_SECTOR_END = MemorySegment.ofArray(new byte[64]);
+
+  /**
+   * Checks the commands from {@code from} on, as far as they are complete.
+   *
+   * @param content of the segment {@code name}
+   * @param from the offset of a command
+   */
+  static TailCheck of(
+      SegmentStore store, SegmentName name, MemorySegment content, long from, StreamScanner scanner)
+      throws IOException {
+    long start = name.startOffset();
+    OptionalLong doubtful = OptionalLong.empty();
+    long at = from - start;
+    OptionalInt proof = Proof.checksumIn(before(store, name, content, at));
+    for (long end = scanner.commandEnd(content, at);
+        end >= 0;
+        at = end, end = scanner.commandEnd(content, at)) {
+      if (end - at <= Proof.SECTOR_BYTES) {
+        proof = Proof.checksumIn(content.asSlice(at, end - at));
+        continue;
+      }
+      if (proof.isPresent() && proof.getAsInt() != Checksums.crc32c(content, at, end)) {
+        return new TailCheck(OptionalLong.of(start + at), doubtful);
+      }
+      if (proof.isEmpty() && doubtful.isEmpty() && hasZeroedSector(content, at, end)) {
+        doubtful = OptionalLong.of(start + at);
+      }
+      proof = OptionalInt.empty();
+    }
+    return new TailCheck(OptionalLong.empty(), doubtful);
+  }
+
+  /** Whether a start without a ledger would doubt a command of this last segment. */
+  public static boolean isDoubtful(
+      SegmentStore store, SegmentName name, MemorySegment content, StreamScanner scanner)
+      throws IOException {
+    return of(store, name, content, name.startOffset(), scanner).doubtful().isPresent();
+  }
+
+  /** Where a proof would be. On a replica, a segment may end between a proof and its command. */
+  private static MemorySegment before(
+      SegmentStore store, SegmentName name, MemorySegment content, long at) throws IOException {
+    if (at > 0) {
+      long from = Math.max(0, at - Proof.BYTES);
+      return content.asSlice(from, at - from);
+    }
+    ByteBuffer bytes = ByteBuffer.allocate(Proof.BYTES);
+    for (SegmentName earlier : LogFiles.list(store).segments().reversed()) {
+      long size = name.startOffset() - earlier.startOffset();
+      if (size > 0) {
+        try (SegmentFile file = store.openToRead(earlier.fileName())) {
+          boolean _ = file.readFully(bytes, Math.max(0, size - Proof.BYTES));
+        }
+        break;
+      }
+    }
+    return MemorySegment.ofBuffer(bytes.flip());
+  }
+
+  private static boolean hasZeroedSector(MemorySegment content, long from, long to) {
+    long length = ZEROED_SECTOR_END.byteSize();
+    for (long end = Math.ceilDiv(from + length, Proof.SECTOR_BYTES) * Proof.SECTOR_BYTES;
+        end <= to;
+        end += Proof.SECTOR_BYTES) {
+      if (content.asSlice(end - length, length).mismatch(ZEROED_SECTOR_END) < 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,72 @@
+package dev.millrace.aof;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
+
+/** The lines of the manifest that make a stock server refuse it. */
+class StockBarrierTest {
+
+  private static final String MANIFEST = Manifest.fileName(LogFixture.OPTIONS.name());
+
+  private final TestStream stream = new TestStream(1);
+
+  private static String manifest(MemoryStore store) {
+    return new String(store.get(MANIFEST), StandardCharsets.US_ASCII);
+  }
+
+  @Test
+  void itShouldStandFromTheFirstWriteToAnUnlistedSegmentUntilThatIsListed() throws IOException {
+    LogFixture fixture = LogFixture.threeSegments(stream);
+    fixture.writer.deferred.roll(0);
+    assertThat(manifest(fixture.store)).doesNotContain("/");
+
+    fixture.writer.deferred.raiseBarrier();
+    assertThat(manifest(fixture.store)).endsWith(Manifest.UNLISTED_LINE);
+
+    fixture.writer.complete();
+    assertThat(manifest(fixture.store)).doesNotContain("/").contains(fixture.lastSegment());
+  }
+
+  @Test
+  void aMisreadSegmentShouldKeepItAcrossRollsAndStartsUntilABaseFollows() throws IOException {
+    LogFixture fixture = LogFixture.threeSegments(stream);
+    long misread = fixture.log.openSegmentStart();
+    fixture.log.stockBarrier().misreadAt(misread);
+    fixture.writer.deferred.raiseBarrier();
+    fixture.writer.roll(0);
+    LogFixture next =
+        new LogFixture(fixture.store.copy(), fixture.ledger.reopened(), LogFixture.OPTIONS);
+    assertThat(manifest(next.store)).endsWith(Manifest.misreadLine(misread));
+
+    BaseDraft draft = next.log.newBase(stream.end(), 0);
+    draft.write(ByteBuffer.allocate(10));
+    draft.adopt();
+
+    assertThat(manifest(next.store)).doesNotContain("/");
+  }
+
+  @Test
+  void aStartShouldRemoveWhateverAPowerCutHasLeftOfALine() throws IOException {
+    LogFixture fixture = LogFixture.threeSegments(stream);
+    String whole = manifest(fixture.store);
+    String line = Manifest.UNLISTED_LINE;
+    for (int at = 0; at <= line.length(); at++) {
+      String before = line.substring(0, at);
+      String after = line.substring(at);
+      for (String left :
+          new String[] {before, before + "\0".repeat(after.length()), "\0".repeat(at) + after}) {
+        MemoryStore store = fixture.store.copy();
+        store.put(MANIFEST, (whole + left).getBytes(StandardCharsets.US_ASCII));
+
+        SegmentedLog log = LogFixture.open(store, fixture.ledger.reopened(), LogFixture.OPTIONS);
+
+        assertThat(log.recovery().end()).isEqualTo(stream.end());
+        assertThat(manifest(store)).isEqualTo(whole);
+      }
+    }
+  }
+}

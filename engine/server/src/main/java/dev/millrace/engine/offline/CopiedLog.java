@@ -1,0 +1,78 @@
+package dev.millrace.engine.offline;
+
+import dev.millrace.aof.BaseName;
+import dev.millrace.aof.Manifest;
+import dev.millrace.aof.SegmentName;
+import dev.millrace.aof.StockBarrier;
+import dev.millrace.aof.TailCheck;
+import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.recovery.CommandScanner;
+import dev.millrace.engine.recovery.RdbAux;
+import dev.millrace.engine.recovery.UnitScanner;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * Completes the manifest of an AOF that a tool has put together from verified files.
+ *
+ * <p>Owned by: one thread.
+ */
+public final class CopiedLog {
+
+  private int database;
+  private long argumentPosition;
+  private int argumentLength;
+
+  private CopiedLog() {}
+
+  /**
+   * Adds the {@link StockBarrier} if it is needed. And because there is no ledger, a start would
+   * doubt a run of zeros in the last segment: an empty one after it shows that it was fsynced.
+   */
+  public static Manifest completed(SegmentStore store, Manifest listed) throws IOException {
+    CopiedLog log = new CopiedLog();
+    BaseName base = listed.base();
+    if (base != null) {
+      log.database = RdbAux.selectedDatabase(RdbAux.of(store.path(base.fileName()), new Config()));
+    }
+    Manifest manifest = listed;
+    for (Manifest.Entry entry : listed.segments()) {
+      SegmentName name = entry.segment();
+      try (SegmentFile file = store.openToRead(name.fileName());
+          Arena arena = Arena.ofShared()) {
+        MemorySegment content = file.map(arena, file.size());
+        if (log.database != 0 && file.size() > 0 && !StockBarrier.beginsWithSelect(content)) {
+          manifest = manifest.misreadAt(name.startOffset());
+        }
+        if (!entry.equals(listed.segments().getLast())) {
+          log.followSelects(content);
+        } else if (TailCheck.isDoubtful(store, name, content, new UnitScanner())) {
+          SegmentName empty = new SegmentName(name.startOffset() + file.size());
+          store.create(empty.fileName()).close();
+          manifest = manifest.plus(empty);
+        }
+      }
+    }
+    return manifest;
+  }
+
+  private void followSelects(MemorySegment content) {
+    CommandScanner commands =
+        new CommandScanner((_, position, length) -> {
+          argumentPosition = position;
+          argumentLength = length;
+        });
+    while (commands.scan(content, commands.position()) == CommandScanner.Found.COMMAND) {
+      if (commands.count() == 2 && commands.isNamed("select")) {
+        byte[] number =
+            content.asSlice(argumentPosition, argumentLength).toArray(ValueLayout.JAVA_BYTE);
+        database = Integer.parseInt(new String(number, StandardCharsets.US_ASCII));
+      }
+    }
+  }
+}

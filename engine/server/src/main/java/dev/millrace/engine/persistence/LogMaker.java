@@ -1,0 +1,174 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.BaseDraft;
+import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.Environment;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.persistence.LogKeeper.Change;
+import dev.millrace.engine.persistence.LogKeeper.Purpose;
+import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes the steps of a {@link Change} that do I/O, for an AOF that is started or renewed.
+ *
+ * <p>Threads: called by the executor, where it also reports whether the next AOF is in place.
+ */
+final class LogMaker {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LogMaker.class);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long READERS_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int READERS_POLLS_MAX = 20;
+
+  private final Environment environment;
+  private final LogKeeper keeper;
+  private final DiskLog disk;
+  private final LogPlaces places;
+  private final Snapshots snapshots;
+  private final RdbHeaders headers;
+  private final Executor executor;
+  private Runnable dismissReaders = () -> {};
+
+  LogMaker(
+      LogKeeper keeper,
+      DiskLog disk,
+      LogPlaces places,
+      Snapshots snapshots,
+      RdbHeaders headers,
+      Executor executor) {
+    this.environment = disk.environment();
+    this.keeper = keeper;
+    this.disk = disk;
+    this.places = places;
+    this.snapshots = snapshots;
+    this.headers = headers;
+    this.executor = executor;
+  }
+
+  /** Sets what disconnects the replicas, if one of them keeps a renewal waiting. */
+  void dismissReadersBy(Runnable dismissal) {
+    dismissReaders = dismissal;
+  }
+
+  /** Starts an AOF without a base. One for replicas is kept in memory if the disk is failing. */
+  void start(Purpose purpose, String reason, Consumer<Boolean> ended) {
+    SegmentedLog former = disk.log();
+    boolean isOnDisk = purpose == Purpose.RESTART || !keeper.isFailing();
+    Change change = keeper.begin(LogState.STARTING, purpose, reason);
+    if (!isOnDisk) {
+      disk.giveUp();
+    }
+    LogPlaces.Beginning here = places.at(change.offset(), keeper.options());
+    Runnable steps =
+        () -> {
+          String failure = open(change, purpose, here, isOnDisk);
+          executor.execute(() -> {
+            if (failure == null) {
+              change.done();
+            } else {
+              change.failed(failure);
+            }
+            ended.accept(failure == null);
+          });
+          if (failure == null && former != null) {
+            delete(former);
+          }
+        };
+    environment.newThread("log-start", steps).start();
+  }
+
+  /** Returns what failed. */
+  private @Nullable String open(
+      Change change, Purpose purpose, LogPlaces.Beginning here, boolean isOnDisk) {
+    while (!change.hasJournalEnded()) {
+      if (disk.state().isWaiting()) {
+        // Only replicas need what it has not written.
+        disk.giveUp();
+      }
+      environment.parkNanos(POLL_NANOS);
+    }
+    SegmentedLog next = null;
+    try {
+      next =
+          purpose == Purpose.RESTART ? places.forRestart(here) : places.forReplicas(here, isOnDisk);
+      change.startJournal(next);
+      return null;
+    } catch (IOException | RuntimeException e) {
+      String failure = FileTrouble.of(e);
+      LOG.error("cannot start the AOF in {}: {}", here.directory().resolveSibling(""), failure, e);
+      try (SegmentedLog _ = next) {
+        change.resumeFormer();
+      } catch (IOException again) {
+        LOG.error("cannot continue the former AOF: {}", FileTrouble.of(again));
+      }
+      return failure;
+    }
+  }
+
+  private void delete(SegmentedLog former) {
+    try {
+      while (former.isPinned()) {
+        environment.parkNanos(READERS_POLL_NANOS);
+      }
+      former.close();
+      places.leaveReplicas();
+    } catch (IOException e) {
+      LOG.warn("cannot delete the AOF that was kept only for replicas", e);
+    }
+  }
+
+  /**
+   * Replaces the AOF by a base of the dataset, once that is fsynced. No snapshot may be running.
+   */
+  void renew(String reason, Consumer<Result> ended) {
+    SegmentedLog log = disk.require();
+    Change change = keeper.begin(LogState.RENEWING, keeper.purpose(), reason);
+    ReplicationHistory history = places.at(change.offset(), keeper.options()).history();
+    DraftStore store = new DraftStore(() -> log.newRestartBase(change.offset()));
+    snapshots.start(
+        store,
+        Path.of("base-" + change.offset() + ".rdb"),
+        headers.ofBase(change.offset()),
+        () -> store.adopt(draft -> replace(log, change, draft, history)),
+        outcome -> {
+          if (outcome.result() == Result.DONE) {
+            LOG.info("started a new AOF with a base of {} keys", outcome.keys());
+            change.done();
+          } else {
+            LOG.error("cannot start a new AOF, will retry: {}", Bases.reason(outcome));
+            change.undone(Bases.reason(outcome));
+          }
+          ended.accept(outcome.result());
+        });
+  }
+
+  /** On the snapshot thread. */
+  private void replace(SegmentedLog log, Change change, BaseDraft draft, ReplicationHistory history)
+      throws IOException {
+    while (!change.hasJournalEnded()) {
+      if (disk.state().isWaiting()) {
+        // The space that it waits for may be what the draft takes.
+        throw new IOException("cannot finish writing the previous AOF: " + disk.state());
+      }
+      environment.parkNanos(POLL_NANOS);
+    }
+    for (int polls = 0; log.isPinned(); polls++) {
+      if (polls == READERS_POLLS_MAX) {
+        throw new IOException("the previous AOF is still being read");
+      }
+      executor.execute(dismissReaders);
+      environment.parkNanos(READERS_POLL_NANOS);
+    }
+    log.restart(draft, history);
+    change.startJournal(log);
+  }
+}
