@@ -1,6 +1,8 @@
 package dev.millrace.engine.simulation.disk;
 
 import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.LongConsumer;
@@ -30,6 +32,7 @@ public final class Device {
   private final LongConsumer sleepNanos;
   private final Set<Operation> failing = EnumSet.noneOf(Operation.class);
   private int slowdown = 1;
+  private boolean hasDescriptors = true;
   private long changesUntilHang = Long.MAX_VALUE;
 
   /** A healthy device, which delays the calling thread by {@code sleepNanos}. */
@@ -48,6 +51,22 @@ public final class Device {
     failing.add(operation);
   }
 
+  /** Makes every attempt to open a file or a directory fail with EMFILE. */
+  public void exhaustDescriptors() {
+    hasDescriptors = false;
+  }
+
+  void open(Path path) throws IOException {
+    if (!hasDescriptors) {
+      throw new FileSystemException(path.toString(), null, "Too many open files");
+    }
+  }
+
+  /** Whether a failed fsync forgets its pages, as Linux mostly does. */
+  boolean dropsPages() {
+    return random.nextInt(4) > 0;
+  }
+
   /** Lets so many changes through; those after them do not return. */
   public void hangAfter(int changes) {
     changesUntilHang = changes;
@@ -61,6 +80,7 @@ public final class Device {
   /** Ends all faults. */
   public void repair() {
     failing.clear();
+    hasDescriptors = true;
     slowdown = 1;
     changesUntilHang = Long.MAX_VALUE;
   }

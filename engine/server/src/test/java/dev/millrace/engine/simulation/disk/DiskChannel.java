@@ -104,9 +104,16 @@ final class DiskChannel extends FileChannel {
 
   @Override
   public void force(boolean metadata) throws IOException {
-    Runnable end = file.beginSync();
-    perform(Operation.FSYNC);
-    end.run();
+    RegularFile.Sync sync = file.beginSync();
+    try {
+      perform(Operation.FSYNC);
+    } catch (IOException e) {
+      if (isOpen() && disk.device().dropsPages()) {
+        sync.drop();
+      }
+      throw e;
+    }
+    sync.complete();
   }
 
   @Override

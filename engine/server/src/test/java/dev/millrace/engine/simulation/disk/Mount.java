@@ -37,6 +37,7 @@ final class Mount extends FileSystem implements Volume, RecordQueue.Format {
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
+    disk.device().open(directory);
     Directory found = provider.directory(directory);
     disk.device().perform(Operation.FSYNC);
     found.sync();

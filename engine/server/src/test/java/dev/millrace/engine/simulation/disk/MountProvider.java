@@ -86,6 +86,7 @@ final class MountProvider extends FileSystemProvider {
   public DiskChannel newFileChannel(
       Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)
       throws IOException {
+    disk().device().open(path);
     if (options.contains(StandardOpenOption.CREATE_NEW)
         || (options.contains(StandardOpenOption.CREATE) && find(path) == null)) {
       create(path, new RegularFile());
@@ -144,6 +145,7 @@ final class MountProvider extends FileSystemProvider {
   @Override
   public DirectoryStream<Path> newDirectoryStream(
       Path path, DirectoryStream.Filter<? super Path> filter) throws IOException {
+    disk().device().open(path);
     List<Path> paths = new ArrayList<>();
     for (String name : directory(path).entries().keySet()) {
       if (filter.accept(path.resolve(name))) {

@@ -3,14 +3,17 @@ package dev.millrace.engine.simulation.disk;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
-import java.util.function.BooleanSupplier;
+import java.util.Set;
+import java.util.function.IntPredicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The content of a file, as processes see it and as it was fsynced. A power cut loses the later
- * changes from any sector on; the file may still have grown, and then ends in zeros.
+ * changes from any sector on, or leaves each sector in any of its versions since. What the file has
+ * grown by and lost reads as zeros.
  */
 final class RegularFile implements Inode {
   private static final int SECTOR_BYTES = 512;
@@ -43,6 +46,7 @@ final class RegularFile implements Inode {
   private final Content synced = new Content();
   private final List<Change> unsynced = new ArrayList<>();
   private long modifiedMillis;
+  private boolean hasDroppedPages;
 
   int size() {
     return visible.size;
@@ -54,6 +58,10 @@ final class RegularFile implements Inode {
 
   long modifiedMillis() {
     return modifiedMillis;
+  }
+
+  byte[] content() {
+    return Arrays.copyOf(visible.bytes, visible.size);
   }
 
   int read(ByteBuffer into, long position) {
@@ -77,46 +85,122 @@ final class RegularFile implements Inode {
     modifiedMillis = nowMillis;
   }
 
-  /** Begins an fsync, and returns its end. It does not cover the changes between the two. */
-  Runnable beginSync() {
-    Change last = unsynced.isEmpty() ? null : unsynced.getLast();
-    return () -> {
-      List<Change> covered = unsynced.subList(0, unsynced.indexOf(last) + 1);
-      covered.forEach(change -> persist(change, () -> true));
-      covered.clear();
-    };
+  /** An fsync under way. It does not cover the changes after its beginning. */
+  final class Sync {
+    private final @Nullable Change last = unsynced.isEmpty() ? null : unsynced.getLast();
+    private final int size = visible.size;
+
+    void complete() {
+      covered().forEach(change -> persist(change, _ -> true));
+      covered().clear();
+      if (hasDroppedPages && unsynced.isEmpty()) {
+        synced.write(size, new byte[0], 0, 0);
+      }
+    }
+
+    /** The pages count as clean, although the disk does not have them. */
+    void drop() {
+      hasDroppedPages |= covered().removeIf(change -> change.bytes() != null);
+    }
+
+    private List<Change> covered() {
+      return unsynced.subList(0, unsynced.indexOf(last) + 1);
+    }
+  }
+
+  Sync beginSync() {
+    return new Sync();
+  }
+
+  /** The page cache forgets the clean pages, and returns whether dropped ones were among them. */
+  boolean evict() {
+    if (hasDroppedPages) {
+      int size = visible.size;
+      showSynced();
+      unsynced.forEach(change -> apply(change, visible, _ -> true));
+      visible.write(size, new byte[0], 0, 0);
+    }
+    return hasDroppedPages;
+  }
+
+  /** Replaces one fsynced sector by garbage; false if there is none. */
+  boolean corrupt(RandomGenerator random) {
+    int size = Math.min(synced.size, visible.size);
+    if (size == 0) {
+      return false;
+    }
+    int at = random.nextInt(size) / SECTOR_BYTES * SECTOR_BYTES;
+    byte[] garbage = new byte[Math.min(SECTOR_BYTES, size - at)];
+    random.nextBytes(garbage);
+    synced.write(at, garbage, 0, garbage.length);
+    visible.write(at, garbage, 0, garbage.length);
+    return true;
+  }
+
+  void touch(long nowMillis) {
+    modifiedMillis = Math.max(nowMillis, modifiedMillis + 1);
   }
 
   @Override
   public void cutPower(RandomGenerator random) {
+    if (random.nextInt(3) == 0) {
+      loseTail(random);
+    } else {
+      loseSectors(random);
+    }
+    if (visible.size > synced.size && random.nextBoolean()) {
+      synced.write(visible.size, new byte[0], 0, 0);
+    }
+    unsynced.clear();
+    hasDroppedPages = false;
+    showSynced();
+  }
+
+  private void loseTail(RandomGenerator random) {
     int sectors =
         unsynced.stream()
             .mapToInt(
                 change -> change.bytes() == null ? 1 : change.bytes().length / SECTOR_BYTES + 2)
             .sum();
     int[] surviving = {random.nextInt(sectors + 1)};
-    unsynced.forEach(change -> persist(change, () -> surviving[0]-- > 0));
-    if (visible.size > synced.size && random.nextBoolean()) {
-      synced.write(visible.size, new byte[0], 0, 0);
+    unsynced.forEach(change -> persist(change, _ -> surviving[0]-- > 0));
+  }
+
+  /** A sector that misses one change misses the later ones too. */
+  private void loseSectors(RandomGenerator random) {
+    int lossesInHundred = 1 << random.nextInt(7);
+    Set<Integer> lost = new HashSet<>();
+    for (Change change : unsynced) {
+      persist(
+          change,
+          sector ->
+              !lost.contains(sector)
+                  && !(random.nextInt(100) < lossesInHundred && lost.add(sector)));
     }
-    unsynced.clear();
+  }
+
+  private void showSynced() {
     visible = new Content();
     visible.write(0, synced.bytes, 0, synced.size);
   }
 
-  private void persist(Change change, BooleanSupplier survives) {
+  private void persist(Change change, IntPredicate sectorSurvives) {
+    apply(change, synced, sectorSurvives);
+  }
+
+  private static void apply(Change change, Content to, IntPredicate sectorSurvives) {
     byte[] bytes = change.bytes();
     if (bytes == null) {
-      if (survives.getAsBoolean()) {
-        synced.truncate(change.position());
+      if (sectorSurvives.test(-1)) {
+        to.truncate(change.position());
       }
       return;
     }
     for (int from = 0; from < bytes.length; ) {
       int at = change.position() + from;
       int length = Math.min(bytes.length - from, SECTOR_BYTES - at % SECTOR_BYTES);
-      if (survives.getAsBoolean()) {
-        synced.write(at, bytes, from, length);
+      if (sectorSurvives.test(at / SECTOR_BYTES)) {
+        to.write(at, bytes, from, length);
       }
       from += length;
     }

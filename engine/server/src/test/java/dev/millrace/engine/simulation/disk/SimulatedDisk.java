@@ -100,6 +100,36 @@ public final class SimulatedDisk {
     return files;
   }
 
+  /** What a file holds; nothing if it does not exist. */
+  public byte[] read(String directory, String name) {
+    return find(Path.of(directory, name)) instanceof RegularFile file
+        ? file.content()
+        : new byte[0];
+  }
+
+  /**
+   * Replaces a sector of a file by garbage; false if it has none.
+   *
+   * @param isVisible whether the time of the file changes, as when a program does it
+   */
+  public boolean corrupt(String directory, String name, boolean isVisible, RandomGenerator random) {
+    if (!(find(Path.of(directory, name)) instanceof RegularFile file && file.corrupt(random))) {
+      return false;
+    }
+    if (isVisible) {
+      file.touch(nowMillis());
+    }
+    return true;
+  }
+
+  /**
+   * Memory runs short, and the page cache forgets all that it takes for written. Returns whether a
+   * failed fsync had dropped some of it.
+   */
+  public boolean evictPageCache() {
+    return namedFiles().stream().filter(RegularFile::evict).count() > 0;
+  }
+
   /** Removes a file, or a directory with all that it holds. */
   public void remove(String directory, String name) {
     if (find(Path.of(directory)) instanceof Directory found) {

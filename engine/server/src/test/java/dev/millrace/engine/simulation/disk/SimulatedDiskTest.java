@@ -40,6 +40,37 @@ class SimulatedDiskTest {
   }
 
   @Test
+  void aPowerCutMayLeaveAHoleBeforeDataThatSurvives() throws IOException {
+    Set<String> outcomes = new TreeSet<>();
+    for (int seed = 0; seed < 100; seed++) {
+      WholeFile.write(file, file.resolveSibling("fresh"), new byte[0]);
+      Files.writeString(file, "x".repeat(2048));
+      disk.cutPower(new SplittableRandom(seed));
+      outcomes.add(Files.readString(file).replaceAll("x+", "x").replaceAll("\0+", "-"));
+    }
+
+    assertThat(outcomes).contains("x", "x-", "x-x");
+  }
+
+  @Test
+  void theFsyncAfterAFailedOneMaySucceedWithoutThePages() throws IOException {
+    WholeFile.write(file, file.resolveSibling("fresh"), new byte[0]);
+    try (FileChannel open = FileChannel.open(file)) {
+      for (int i = 0; i < 20; i++) {
+        open.write(ByteBuffer.wrap(new byte[] {'x'}));
+        disk.device().fail(Device.Operation.FSYNC);
+        assertThatThrownBy(() -> open.force(false)).hasMessage("Input/output error");
+        disk.device().repair();
+        open.force(false);
+      }
+    }
+    assertThat(Files.readString(file)).isEqualTo("x".repeat(20));
+
+    assertThat(disk.evictPageCache()).isTrue();
+    assertThat(Files.readString(file)).hasSize(20).contains("\0");
+  }
+
+  @Test
   void aDeletedFileStaysReadableAndKeepsItsSpaceUntilItsProcessEnds() throws IOException {
     FileChannel open = FileChannel.open(Files.write(file, new byte[8192]));
     Files.delete(file);

@@ -1,12 +1,14 @@
 package dev.millrace.engine.simulation.machine;
 
 import dev.millrace.backlog.StreamBounds;
+import dev.millrace.engine.server.Server;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A machine with an address and its own clocks. It runs one server at a time. */
@@ -25,6 +27,7 @@ public final class Host {
   private int connections;
   private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
   private @Nullable Node node;
+  private Consumer<Server> beforeStart = _ -> {};
 
   Host(World world, String name, String address, long uptimeNanos) {
     this.world = world;
@@ -53,6 +56,15 @@ public final class Host {
   /** Applies to the servers that start from now on. */
   public void bounds(StreamBounds next) {
     bounds = next;
+  }
+
+  /** Is given each server that starts from now on, before any of its threads runs. */
+  public void beforeStart(Consumer<Server> listener) {
+    beforeStart = listener;
+  }
+
+  void starting(Server server) {
+    beforeStart.accept(server);
   }
 
   /** Moves the wall clock, also backwards. */

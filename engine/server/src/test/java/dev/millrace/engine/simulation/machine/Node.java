@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.ServiceLoader;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** One run of a real server, started and stopped as {@code MillraceServer} does it. */
@@ -67,7 +68,7 @@ public final class Node {
     this.program = world.newProgram(host.name());
     this.environment = world.newEnvironment(host, program);
     Machine machine = new Machine(environment, network, MEMORY, bounds);
-    environment.newThread("main", () -> main(machine, directory, directives)).start();
+    environment.newThread("main", () -> main(host, machine, directory, directives)).start();
   }
 
   public boolean isRunning() {
@@ -94,6 +95,11 @@ public final class Node {
     return server().map(_ -> context);
   }
 
+  /** Is given each line of the server log at once. It must not block. */
+  public void onLogLine(Consumer<String> listener) {
+    program.logListeners.add(listener);
+  }
+
   /** Runs after a crash or an exit. It must not block. */
   public void onEnd(Runnable action) {
     whenEnded.add(action);
@@ -117,7 +123,7 @@ public final class Node {
     }
   }
 
-  private void main(Machine machine, Path directory, List<String> directives) {
+  private void main(Host host, Machine machine, Path directory, List<String> directives) {
     ServerPart observer =
         new ServerPart() {
           @Override
@@ -140,6 +146,7 @@ public final class Node {
               Supervision.NONE,
               () -> exit(1),
               () -> environment.newThread("shutdown", this::stop).start());
+      host.starting(server);
       server.start();
     } catch (ConfigFileException e) {
       throw new IllegalArgumentException(e.text(), e);

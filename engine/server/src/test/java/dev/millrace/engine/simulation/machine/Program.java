@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /** A simulated process: threads, mapped memory and a log, which end together. */
 final class Program {
@@ -14,6 +15,7 @@ final class Program {
 
   final Set<Fiber> fibers = new LinkedHashSet<>();
   final List<String> log = new ArrayList<>();
+  final List<Consumer<String>> logListeners = new ArrayList<>();
   final List<Runnable> whenFreed = new ArrayList<>();
   private final String name;
 

@@ -239,5 +239,10 @@ public final class World {
   void log(Program program, String line) {
     program.log.add(line);
     trace(program.name() + ": " + line);
+    try {
+      program.logListeners.forEach(listener -> listener.accept(line));
+    } catch (AssertionError e) {
+      scheduler.fail(e);
+    }
   }
 }

@@ -1,6 +1,8 @@
 package dev.millrace.engine.simulation.scenario;
 
 import dev.millrace.engine.simulation.disk.SimulatedDisk;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
@@ -30,7 +32,12 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
   }
 
   boolean hasManifest() {
-    return files.containsKey("appendonly.aof.manifest");
+    return files.containsKey(StockLoader.MANIFEST);
+  }
+
+  boolean isBeingReplaced() {
+    return files.keySet().stream()
+        .anyMatch(name -> name.startsWith("restart-") || name.startsWith("rollback-"));
   }
 
   long writtenOffset() {
@@ -50,6 +57,27 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
   private long newestBase() {
     NavigableMap<Long, SimulatedDisk.Length> bases = byOffset("base");
     return bases.isEmpty() ? 0 : bases.lastKey();
+  }
+
+  /** The manifest, and the files that it lists. */
+  Map<String, byte[]> contentsForRestart(Member member) {
+    Map<String, byte[]> contents = new HashMap<>();
+    String manifest =
+        new String(
+            member.disk.read(Member.AOF_DIRECTORY, StockLoader.MANIFEST),
+            StandardCharsets.ISO_8859_1);
+    files.keySet().stream()
+        .filter(name -> name.equals(StockLoader.MANIFEST) || manifest.contains(name))
+        .forEach(name -> contents.put(name, member.disk.read(Member.AOF_DIRECTORY, name)));
+    return contents;
+  }
+
+  /** Where the last whole unit of the last segment ends. */
+  long lastUnitEnd(Member member) {
+    long start = byOffset("stream").lastKey();
+    return start
+        + Wire.unitsEnd(
+            member.disk.read(Member.AOF_DIRECTORY, "stream-%020d.aof".formatted(start)));
   }
 
   /** The size of the segments and bases that no restart needs. */

@@ -1,4 +1,9 @@
 package dev.millrace.engine.simulation.scenario;
 
 /** What the monitors of all members share. */
-record Checks(Digests digests, ResyncRules resyncs, AgeBounds ages, Coverage coverage) {}
+record Checks(Model model, ResyncRules resyncs, AgeBounds ages, Coverage coverage) {
+
+  Tally tally() {
+    return coverage.tally();
+  }
+}

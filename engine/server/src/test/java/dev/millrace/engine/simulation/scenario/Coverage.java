@@ -17,7 +17,13 @@ final class Coverage {
     AOF_REWRITE("writing a new AOF base"),
     FULL_DISK("AOF journal: DISK_FULL"),
     FAILED_AOF("AOF journal: FAILED"),
+    NO_DESCRIPTORS("AOF journal: NO_DESCRIPTORS"),
+    RENEWED_AOF("started a new AOF"),
     TORN_TAIL("truncated a torn tail"),
+    HOLE_IN_A_VALUE("the command at offset"),
+    CORRUPT_FILE("is corrupt ("),
+    BASE_FOR_REDIS("so that Redis can load"),
+    DELAYED_REPLICA("delayed apply starts"),
     REPAIR("The AOF is repaired"),
     REFUSED_SHUTDOWN("can't exit"),
     BACKLOG_RESYNC("(IN_BACKLOG)"),
@@ -48,6 +54,21 @@ final class Coverage {
   }
 
   private final Set<Mechanism> reached = EnumSet.noneOf(Mechanism.class);
+
+  private final Tally tally;
+
+  Coverage() {
+    this(new Tally());
+  }
+
+  /** Counts the run's judgements in {@code tally}. */
+  Coverage(Tally tally) {
+    this.tally = tally;
+  }
+
+  Tally tally() {
+    return tally;
+  }
 
   Set<Mechanism> reached() {
     return reached;

@@ -12,9 +12,11 @@ final class Deployment {
     Settings common = new Settings(draw);
     int count = draw.between(1, 3);
     for (String name : List.of("a", "b", "c").subList(0, count)) {
-      Member member =
-          new Member(
-              world, name, draw.oneIn(4) ? new Settings(draw) : new Settings(common), draw.split());
+      Settings settings = draw.oneIn(4) ? new Settings(draw) : new Settings(common);
+      if (!members.isEmpty() && settings.is("appendonly", "yes") && draw.oneIn(8)) {
+        settings.set(Settings.DELAY, Integer.toString(draw.between(1, 3)));
+      }
+      Member member = new Member(world, name, settings, draw.split());
       if (!members.isEmpty()) {
         member.masterAddress((draw.oneIn(3) ? members.getLast() : members.getFirst()).address());
       }

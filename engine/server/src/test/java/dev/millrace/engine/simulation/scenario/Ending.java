@@ -3,8 +3,10 @@ package dev.millrace.engine.simulation.scenario;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
+import static dev.millrace.engine.simulation.scenario.Event.LOCAL_WRITE;
 import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
 import static dev.millrace.engine.simulation.scenario.Event.ROLE_CHANGE;
+import static dev.millrace.engine.simulation.scenario.Event.UNSETTLED;
 
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.simulation.machine.RespClient;
@@ -17,16 +19,19 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /** The checks after the faults have ended. */
-record Ending(World world, Deployment deployment, Digests digests, Draw draw) {
+record Ending(World world, Deployment deployment, Draw draw) {
   static final Duration BOUND = Duration.ofSeconds(30);
 
-  /** Does what the manual asks of an operator after an I/O error, and lifts {@code maxmemory}. */
+  /** Does what the manual asks for a delayed replica after an I/O error, and lifts limits. */
   void assist(Operator operator) {
     for (Member member : deployment.members()) {
-      if (member.events.since(member.startedNanos(), FAILING_DISK)
-          && member.hasLogged("AOF journal: FAILED")) {
+      if (member.settings.isDelayed() && member.events.since(member.startedNanos(), FAILING_DISK)) {
         member.trace("is restarted, because its AOF has failed");
         member.kill();
+      }
+      if (member.settings.isDelayed()) {
+        member.settings.set(Settings.DELAY, "0");
+        operator.apply(member, Settings.DELAY);
       }
       if (!member.settings.is("maxmemory", "0")) {
         member.settings.set("maxmemory", "0");
@@ -57,6 +62,9 @@ record Ending(World world, Deployment deployment, Digests digests, Draw draw) {
               member.settings.is("appendonly", "no")
                   || !member.events.isOngoing(NO_AOF, FILE_REMOVED));
     }
+    if (deployment.since(0, LOCAL_WRITE)) {
+      await("the local writes are deleted", () -> flushLocalWrites(master));
+    }
     // The pause stops expiry too.
     master.insist("CLIENT", "PAUSE", "3600000", "WRITE");
     String digest = digestOf(master);
@@ -70,13 +78,22 @@ record Ending(World world, Deployment deployment, Digests digests, Draw draw) {
                   .filter(info ->
                       info.isLinkUp()
                           && info.is("master_replid", last.text("master_replid"))
-                          && info.offset() >= last.offset())
+                          && info.datasetOffset() >= last.offset())
                   .isPresent());
       replica.require(
           digestOf(replica).equals(digest), "has caught up, and has other data than its master");
     }
     deployment.members().forEach(this::awaitCleanup);
     restart(draw.of(deployment.members()), digest);
+  }
+
+  private static boolean flushLocalWrites(Member master) {
+    try (RespClient client = master.connect()) {
+      client.call("SELECT", Integer.toString(Model.LOCAL_DATABASE));
+      return client.call("FLUSHDB") instanceof Reply.Status;
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private void awaitCleanup(Member member) {
@@ -118,10 +135,9 @@ record Ending(World world, Deployment deployment, Digests digests, Draw draw) {
     await(
         member + " has a dataset",
         () -> {
-          try (RespClient client = member.connect()) {
-            digests.take(member, client).ifPresent(digest::add);
-          } catch (IOException e) {
-            member.trace("cannot be asked for its digest");
+          if (!member.events.isOngoing(UNSETTLED)
+              && member.call("DEBUG", "DIGEST") instanceof Reply.Status reply) {
+            digest.add(reply.text());
           }
           return !digest.isEmpty();
         });

@@ -8,8 +8,11 @@ enum Event {
   BRIEFLY_HUNG_DISK,
   /** Another program has taken most or all of the free space. */
   TIGHT_DISK,
+  /** Operations fail with EIO, or no file can be opened. */
   FAILING_DISK,
+  /** A file is removed, or gets a corrupt sector. */
   REMOVAL,
+  CORRUPTION,
   /** Lasts from a removal until the server has had the time to repair its AOF. */
   FILE_REMOVED,
   /** Lasts from {@code appendonly no} until an AOF is complete again. */
@@ -24,8 +27,16 @@ enum Event {
   ROLE_CHANGE,
   /** A role change without {@code FAILOVER}, after which histories may diverge. */
   FORCED_PROMOTION,
+  /** A client has written to a replica. */
+  LOCAL_WRITE,
+  /** The dataset is being loaded, or no offset describes it. */
+  UNSETTLED,
+  /** A base of the dataset has replaced the whole AOF. */
+  RENEWAL,
+  /** The server reports that it cannot write its AOF. */
+  AOF_ERROR,
   FULL_SYNC,
-  ROLLBACK,
+
   SHUTDOWN,
   /** With FORCE, or with NOSAVE. */
   UNSAVED_SHUTDOWN,

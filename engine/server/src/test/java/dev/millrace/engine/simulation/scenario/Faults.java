@@ -4,10 +4,12 @@ import static dev.millrace.engine.simulation.scenario.Event.BAD_LINK;
 import static dev.millrace.engine.simulation.scenario.Event.BRIEFLY_HUNG_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.BROKEN_LINK;
 import static dev.millrace.engine.simulation.scenario.Event.CLOCK_JUMP;
+import static dev.millrace.engine.simulation.scenario.Event.CORRUPTION;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
 import static dev.millrace.engine.simulation.scenario.Event.HUNG_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.LOST_TAIL;
 import static dev.millrace.engine.simulation.scenario.Event.REMOVAL;
 import static dev.millrace.engine.simulation.scenario.Event.SHUTDOWN;
 import static dev.millrace.engine.simulation.scenario.Event.SLOW_DISK;
@@ -16,8 +18,10 @@ import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
 import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.disk.Device.Operation;
 import dev.millrace.engine.simulation.machine.BaseBreak;
+import dev.millrace.engine.simulation.machine.RespClient;
 import dev.millrace.engine.simulation.machine.Route;
 import dev.millrace.engine.simulation.machine.World;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,14 +66,19 @@ final class Faults {
    */
   List<List<Runnable>> groups() {
     return List.of(
-        List.of(this::slowDisk, this::hangDisk, this::failDisk, this::crashAtDiskOperation),
+        List.of(
+            this::slowDisk,
+            this::hangDisk,
+            this::failDisk,
+            this::exhaustDescriptors,
+            this::crashAtDiskOperation),
         List.of(this::fillDisk),
-        List.of(this::removeFile),
+        List.of(this::removeFile, this::corruptFile),
         List.of(this::slowLink, this::stallLink),
         List.of(this::breakLink),
         List.of(this::outrunReplica),
         List.of(this::breakFullSync),
-        List.of(this::kill, this::cutPower, this::replaceVolume),
+        List.of(this::kill, this::cutPower, this::crashDuringWrites, this::replaceVolume),
         List.of(this::jumpClock));
   }
 
@@ -105,6 +114,7 @@ final class Faults {
     List<Operation> operations =
         draw.someOf(
             List.of(
+                Operation.READ,
                 Operation.WRITE,
                 Operation.FSYNC,
                 Operation.RENAME,
@@ -113,6 +123,41 @@ final class Faults {
     operations.forEach(member.disk.device()::fail);
     lasting(member, FAILING_DISK, operations.toString(), draw.millis(10, 3000));
     member.disk.device().repair();
+  }
+
+  private void exhaustDescriptors() {
+    Member member = victim();
+    member.disk.device().exhaustDescriptors();
+    lasting(member, FAILING_DISK, "no descriptors", draw.millis(200, 4000));
+    member.disk.device().repair();
+  }
+
+  /** A power cut at a random time rarely finds long values and transactions without an fsync. */
+  private void crashDuringWrites() {
+    Member master = deployment.master();
+    Future<?> writes = world.spawn("last writes", () -> writeTransactions(master));
+    world.sleep(Duration.ofNanos(draw.scale(500_000, 20_000_000)));
+    cutPower(draw.oneIn(4) ? victim() : master);
+    while (!writes.isDone()) {
+      world.sleep(Duration.ofMillis(20));
+    }
+  }
+
+  private void writeTransactions(Member master) {
+    try (RespClient client = master.connect()) {
+      for (int i = 0; i < 4; i++) {
+        client.send("MULTI");
+        for (int key = 0; key < 3; key++) {
+          client.send("SET", "torn" + key, "v".repeat(draw.scale(100, 6000)));
+        }
+        client.send("EXEC");
+      }
+      for (int replies = 0; replies < 20; replies++) {
+        client.read();
+      }
+    } catch (IOException expected) {
+      master.trace("has not acknowledged its last writes");
+    }
   }
 
   /** A crash at a random time rarely falls between two steps on the disk. */
@@ -151,17 +196,49 @@ final class Faults {
     Member member = victim();
     List<String> names = new ArrayList<>(member.disk.list(Member.AOF_DIRECTORY).keySet());
     names.add("ledger");
-    if (member.events.isOngoing(DOWN, SHUTDOWN)) {
+    if (member.events.isOngoing(DOWN, SHUTDOWN) || member.settings.isDelayed()) {
       return;
     }
     String name = draw.oneIn(10) ? "appendonlydir" : draw.of(names);
     member.trace("loses " + name);
+    harmed(member);
+    member.disk.remove(names.contains(name) ? Member.AOF_DIRECTORY : "/data", name);
+  }
+
+  private void harmed(Member member) {
     member.events.begin(FILE_REMOVED);
     member.events.mark(REMOVAL);
     if (member.equals(deployment.master())) {
       witness.distrustDisk();
     }
-    member.disk.remove(names.contains(name) ? Member.AOF_DIRECTORY : "/data", name);
+  }
+
+  /**
+   * A sector decays while no server runs, or another program overwrites it. A running server is not
+   * promised to notice the former for hours, nor the latter in a segment that it is sending.
+   */
+  private void corruptFile() {
+    Member member = victim();
+    if (draw.oneIn(2)) {
+      kill(member);
+    }
+    boolean maySend = member.isRunning() && deployment.members().size() > 1;
+    List<String> names =
+        member.disk.list(Member.AOF_DIRECTORY).keySet().stream()
+            .filter(name -> name.startsWith("base-") || (name.startsWith("stream-") && !maySend))
+            .toList();
+    if (names.isEmpty()
+        || member.settings.isDelayed()
+        || (member.isRunning() && member.events.isOngoing(DOWN, SHUTDOWN))) {
+      return;
+    }
+    String name = draw.of(names);
+    if (member.disk.corrupt(Member.AOF_DIRECTORY, name, member.isRunning(), draw.random())) {
+      member.trace("has a corrupt sector in " + name);
+      member.events.mark(CORRUPTION);
+      member.events.mark(LOST_TAIL);
+      harmed(member);
+    }
   }
 
   private void slowLink() {

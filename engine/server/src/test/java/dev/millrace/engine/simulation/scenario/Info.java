@@ -50,6 +50,11 @@ record Info(Map<String, String> fields) {
     return number("master_repl_offset");
   }
 
+  /** Less than {@link #offset} on a delayed replica. */
+  long datasetOffset() {
+    return fields.containsKey("repl_applied_offset") ? number("repl_applied_offset") : offset();
+  }
+
   /** Whether the dataset is the one at {@link #offset}, and the AOF is not being replaced. */
   boolean isSettled() {
     return is("loading", "0")

@@ -9,11 +9,13 @@ import static dev.millrace.engine.simulation.scenario.Event.HUNG_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.LOST_HISTORY;
 import static dev.millrace.engine.simulation.scenario.Event.LOST_TAIL;
 import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
+import static dev.millrace.engine.simulation.scenario.Event.RENEWAL;
 import static dev.millrace.engine.simulation.scenario.Event.SLOW_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
 
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.server.Insight;
 import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.disk.SimulatedDisk;
 import dev.millrace.engine.simulation.machine.Host;
@@ -68,7 +70,6 @@ final class Member {
   private long startedNanos;
   private boolean startedWithAof;
   private boolean startedAfterCleanExit;
-  private int logLinesRead;
   private boolean isIsolated;
 
   Member(World world, String name, Settings settings, Draw draw) {
@@ -133,6 +134,11 @@ final class Member {
     endListeners.add(listener);
   }
 
+  /** Is given each process, before its threads run. */
+  void onServer(Consumer<Insight> listener) {
+    host.beforeStart(server -> listener.accept(new Insight(server)));
+  }
+
   void onLogLine(Consumer<String> listener) {
     logListeners.add(listener);
   }
@@ -142,10 +148,13 @@ final class Member {
     while (true) {
       start();
       while (isRunning()) {
-        readLog();
         world.sleep(POLL);
       }
       checkExit(Objects.requireNonNull(node).exitStatus().orElse(0));
+      if (draw.oneIn(2) && disk.evictPageCache()) {
+        trace("loses the pages that a failed fsync has dropped");
+        lostUnsyncedData();
+      }
       world.sleep(draw.millis(10, 2000));
     }
   }
@@ -166,22 +175,19 @@ final class Member {
     startedNanos = world.nanos();
     startedWithAof = AofFiles.of(this).hasManifest();
     startedAfterCleanExit = node != null && node.exitStatus().equals(OptionalInt.of(0));
-    logLinesRead = 0;
     Node started = host.start(files.getPath("/" + DIRECTORY), lines.toArray(String[]::new));
     node = started;
+    started.onLogLine(this::logged);
     started.onEnd(() -> ended(started, files));
   }
 
-  /** Passes the new lines of the server log to the listeners. */
-  void readLog() {
-    List<String> log = node == null ? List.of() : node.log();
-    while (logLinesRead < log.size()) {
-      String line = log.get(logLinesRead++);
-      if (line.contains(READY) && isRunning()) {
-        events.end(DOWN);
-      }
-      logListeners.forEach(listener -> listener.accept(line));
+  private void logged(String line) {
+    if (line.contains(READY)) {
+      events.end(DOWN);
+    } else if (line.contains("started a new AOF")) {
+      events.mark(RENEWAL);
     }
+    logListeners.forEach(listener -> listener.accept(line));
   }
 
   private void ended(Node process, FileSystem files) {
@@ -190,7 +196,6 @@ final class Member {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    readLog();
     events.begin(DOWN);
     if (events.within(LEDGER_RETRY, TIGHT_DISK, FILE_REMOVED, NO_AOF)
         || events.since(startedNanos, FAILING_DISK)) {
@@ -230,8 +235,10 @@ final class Member {
     } else if (events.since(startedNanos, FILE_REMOVED)) {
       wipe();
     } else {
-      // A full volume is a reason only if the AOF has yet to be created.
-      boolean isNew = hasLogged("dump.rdb") || !startedWithAof;
+      // A full volume is a reason only if the AOF has yet to be created, or its replacement
+      // finished.
+      boolean isNew =
+          hasLogged("dump.rdb") || !startedWithAof || AofFiles.of(this).isBeingReplaced();
       require(isNew && events.since(startedNanos, TIGHT_DISK), "does not start");
     }
   }
@@ -259,6 +266,10 @@ final class Member {
   void cutPower() {
     kill();
     disk.cutPower(draw.random());
+    lostUnsyncedData();
+  }
+
+  private void lostUnsyncedData() {
     if (startedAfterCleanExit) {
       // The ledger may end at that exit again, and then nothing says whose the later writes are.
       events.mark(LOST_HISTORY);
@@ -295,11 +306,17 @@ final class Member {
    * restarts.
    */
   void insist(String... command) {
+    insist(() -> {}, command);
+  }
+
+  /** The same, with something to do after each refusal. */
+  void insist(Runnable remedy, String... command) {
     long began = world.nanos();
     while (isRunning() && startedNanos <= began && call(command) instanceof Reply.Failure refusal) {
       require(
           world.nanos() - began < Duration.ofMinutes(2).toNanos(),
           "keeps refusing " + List.of(command) + ": " + refusal);
+      remedy.run();
       world.sleep(POLL);
     }
   }

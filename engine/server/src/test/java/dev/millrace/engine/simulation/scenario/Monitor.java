@@ -1,25 +1,29 @@
 package dev.millrace.engine.simulation.scenario;
 
+import static dev.millrace.engine.simulation.scenario.Event.AOF_ERROR;
 import static dev.millrace.engine.simulation.scenario.Event.BAD_LINK;
+import static dev.millrace.engine.simulation.scenario.Event.BRIEFLY_HUNG_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.BROKEN_LINK;
 import static dev.millrace.engine.simulation.scenario.Event.CLOCK_JUMP;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
-import static dev.millrace.engine.simulation.scenario.Event.FORCED_PROMOTION;
 import static dev.millrace.engine.simulation.scenario.Event.HUNG_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
 import static dev.millrace.engine.simulation.scenario.Event.PAUSE;
 import static dev.millrace.engine.simulation.scenario.Event.RECONFIGURATION;
 import static dev.millrace.engine.simulation.scenario.Event.REMOVAL;
+import static dev.millrace.engine.simulation.scenario.Event.RENEWAL;
 import static dev.millrace.engine.simulation.scenario.Event.ROLE_CHANGE;
 import static dev.millrace.engine.simulation.scenario.Event.SHUTDOWN;
 import static dev.millrace.engine.simulation.scenario.Event.SLOW_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.UNSETTLED;
 
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.simulation.machine.RespClient;
 import dev.millrace.engine.simulation.machine.World;
+import dev.millrace.engine.simulation.scenario.Tally.Check;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -33,7 +37,7 @@ import java.util.concurrent.TimeUnit;
 final class Monitor {
   private static final Duration PERIOD = Duration.ofMillis(400);
   private static final Duration REPAIR_TIME = Duration.ofSeconds(8);
-  private static final long DIGEST_EVERY_BYTES = 16 << 10;
+  private static final Duration RENEWAL_TIME = Duration.ofSeconds(4);
   private static final long MEMORY_SLACK_BYTES = 64 << 10;
   private static final Event[] DISK_FAULTS = {SLOW_DISK, HUNG_DISK, FAILING_DISK, DOWN};
 
@@ -41,14 +45,23 @@ final class Monitor {
   private final Deployment deployment;
   private final Checks checks;
   private final Member member;
+  private final DiskAges diskAges;
+  private final Reads reads;
 
   /** For each condition that must not last, since when it has held. */
   private final Map<String, Long> heldSinceNanos = new HashMap<>();
 
   private long lastOffset = -1;
-  private long digestedOffset = -1;
 
-  Monitor(World world, Deployment deployment, Checks checks, Member member) {
+  Monitor(
+      World world,
+      Deployment deployment,
+      Checks checks,
+      Member member,
+      DiskAges diskAges,
+      Reads reads) {
+    this.diskAges = diskAges;
+    this.reads = reads;
     this.world = world;
     this.deployment = deployment;
     this.checks = checks;
@@ -59,7 +72,6 @@ final class Monitor {
     while (true) {
       try (RespClient client = member.connect()) {
         heldSinceNanos.clear();
-        digestedOffset = -1;
         while (true) {
           poll(client);
           world.sleep(PERIOD);
@@ -73,7 +85,7 @@ final class Monitor {
   private void poll(RespClient client) throws IOException {
     long askedNanos = world.nanos();
     Info info = Info.of(client.call(Info.COMMAND));
-    deployment.members().forEach(Member::readLog);
+
     checks.coverage().note(info);
     checks.ages().observed(member, info, askedNanos);
     checks.resyncs().observed(member, info, askedNanos);
@@ -86,11 +98,8 @@ final class Monitor {
     noteProgress(info, askedNanos);
     checkAof(info, askedNanos);
     checkMemory(info, client);
-    if (digestedOffset < 0
-        || (info.offset() == lastOffset && info.offset() > digestedOffset + DIGEST_EVERY_BYTES)) {
-      checks.digests().take(member, client);
-      digestedOffset = info.offset();
-    }
+    diskAges.checkUnsynced();
+    reads.takeOne(client, world.nanos());
     lastOffset = info.offset();
   }
 
@@ -120,8 +129,10 @@ final class Monitor {
     // A full sync or a rollback may have replaced a replica's files since the reply, and
     // one that a promotion has interrupted goes on until the AOF is renewed.
     boolean isRenewing =
-        info.is("aof_rewrite_in_progress", "1")
-            && member.events.since(member.startedNanos(), FORCED_PROMOTION);
+        member.events.since(askedNanos, RENEWAL)
+            || (info.is("aof_rewrite_in_progress", "1")
+                && member.events.since(member.startedNanos(), ROLE_CHANGE))
+            || info.is("aof_last_write_status", "err");
     if (hasAof && info.isMaster() && !isRenewing && !member.events.since(askedNanos, ROLE_CHANGE)) {
       long written = info.number("log_written_offset");
       long durable = info.number("log_durable_offset");
@@ -133,12 +144,13 @@ final class Monitor {
           durable <= files.syncedOffset(), "reports " + durable + " as fsynced, and has " + files);
     }
     boolean isFailing = info.is("aof_last_write_status", "err");
-    forbid(
-        "reports an AOF error on a healthy disk",
-        2,
-        isFailing
-            && !member.events.isOngoing(TIGHT_DISK, HUNG_DISK, SLOW_DISK, FILE_REMOVED)
-            && !member.events.since(member.startedNanos(), FAILING_DISK, REMOVAL));
+    if (isFailing) {
+      member.events.mark(AOF_ERROR);
+    }
+    boolean isRecovering =
+        member.events.within(RENEWAL_TIME, AOF_ERROR)
+            && checks.tally().judges(Check.AOF_LIVENESS, excuseOfAofError());
+    forbid("reports an AOF error on a healthy disk", 4, isFailing && isRecovering);
     forbid(
         "hides that it cannot write its AOF",
         3,
@@ -158,6 +170,16 @@ final class Monitor {
                 > member.disk.freeBytes() + (16 << 10)
             && !member.events.isOngoing(DISK_FAULTS)
             && !member.events.since(member.startedNanos(), FAILING_DISK));
+  }
+
+  private String excuseOfAofError() {
+    if (member.settings.isDelayed() && member.events.since(member.startedNanos(), FAILING_DISK)) {
+      return "a delayed replica needs a restart";
+    }
+    return member.events.isOngoing(
+            TIGHT_DISK, HUNG_DISK, BRIEFLY_HUNG_DISK, SLOW_DISK, FAILING_DISK)
+        ? "the disk fault goes on"
+        : member.events.isOngoing(UNSETTLED) ? "it waits for a full sync" : "";
   }
 
   /** A master that is beyond {@code maxmemory} must evict, or else refuse writes. */
@@ -191,10 +213,18 @@ final class Monitor {
                 FILE_REMOVED,
                 CLOCK_JUMP)
             || deployment.members().stream()
-                .anyMatch(any -> any.events.since(any.startedNanos(), FAILING_DISK))
+                .anyMatch(any ->
+                    any.events.isOngoing(FAILING_DISK)
+                        || (any.settings.isDelayed()
+                            && any.events.since(any.startedNanos(), FAILING_DISK)))
             || deployment.replicas().stream()
                 .anyMatch(replica -> replica.events.isOngoing(TIGHT_DISK));
-    forbid("cannot establish its link", 8, !isExcused && !info.isMaster() && !info.isLinkUp());
+    boolean judges =
+        !info.isMaster()
+            && checks
+                .tally()
+                .judges(Check.LINK_LIVENESS, isExcused ? "a fault or an operator" : "");
+    forbid("cannot establish its link", 8, judges && !info.isLinkUp());
   }
 
   /** Fails the run once a condition has held in all polls of so many seconds. */

@@ -9,20 +9,20 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeModel;
 import java.lang.classfile.MethodModel;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Loads its own copy of Millrace's classes, in which one method has another body. */
+/** Loads its own copy of Millrace's classes, in which some methods have another body. */
 final class MutatingLoader extends ClassLoader {
-  private final String className;
-  private final String methodName;
-  private final Consumer<CodeBuilder> body;
+  /** A method, by the name of its class below {@code dev.millrace}, and its new body. */
+  record Mutation(String className, String methodName, Consumer<CodeBuilder> body) {}
 
-  MutatingLoader(String className, String methodName, Consumer<CodeBuilder> body) {
+  private final List<Mutation> mutations;
+
+  MutatingLoader(List<Mutation> mutations) {
     super(MutatingLoader.class.getClassLoader());
-    this.className = className;
-    this.methodName = methodName;
-    this.body = body;
+    this.mutations = mutations;
   }
 
   @Override
@@ -40,18 +40,23 @@ final class MutatingLoader extends ClassLoader {
       if (file == null) {
         throw new ClassNotFoundException(name);
       }
-      byte[] bytes = name.equals(className) ? mutate(file.readAllBytes()) : file.readAllBytes();
+      byte[] bytes = file.readAllBytes();
+      for (Mutation mutation : mutations) {
+        bytes = name.equals("dev.millrace." + mutation.className) ? mutate(bytes, mutation) : bytes;
+      }
       return defineClass(name, bytes, 0, bytes.length);
     } catch (IOException e) {
       throw new ClassNotFoundException(name, e);
     }
   }
 
-  private byte[] mutate(byte[] original) {
+  private static byte[] mutate(byte[] original, Mutation mutation) {
     ClassModel model = ClassFile.of().parse(original);
-    Predicate<MethodModel> isTarget = method -> method.methodName().equalsString(methodName);
+    Predicate<MethodModel> isTarget =
+        method -> method.methodName().equalsString(mutation.methodName);
     if (model.methods().stream().filter(isTarget).count() != 1) {
-      throw new IllegalArgumentException(className + " must have one method " + methodName);
+      throw new IllegalArgumentException(
+          mutation.className + " must have one method " + mutation.methodName);
     }
     return ClassFile.of()
         .transformClass(
@@ -60,7 +65,7 @@ final class MutatingLoader extends ClassLoader {
                 isTarget,
                 (method, element) -> {
                   if (element instanceof CodeModel) {
-                    method.withCode(body);
+                    method.withCode(mutation.body);
                   } else {
                     method.with(element);
                   }

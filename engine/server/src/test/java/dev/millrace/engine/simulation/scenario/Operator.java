@@ -4,6 +4,7 @@ import static dev.millrace.engine.simulation.scenario.Event.BROKEN_LINK;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FORCED_PROMOTION;
 import static dev.millrace.engine.simulation.scenario.Event.FORCED_SHUTDOWN;
+import static dev.millrace.engine.simulation.scenario.Event.LOCAL_WRITE;
 import static dev.millrace.engine.simulation.scenario.Event.PAUSE;
 import static dev.millrace.engine.simulation.scenario.Event.RECONFIGURATION;
 import static dev.millrace.engine.simulation.scenario.Event.ROLE_CHANGE;
@@ -11,7 +12,9 @@ import static dev.millrace.engine.simulation.scenario.Event.SHUTDOWN;
 import static dev.millrace.engine.simulation.scenario.Event.UNSAVED_SHUTDOWN;
 
 import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.simulation.machine.RespClient;
 import dev.millrace.engine.simulation.machine.World;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +46,8 @@ final class Operator {
             this::killReplicaLinks),
         List.of(this::reconfigure, this::switchAof),
         List.of(this::pause),
-        List.of(this::failOver, this::promote),
+        List.of(() -> writeLocally(anyMember())),
+        List.of(this::failOver, this::promote, this::promoteWritable),
         List.of(this::shutDown));
   }
 
@@ -56,6 +60,26 @@ final class Operator {
     member.call(command);
   }
 
+  /** Makes a replica writable for one write. A former master may still have other clients. */
+  private void writeLocally(Member member) {
+    if (member.masterAddress() == null || member.events.since(member.startedNanos(), ROLE_CHANGE)) {
+      return;
+    }
+    member.trace("gets a write of its own");
+    member.events.mark(LOCAL_WRITE);
+    try (RespClient client = member.connect()) {
+      client.send("SELECT", Integer.toString(Model.LOCAL_DATABASE));
+      client.send("CONFIG", "SET", "replica-read-only", "no");
+      client.send("INCR", "local-" + member);
+      client.send("CONFIG", "SET", "replica-read-only", "yes");
+      for (int replies = 0; replies < 4; replies++) {
+        client.read();
+      }
+    } catch (IOException e) {
+      member.trace("cannot be written to");
+    }
+  }
+
   private void killReplicaLinks() {
     Member member = anyMember();
     send(member, "CLIENT", "KILL", "TYPE", "replica");
@@ -65,12 +89,17 @@ final class Operator {
   private void reconfigure() {
     Member member = anyMember();
     String name = draw.of(Settings.names());
-    member.settings.redraw(name, draw);
-    apply(member, name);
+    if (!(name.equals("appendonly") && member.settings.isDelayed())) {
+      member.settings.redraw(name, draw);
+      apply(member, name);
+    }
   }
 
   private void switchAof() {
     Member member = anyMember();
+    if (member.settings.isDelayed()) {
+      return;
+    }
     member.settings.set("appendonly", member.settings.is("appendonly", "yes") ? "no" : "yes");
     apply(member, "appendonly");
   }
@@ -96,13 +125,22 @@ final class Operator {
     member.events.end(PAUSE);
   }
 
+  private void promoteWritable() {
+    deployment.replicas().forEach(this::writeLocally);
+    promote();
+  }
+
   private void promote() {
     if (deployment.replicas().isEmpty()) {
       return;
     }
     Member replica = draw.of(deployment.replicas());
     replica.trace("is promoted");
-    witness.promoted();
+    if (replica.settings.isDelayed()) {
+      witness.expectNothing();
+    } else {
+      witness.promoted();
+    }
     deployment.lead(replica);
     changeRoles(FORCED_PROMOTION);
   }
@@ -148,7 +186,7 @@ final class Operator {
       member.events.begin(ROLE_CHANGE);
       member.events.begin(kind);
     }
-    deployment.master().insist("REPLICAOF", "NO", "ONE");
+    promote(deployment.master());
     for (Member replica : deployment.replicas()) {
       replica.insist("REPLICAOF", Objects.requireNonNull(replica.masterAddress()), Member.PORT);
     }
@@ -156,6 +194,22 @@ final class Operator {
       member.events.end(ROLE_CHANGE);
       member.events.end(kind);
     }
+  }
+
+  /** A delayed replica is promoted where it stands, or once it has caught up. */
+  private void promote(Member member) {
+    member.insist(
+        () -> {
+          String applied = member.info().map(info -> info.text("repl_applied_offset")).orElse("");
+          if (!applied.isEmpty() && draw.oneIn(2)) {
+            send(member, "MILLRACE", "APPLY", "UNTIL", applied);
+          } else if (!applied.isEmpty()) {
+            send(member, "MILLRACE", "APPLY", "CATCHUP");
+          }
+        },
+        "REPLICAOF",
+        "NO",
+        "ONE");
   }
 
   private void shutDown() {

@@ -2,7 +2,12 @@ package dev.millrace.engine.simulation.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.simulation.scenario.MutatingLoader.Mutation;
 import java.lang.classfile.CodeBuilder;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
+import java.util.List;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -13,56 +18,88 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The simulation finds faults that the server once had, although it has no scenario for any of
- * them.
+ * The simulation finds faults that the server once had or could have, although it has no scenario
+ * for any of them.
  */
 @Tag("long")
 class PlantedServerMistakesTest {
+  private static final int DEFAULT_SEEDS = ServerSimulationTest.DEFAULT_SEEDS;
   private static final int SEEDS_MAX = 3000;
   private static final Consumer<CodeBuilder> FALSE = code -> code.iconst_0().ireturn();
 
-  /**
-   * A method, the body that replaces it, how the simulation must fail, and a seed that has found
-   * it. The search begins there, because changes to the server can change what a seed does.
-   */
+  private static final Consumer<CodeBuilder> TRUE = code -> code.iconst_1().ireturn();
+
+  private static final Consumer<CodeBuilder> NO_CHECKSUM =
+      code -> {
+        ClassDesc optional = ClassDesc.of(OptionalInt.class.getName());
+        code.invokestatic(optional, "empty", MethodTypeDesc.of(optional)).areturn();
+      };
+
+  /** How the simulation must fail, within how many seeds, and the methods that are replaced. */
   @SuppressWarnings("ImmutableEnumChecker") // The bodies have no state.
   enum Mistake {
+    EVERYSEC_NEVER_FSYNCS_ON_ITS_TIMER(
+        "has not fsynced", DEFAULT_SEEDS, new Mutation("aof.Journal", "isFsyncOverdue", FALSE)),
+    WRITERS_DO_NOT_WAIT_FOR_A_LATE_JOURNAL(
+        "older than 10 ms",
+        DEFAULT_SEEDS,
+        new Mutation("engine.persistence.DiskPressure", "isJournalLate", FALSE)),
+    RECOVERY_IGNORES_TRANSACTIONS(
+        "a part of a command or of a transaction",
+        DEFAULT_SEEDS,
+        new Mutation("engine.recovery.CommandScanner", "isInTransaction", FALSE)),
+    RECOVERY_IGNORES_PROOFS(
+        "has recovered .* other data than the model",
+        DEFAULT_SEEDS,
+        new Mutation("aof.Proof", "checksumIn", NO_CHECKSUM)),
+    A_PROMOTION_IGNORES_LOCAL_WRITES(
+        "other data than the model: 5/local",
+        DEFAULT_SEEDS,
+        new Mutation("engine.keyspace.Keyspace", "hasLocalWrites", FALSE)),
+    REDIS_LOADS_A_REPLICA_INTO_THE_WRONG_DATABASE(
+        "Redis loads from",
+        DEFAULT_SEEDS,
+        new Mutation("aof.StockBarrier", "beginsWithSelect", TRUE)),
+    A_LACK_OF_DESCRIPTORS_REFUSES_WRITES_FOR_GOOD(
+        "AOF error on a healthy disk",
+        DEFAULT_SEEDS,
+        new Mutation("aof.FileTrouble", "isLackOfDescriptors", FALSE),
+        new Mutation("engine.persistence.BaseRequests", "mayRenewFailed", FALSE)),
     REPLICAS_ARE_SENT_WHAT_THE_JOURNAL_HAS_NOT_WRITTEN(
-        "engine.replication.Feeder",
-        "limit",
-        code -> code.loadConstant(Long.MAX_VALUE).lreturn(),
         "without a cause",
-        568),
+        SEEDS_MAX,
+        new Mutation(
+            "engine.replication.Feeder",
+            "limit",
+            code -> code.loadConstant(Long.MAX_VALUE).lreturn())),
     A_MISSING_SEGMENT_IS_OFFERED_AGAIN_AND_AGAIN(
-        "aof.FileChecks", "condemn", CodeBuilder::return_, "has caught up|its link", 90),
+        "has caught up|its link",
+        SEEDS_MAX,
+        new Mutation("aof.FileChecks", "condemn", CodeBuilder::return_)),
     A_MISSING_BASE_IS_NOT_REPAIRED(
-        "engine.persistence.LogRepair", "isRepairable", FALSE, "has a sound AOF", 138),
+        "has a sound AOF",
+        SEEDS_MAX,
+        new Mutation("engine.persistence.LogRepair", "isPossible", FALSE)),
     A_CRASH_UNDOES_FLUSHALL(
-        "engine.persistence.SaveRequests",
-        "flushingAll",
-        code -> code.aconst_null().areturn(),
         "has lost the acknowledged write",
-        96),
+        SEEDS_MAX,
+        new Mutation(
+            "engine.persistence.SaveRequests",
+            "flushingAll",
+            code -> code.aconst_null().areturn())),
     A_FAILED_SAVE_IS_NOT_RETRIED(
-        "engine.persistence.DueSaves", "retry", FALSE, "is ready|a write is acknowledged", 651);
+        "is ready|a write is acknowledged",
+        SEEDS_MAX,
+        new Mutation("engine.persistence.DueSaves", "retry", FALSE));
 
-    private final String className;
-    private final String method;
-    private final Consumer<CodeBuilder> body;
     private final String failure;
-    private final long firstSeed;
+    private final int seeds;
+    private final List<Mutation> mutations;
 
-    Mistake(
-        String className,
-        String method,
-        Consumer<CodeBuilder> body,
-        String failure,
-        long firstSeed) {
-      this.className = "dev.millrace." + className;
-      this.method = method;
-      this.body = body;
+    Mistake(String failure, int seeds, Mutation... mutations) {
       this.failure = failure;
-      this.firstSeed = firstSeed;
+      this.seeds = seeds;
+      this.mutations = List.of(mutations);
     }
   }
 
@@ -84,13 +121,13 @@ class PlantedServerMistakesTest {
   void theSimulationFinds(Mistake mistake) throws ReflectiveOperationException {
     LongFunction<?> mutated =
         (LongFunction<?>)
-            new MutatingLoader(mistake.className, mistake.method, mistake.body)
+            new MutatingLoader(mistake.mutations)
                 .loadClass(Runner.class.getName())
                 .getConstructor()
                 .newInstance();
     Pattern expected = Pattern.compile(mistake.failure);
     OptionalLong seed =
-        LongStream.range(mistake.firstSeed, mistake.firstSeed + SEEDS_MAX)
+        LongStream.range(0, mistake.seeds)
             .filter(each -> expected.matcher(mutated.apply(each).toString()).find())
             .findFirst();
     assertThat(seed).as("a seed that finds the mistake").isPresent();

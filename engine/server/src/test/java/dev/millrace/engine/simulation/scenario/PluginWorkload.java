@@ -1,6 +1,5 @@
 package dev.millrace.engine.simulation.scenario;
 
-import dev.millrace.engine.simulation.machine.World;
 import java.util.List;
 
 /**
@@ -15,6 +14,6 @@ public record PluginWorkload(List<String> pipelines, List<String> errors) {
 
   /** Runs one seed, with all faults and checks. */
   public void simulate(long seed) {
-    World.run(seed, world -> new ServerScenario(world, new Coverage(), this).play());
+    ServerScenario.run(seed, new Coverage(), this);
   }
 }

@@ -1,19 +1,24 @@
 package dev.millrace.engine.simulation.scenario;
 
 import static dev.millrace.engine.simulation.scenario.Event.CLOCK_JUMP;
+import static dev.millrace.engine.simulation.scenario.Event.CORRUPTION;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
+import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
 import static dev.millrace.engine.simulation.scenario.Event.FORCED_PROMOTION;
 import static dev.millrace.engine.simulation.scenario.Event.FULL_SYNC;
+import static dev.millrace.engine.simulation.scenario.Event.LOCAL_WRITE;
 import static dev.millrace.engine.simulation.scenario.Event.LOST_HISTORY;
 import static dev.millrace.engine.simulation.scenario.Event.LOST_TAIL;
 import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
 import static dev.millrace.engine.simulation.scenario.Event.RECONFIGURATION;
+import static dev.millrace.engine.simulation.scenario.Event.RENEWAL;
 import static dev.millrace.engine.simulation.scenario.Event.ROLE_CHANGE;
-import static dev.millrace.engine.simulation.scenario.Event.ROLLBACK;
 import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.UNSETTLED;
 
 import dev.millrace.engine.simulation.machine.World;
+import dev.millrace.engine.simulation.scenario.Tally.Check;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -36,11 +41,14 @@ final class ResyncRules {
 
   private final World world;
   private final Deployment deployment;
+  private final Tally tally;
+  private final Map<Member, Long> fullSyncNanos = new HashMap<>();
   private final Map<Member, Long> caughtUpNanos = new HashMap<>();
   private final Map<Member, Sighting> sightings = new HashMap<>();
   private @Nullable Poll lastOfMaster;
 
-  ResyncRules(World world, Deployment deployment) {
+  ResyncRules(World world, Deployment deployment, Tally tally) {
+    this.tally = tally;
     this.world = world;
     this.deployment = deployment;
     deployment.members().forEach(member -> member.onLogLine(line -> judge(member, line)));
@@ -70,15 +78,22 @@ final class ResyncRules {
     Matcher decision = FULL.matcher(line);
     if (decision.find()) {
       Member replica = deployment.at(decision.group(1));
-      // Their logs may name the cause.
-      deployment.members().stream().filter(other -> !other.equals(member)).forEach(Member::readLog);
       member.require(
           isRequired(member, replica, decision), "began a full sync without a cause: " + line);
+      tally.judged(Check.FULL_SYNC_CAUSE);
       replica.events.mark(FULL_SYNC);
+      fullSyncNanos.put(replica, world.nanos());
+    } else if (line.contains("sync: Finished with success") && fullSyncNanos.containsKey(member)) {
+      // The causes of that full sync do not explain another one.
+      caughtUpNanos.merge(member, fullSyncNanos.remove(member), Math::max);
+      member.events.mark(FULL_SYNC);
     } else if (line.contains("is corrupt: ") && line.contains("CRC-32C")) {
-      member.require(false, "has put a base together wrongly: " + line);
-    } else if (line.contains("rolling back by")) {
-      member.events.mark(ROLLBACK);
+      member.require(deployment.since(0, CORRUPTION), "has put a base together wrongly: " + line);
+    } else if (line.contains("the ledger cannot be read")) {
+      member.require(
+          member.events.since(member.startedNanos(), FAILING_DISK, FILE_REMOVED),
+          "has lost its ledger: " + line);
+      member.events.mark(LOST_HISTORY);
     } else if (line.contains("which the master never had")) {
       member.require(mayHaveDiverged(member), "was ahead of its master without a cause: " + line);
     }
@@ -86,21 +101,26 @@ final class ResyncRules {
 
   private boolean isRequired(Member master, Member replica, Matcher decision) {
     long since = caughtUpNanos.getOrDefault(replica, 0L);
-    if (replica.events.since(since, FULL_SYNC, LOST_HISTORY)
-        || master.events.since(since, FULL_SYNC)) {
-      return true;
-    }
+    boolean hasNewAof = master.events.since(since, FULL_SYNC, RENEWAL);
     return switch (decision.group(3)) {
-      case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" -> mayHaveDiverged(replica);
-      // A rollback that is interrupted leaves a dataset that its AOF does not describe.
+      case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" ->
+          mayHaveDiverged(replica) || master.events.since(since, FULL_SYNC);
+      // A sync or a rollback that is interrupted leaves a dataset that no offset describes.
       case "FIRST_SYNC" ->
-          replica.events.since(since, ROLLBACK) && replica.events.since(since, ROLE_CHANGE);
+          since == 0
+              || replica.events.since(since, LOST_HISTORY)
+              || replica.events.isOngoing(UNSETTLED)
+              || (replica.events.since(since, UNSETTLED)
+                  && replica.events.since(since, ROLE_CHANGE, DOWN));
       case "BEFORE_BACKLOG" -> master.events.since(since, NO_AOF);
       case "GAP_TOO_COSTLY" ->
           !master.settings.is("repl-log-max-gap-percent", "0")
               || master.events.since(since, RECONFIGURATION);
       case "BEFORE_LOG" ->
-          master.events.since(
+          hasNewAof
+              || master.events.since(0, CORRUPTION)
+              || master.events.since(master.startedNanos(), FAILING_DISK)
+              || master.events.since(
                   since,
                   TIGHT_DISK,
                   FILE_REMOVED,
@@ -119,7 +139,9 @@ final class ResyncRules {
 
   private boolean mayHaveDiverged(Member replica) {
     long since = caughtUpNanos.getOrDefault(replica, 0L);
-    return deployment.since(since, FORCED_PROMOTION, LOST_HISTORY)
+    // Promoted, or started as a master, a writable replica begins a history of its own.
+    return (deployment.since(0, LOCAL_WRITE) && deployment.since(since, ROLE_CHANGE, DOWN))
+        || deployment.since(since, FORCED_PROMOTION, LOST_HISTORY)
         || deployment.members().stream()
             .anyMatch(other -> !other.equals(replica) && other.events.since(since, LOST_TAIL));
   }

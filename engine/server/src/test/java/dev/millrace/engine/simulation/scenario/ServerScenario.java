@@ -1,6 +1,8 @@
 package dev.millrace.engine.simulation.scenario;
 
+import dev.millrace.engine.simulation.machine.Trace;
 import dev.millrace.engine.simulation.machine.World;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +17,7 @@ final class ServerScenario {
   private final Witness witness;
   private final Checks checks;
 
-  ServerScenario(World world, Coverage coverage, PluginWorkload plugins) {
+  private ServerScenario(World world, Coverage coverage, PluginWorkload plugins) {
     this.world = world;
     this.plugins = plugins;
     draw = new Draw(world.random().split());
@@ -23,18 +25,45 @@ final class ServerScenario {
     witness = new Witness(world, deployment, draw.split());
     checks =
         new Checks(
-            new Digests(),
-            new ResyncRules(world, deployment),
+            new Model(coverage.tally()),
+            new ResyncRules(world, deployment, coverage.tally()),
             new AgeBounds(world, coverage),
             coverage);
   }
 
-  void play() {
+  /** Plays a seed, and then compares what it has seen with the model. */
+  static Trace run(long seed, Coverage coverage, PluginWorkload plugins) {
+    List<Model> played = new ArrayList<>();
+    Trace trace =
+        World.run(
+            seed,
+            world -> {
+              ServerScenario scenario = new ServerScenario(world, coverage, plugins);
+              played.add(scenario.checks.model());
+              scenario.play();
+            });
+    try {
+      played.getFirst().verify();
+    } catch (IOException | AssertionError e) {
+      throw new AssertionError(
+          "seed %d failed: %s\nReplay it with -Dmillrace.seed=%d -Dmillrace.trace=true."
+              .formatted(seed, e.getMessage(), seed),
+          e);
+    }
+    return trace;
+  }
+
+  private void play() {
     for (Member member : deployment.members()) {
       member.onLogLine(checks.coverage()::note);
+      DiskAges ages = new DiskAges(world, member, checks.tally());
+      Watcher _ = new Watcher(world, deployment, checks, member, ages);
+      Reads reads = new Reads(checks, member, draw.split());
       var _ = world.spawn("supervisor of " + member, member::supervise);
       var _ =
-          world.spawn("monitor of " + member, new Monitor(world, deployment, checks, member)::run);
+          world.spawn(
+              "monitor of " + member,
+              new Monitor(world, deployment, checks, member, ages, reads)::run);
     }
     Duration duration = Duration.ofSeconds(draw.scale(4, 30));
     Pacer pacer = new Pacer(world, duration.toNanos());
@@ -54,7 +83,7 @@ final class ServerScenario {
     Future<?> writing = world.spawn("witness", witness::run);
     world.sleep(duration);
 
-    Ending ending = new Ending(world, deployment, checks.digests(), draw);
+    Ending ending = new Ending(world, deployment, draw);
     ending.await(
         "the operator's commands have returned", () -> tasks.stream().allMatch(Future::isDone));
     world.trace("the faults have ended");

@@ -3,7 +3,6 @@ package dev.millrace.engine.simulation.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.simulation.machine.Trace;
-import dev.millrace.engine.simulation.machine.World;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -17,12 +16,11 @@ import org.junit.jupiter.api.Test;
  * description.
  */
 class ServerSimulationTest {
-  private static final int DEFAULT_SEEDS = 200;
+  static final int DEFAULT_SEEDS = 200;
   private static final int SEEDS_PER_REPORT = 250;
 
   static Trace run(long seed, Coverage coverage) {
-    return World.run(
-        seed, world -> new ServerScenario(world, coverage, PluginWorkload.NONE).play());
+    return ServerScenario.run(seed, coverage, PluginWorkload.NONE);
   }
 
   static String summary(AssertionError failure) {
@@ -31,12 +29,18 @@ class ServerSimulationTest {
 
   @Test
   void serversKeepTheirPromisesUnderFaultsThatReachTheirMechanisms() {
+    Tally tally = new Tally();
     // Few runs fill several slabs, so these seeds need not include one that defragments.
-    Map<Coverage.Mechanism, Integer> runs = runAll(0, DEFAULT_SEEDS);
+    Map<Coverage.Mechanism, Integer> runs = runAll(0, DEFAULT_SEEDS, tally);
     assertThat(runs.keySet())
         .containsAll(EnumSet.complementOf(EnumSet.of(Coverage.Mechanism.DEFRAGMENTATION)));
     assertThat(runs.get(Coverage.Mechanism.FALL_FROM_BACKLOG)).isGreaterThan(DEFAULT_SEEDS / 10);
     assertThat(runs.get(Coverage.Mechanism.RESUMED_BASE)).isGreaterThan(DEFAULT_SEEDS / 10);
+    for (Tally.Check check : Tally.Check.values()) {
+      assertThat(tally.timesJudged(check))
+          .as("how often %s has judged", check)
+          .isGreaterThan(Math.max(DEFAULT_SEEDS / 4, tally.timesExcused(check) / 20));
+    }
   }
 
   @Test
@@ -45,8 +49,8 @@ class ServerSimulationTest {
     long first = Long.getLong("millrace.seed", DEFAULT_SEEDS);
     runAll(
         first,
-        Integer.getInteger(
-            "millrace.seeds", System.getProperty("millrace.seed") == null ? 600 : 1));
+        Integer.getInteger("millrace.seeds", System.getProperty("millrace.seed") == null ? 600 : 1),
+        new Tally());
   }
 
   @Test
@@ -56,11 +60,11 @@ class ServerSimulationTest {
     }
   }
 
-  private static Map<Coverage.Mechanism, Integer> runAll(long first, int count) {
+  private static Map<Coverage.Mechanism, Integer> runAll(long first, int count, Tally tally) {
     Map<Coverage.Mechanism, Integer> runs = new EnumMap<>(Coverage.Mechanism.class);
     List<AssertionError> failures = new ArrayList<>();
     for (long seed = first; seed < first + count; seed++) {
-      Coverage coverage = new Coverage();
+      Coverage coverage = new Coverage(tally);
       try {
         run(seed, coverage);
       } catch (AssertionError failure) {
@@ -73,6 +77,7 @@ class ServerSimulationTest {
       }
     }
     System.out.println("Of " + count + " runs, so many reached each mechanism: " + runs);
+    System.out.println(tally);
     if (!failures.isEmpty()) {
       throw new AssertionError(
           failures.size() + " seeds failed; the first is the cause", failures.getFirst());

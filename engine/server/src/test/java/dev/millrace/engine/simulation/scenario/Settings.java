@@ -10,6 +10,8 @@ import java.util.function.Function;
 
 /** A server's directives, with limits so small that a few megabytes of writes reach them. */
 final class Settings {
+  static final String DELAY = "repl-apply-delay";
+
   private static final int KB = 1024;
 
   /** The directives that CONFIG SET can change, and how a value is drawn for each. */
@@ -31,6 +33,7 @@ final class Settings {
     DRAWN.put("repl-log-max-gap-percent", draw -> draw.oneIn(8) ? 50 : 0);
     DRAWN.put(
         "repl-transfer-max-rate", draw -> draw.oneIn(4) ? draw.scale(512 * KB, 2048 * KB) : 0);
+
     DRAWN.put("repl-timeout", draw -> draw.of("3", "5", "60"));
     DRAWN.put("repl-diskless-load", draw -> draw.of("swapdb", "on-empty-db", "disabled"));
     DRAWN.put("repl-rdb-channel", draw -> draw.of("yes", "no"));
@@ -72,6 +75,7 @@ final class Settings {
 
   Settings(Draw draw) {
     DRAWN.keySet().forEach(name -> redraw(name, draw));
+    set(DELAY, "0");
   }
 
   Settings(Settings other) {
@@ -105,6 +109,11 @@ final class Settings {
 
   boolean hasSavePoints() {
     return !is("save", "");
+  }
+
+  /** Whether it has {@code repl-apply-delay}, which only a replica heeds. */
+  boolean isDelayed() {
+    return !is(DELAY, "0");
   }
 
   List<String> lines() {

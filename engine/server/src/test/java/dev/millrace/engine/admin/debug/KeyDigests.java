@@ -1,0 +1,96 @@
+package dev.millrace.engine.admin.debug;
+
+import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.Entry;
+import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.snapshot.DumpPayload;
+import dev.millrace.engine.snapshot.StoredTypes;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+
+/**
+ * Reads a whole keyspace without changing it. Keys that have expired count until they are deleted.
+ */
+public final class KeyDigests {
+
+  private interface Visitor {
+    void visit(int database, long entry);
+  }
+
+  private KeyDigests() {}
+
+  /** The digest of each value and its expiry, by {@code database/key}. */
+  public static Map<String, String> of(Keyspace keyspace) {
+    Map<String, String> digests = new TreeMap<>();
+    try (DumpPayload payload = new DumpPayload()) {
+      DatasetDigest values = new DatasetDigest(payload);
+      forEach(
+          keyspace,
+          (database, entry) ->
+              digests.put(
+                  database + "/" + new String(Entry.key(entry), StandardCharsets.ISO_8859_1),
+                  (Entry.type(entry) == Entry.STRING
+                          ? ofString(Entry.string(entry))
+                          : values.ofValue(entry, keyspace))
+                      + (Entry.hasExpiry(entry) ? " until " + Entry.expireAt(entry) : "")));
+    }
+    return digests;
+  }
+
+  /** What DEBUG DIGEST replies. */
+  public static String ofAll(Keyspace keyspace) {
+    try (DumpPayload payload = new DumpPayload()) {
+      return new DatasetDigest(payload).of(keyspace);
+    }
+  }
+
+  /** The commands that create the keys. */
+  public static List<List<byte[]>> dump(Keyspace keyspace) {
+    List<List<byte[]>> commands = new ArrayList<>();
+    StoredTypes types = new StoredTypes(keyspace);
+    try (DumpPayload payload = new DumpPayload()) {
+      forEach(
+          keyspace,
+          (database, entry) -> {
+            boolean _ = payload.encode(entry, types, false);
+            byte[] value = new byte[payload.length()];
+            Memory.get(payload.address(), value, 0, value.length);
+            long expiry = Entry.hasExpiry(entry) ? Entry.expireAt(entry) : 0;
+            commands.add(List.of(word("SELECT"), word(database)));
+            commands.add(
+                List.of(word("RESTORE"), Entry.key(entry), word(expiry), value, word("ABSTTL")));
+          });
+    }
+    return commands;
+  }
+
+  private static byte[] word(Object text) {
+    return text.toString().getBytes(StandardCharsets.US_ASCII);
+  }
+
+  private static String ofString(byte[] value) {
+    CRC32C crc = new CRC32C();
+    crc.update(value);
+    return value.length + " bytes with CRC " + crc.getValue();
+  }
+
+  private static void forEach(Keyspace keyspace, Visitor visitor) {
+    ExpiryMode before = keyspace.expiryMode();
+    keyspace.expiryMode(ExpiryMode.IGNORE);
+    for (int i = 0; i < keyspace.databases(); i++) {
+      int index = i;
+      Database database = keyspace.database(i);
+      long cursor = 0;
+      do {
+        cursor = database.iteration().scan(cursor, entry -> visitor.visit(index, entry));
+      } while (cursor != 0);
+    }
+    keyspace.expiryMode(before);
+  }
+}

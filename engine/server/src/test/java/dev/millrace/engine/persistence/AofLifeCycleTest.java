@@ -1,0 +1,165 @@
+package dev.millrace.engine.persistence;
+
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
+import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.simulation.disk.Device;
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
+import dev.millrace.engine.testing.RespClient;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The AOF of a whole server, through errors that pass and through promotions. */
+class AofLifeCycleTest {
+
+  private static final String SMALL_SEGMENTS = "aof-segment-size 4kb";
+
+  private static String writeUntilRefused(SimulatedServer server) {
+    String[] reply = {""};
+    eventually(() -> {
+      reply[0] = server.client().wire("RPUSH", "list", "v".repeat(3000));
+      return reply[0].startsWith("-");
+    });
+    return reply[0];
+  }
+
+  private static void assertRecovers(SimulatedServer server) {
+    server.disk.device().repair();
+    eventually(() -> server.client().wire("SET", "k", "v").equals("+OK\r\n"));
+    String digest = server.digest();
+    server.stop();
+    server.disk.cutPower(new SplittableRandom(1));
+    server.restart();
+    assertThat(server.digest()).isEqualTo(digest);
+  }
+
+  private static SimulatedServer writableReplicaOf(SimulatedServer master) {
+    SimulatedServer replica = SimulatedServer.start("replica-read-only no");
+    master.client().text("SET", "orders", 100);
+    replica.follow(master);
+    assertThat(replica.client().wire("INCRBY", "orders", 5)).isEqualTo(":105\r\n");
+    return replica;
+  }
+
+  @Test
+  @Simulated
+  void aLackOfDescriptorsShouldRefuseWritesOnlyWhileItLastsAndCostNoBase() {
+    SimulatedServer server = SimulatedServer.start(SMALL_SEGMENTS);
+    server.disk.device().exhaustDescriptors();
+
+    assertThat(writeUntilRefused(server)).contains("MISCONF", "Too many open files");
+
+    assertRecovers(server);
+    assertThat(server.log()).doesNotContain("started a new AOF");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"WRITE", "FSYNC", "CREATE", "RENAME"})
+  @Simulated
+  void anInputOutputErrorThatPassesShouldLoseNoWriteAndNoReplica(Device.Operation failing) {
+    SimulatedServer master = SimulatedServer.start(SMALL_SEGMENTS);
+    SimulatedServer replica = SimulatedServer.start();
+    replica.follow(master);
+    master.disk.device().fail(failing);
+
+    assertThat(writeUntilRefused(master)).contains("MISCONF", "Input/output error");
+    sleepMillis(5000);
+    assertThat(master.infoField("persistence", "aof_last_write_status")).isEqualTo("err");
+
+    assertRecovers(master);
+    eventually(() -> replica.digest().equals(master.digest()));
+    assertThat(master.infoNumber("stats", "sync_full")).isZero();
+  }
+
+  @Test
+  @Simulated
+  void aReplicaShouldSurviveAnErrorWhileItsFullSyncReplacesTheAof() {
+    SimulatedServer master = SimulatedServer.start();
+    master.client().text("SET", "k", "v");
+    SimulatedServer replica = SimulatedServer.start();
+    replica.disk.device().fail(Device.Operation.DELETE);
+    replica.client().text("REPLICAOF", master.host.address(), master.port());
+    eventually(() -> replica.log().contains("Cannot replace the AOF"));
+    master.client().text("SET", "k", "later");
+
+    replica.disk.device().repair();
+    eventually(() -> replica.infoField("replication", "master_link_status").equals("up"));
+    replica.stop();
+    replica.restart();
+
+    assertThat(replica.client().text("GET", "k")).isEqualTo("later");
+  }
+
+  @Test
+  @Simulated
+  void l5_aPromotedWritableReplicaShouldKeepWhatWaitaofHasAcknowledged() {
+    SimulatedServer replica = writableReplicaOf(SimulatedServer.start());
+    RespClient client = replica.client();
+    client.text("REPLICAOF", "NO", "ONE");
+    client.call("INCR", "orders");
+    assertThat(client.wire("WAITAOF", 1, 0, 0)).startsWith("*2\r\n:1\r\n");
+
+    replica.kill();
+    replica.disk.cutPower(new SplittableRandom(1));
+    replica.restart();
+
+    assertThat(replica.client().text("GET", "orders")).isEqualTo("106");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Simulated
+  void l5_noSiblingShouldResumeFromAWritableReplicaThatHasBecomeAMaster(boolean byRestart) {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer replica = writableReplicaOf(master);
+    SimulatedServer sibling = SimulatedServer.start();
+    sibling.follow(master);
+    master.kill();
+    if (byRestart) {
+      replica.client().text("BGREWRITEAOF");
+      eventually(() -> replica.log().contains("wrote an AOF base"));
+      replica.stop();
+      replica.restart();
+    } else {
+      replica.client().text("REPLICAOF", "NO", "ONE");
+    }
+
+    sibling.follow(replica);
+
+    assertThat(sibling.client().text("GET", "orders")).isEqualTo("105");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"SAVE", "NOSAVE"})
+  @Simulated
+  void aForcedShutdownShouldEndWithinSecondsOnADiskThatHangs(String saving) {
+    SimulatedServer server = SimulatedServer.start();
+    server.disk.device().hangAfter(0);
+    server.client().text("SET", "k", "v");
+
+    server.connect().send("SHUTDOWN", saving, "FORCE");
+    sleepMillis(6000);
+
+    assertThat(server.isAlive()).isFalse();
+    assertThat(server.awaitExitStatus()).isOne();
+  }
+
+  @Test
+  @Simulated
+  void aForcedShutdownShouldFinishASaveThatIsSlowButGetsOn() {
+    SimulatedServer server = SimulatedServer.start("appendonly no", "rdbcompression no");
+    server.client().text("DEBUG", "POPULATE", 1000, "key", 5000);
+    server.disk.device().slowDown(2000);
+
+    server.connect().send("SHUTDOWN", "SAVE", "FORCE");
+    sleepMillis(6000);
+
+    assertThat(server.isAlive()).isTrue();
+    assertThat(server.awaitExitStatus()).isZero();
+  }
+}

@@ -1,0 +1,118 @@
+package dev.millrace.engine.simulation.scenario;
+
+import static dev.millrace.engine.simulation.scenario.Event.BRIEFLY_HUNG_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
+import static dev.millrace.engine.simulation.scenario.Event.HUNG_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
+import static dev.millrace.engine.simulation.scenario.Event.RECONFIGURATION;
+import static dev.millrace.engine.simulation.scenario.Event.SLOW_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.UNSETTLED;
+
+import dev.millrace.engine.simulation.machine.World;
+import dev.millrace.engine.simulation.scenario.Tally.Check;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** Compares the age of one member's stream with what its disk has written and fsynced. */
+final class DiskAges {
+
+  private static final long UNWRITTEN_NANOS_MAX = Duration.ofMillis(10).toNanos();
+  private static final long UNSYNCED_NANOS_MAX = Duration.ofMillis(1200).toNanos();
+
+  /** Effects that only a client's write has. Expiry and eviction do not wait for the disk. */
+  private static final Pattern OF_CLIENT =
+      Pattern.compile("\\*\\d+\r\n\\$\\d+\r\n(SET|MSET|RPUSH|HSET|SADD|ZADD|XADD)\r");
+
+  private final World world;
+  private final Member member;
+  private final Tally tally;
+
+  /** Where the stream ended, by the time at which a round published that. */
+  private final TreeMap<Long, Long> ends = new TreeMap<>();
+
+  private long lastRoundNanos;
+  private long knownWritten;
+
+  DiskAges(World world, Member member, Tally tally) {
+    this.world = world;
+    this.member = member;
+    this.tally = tally;
+  }
+
+  /** The stream continues elsewhere. */
+  void reset() {
+    ends.clear();
+    knownWritten = 0;
+  }
+
+  void roundEnded(long offset) {
+    lastRoundNanos = world.nanos();
+    if (ends.isEmpty() || ends.lastEntry().getValue() != offset) {
+      ends.put(lastRoundNanos, offset);
+    }
+  }
+
+  /** The last offset up to this one at which a round ended, and so a unit; or 0. */
+  long roundEndUpTo(long offset) {
+    return ends.reversed().values().stream().filter(end -> end <= offset).findFirst().orElse(0L);
+  }
+
+  private long endBefore(long nanos) {
+    Map.Entry<Long, Long> end = ends.floorEntry(nanos);
+    return end == null ? 0 : end.getValue();
+  }
+
+  /** However slow the disk is, no write runs while an older one has waited for 10 ms. */
+  void wrote(byte[] effect) {
+    // The executor admitted this write after its last round.
+    long due = endBefore(lastRoundNanos - UNWRITTEN_NANOS_MAX);
+    String head = new String(effect, 0, Math.min(effect.length, 24), StandardCharsets.ISO_8859_1);
+    if (due > knownWritten
+        && member.settings.is("appendonly", "yes")
+        && OF_CLIENT.matcher(head).lookingAt()
+        && tally.judges(Check.UNWRITTEN_AGE, excuse(Duration.ZERO))) {
+      knownWritten = AofFiles.of(member).writtenOffset();
+      member.require(
+          knownWritten >= due,
+          "runs a write while bytes older than 10 ms are not written: "
+              + knownWritten
+              + " < "
+              + due);
+    }
+  }
+
+  /** On a healthy disk, {@code everysec} and {@code always} leave nothing unsynced for long. */
+  void checkUnsynced() {
+    if (member.settings.is("appendfsync", "no") || member.settings.is("appendonly", "no")) {
+      return;
+    }
+    Duration lately = Duration.ofSeconds(4);
+    boolean isSlow =
+        member.events.within(
+            lately, SLOW_DISK, HUNG_DISK, BRIEFLY_HUNG_DISK, TIGHT_DISK, FAILING_DISK);
+    String excuse =
+        isSlow
+            ? "a disk fault"
+            : member.events.within(Duration.ofSeconds(2), RECONFIGURATION)
+                ? "a new setting"
+                : excuse(lately);
+    if (tally.judges(Check.UNSYNCED_AGE, excuse)) {
+      long due = endBefore(world.nanos() - UNSYNCED_NANOS_MAX);
+      AofFiles files = AofFiles.of(member);
+      member.require(
+          files.syncedOffset() >= due, "has not fsynced " + due + " after 1.2 s: " + files);
+    }
+  }
+
+  private String excuse(Duration past) {
+    if (member.events.within(past, NO_AOF, FILE_REMOVED)) {
+      return "a new AOF, or a removed file";
+    }
+    return member.events.isOngoing(UNSETTLED) ? "the AOF is being replaced" : "";
+  }
+}

@@ -1,0 +1,129 @@
+package dev.millrace.engine.simulation.scenario;
+
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.simulation.scenario.Tally.Check;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The dataset at every offset of every history. What was seen during a run is compared with it
+ * afterwards, so that each history is replayed once.
+ */
+final class Model {
+
+  /** The database in which clients write to replicas. */
+  static final int LOCAL_DATABASE = 5;
+
+  /** Compares something that was seen with the model's dataset. */
+  interface Claim {
+    /** Returns what is wrong, or nothing. {@code scratch} is free for any use. */
+    String against(Expected expected, Reference scratch) throws IOException;
+  }
+
+  /** The model's dataset at one offset. */
+  static final class Expected {
+    final Reference dataset = new Reference();
+    private @Nullable Map<String, String> keys;
+
+    /** How these keys differ from it, or nothing. */
+    String differenceTo(Map<String, String> found, boolean ignoresLocal) {
+      if (keys == null) {
+        keys = dataset.keys();
+      }
+      TreeSet<String> names = new TreeSet<>(keys.keySet());
+      names.addAll(found.keySet());
+      for (String name : names) {
+        if (!Objects.equals(keys.get(name), found.get(name))
+            && !(ignoresLocal && name.startsWith(LOCAL_DATABASE + "/"))) {
+          return "other data than the model: %s is %s, and should be %s"
+              .formatted(name, found.get(name), keys.get(name));
+        }
+      }
+      return "";
+    }
+  }
+
+  private record Sighting(Check check, String what, long offset, Claim claim) {}
+
+  private final Tally tally;
+  private final Map<String, History> histories = new HashMap<>();
+  private final Map<History, List<Sighting>> sightings = new LinkedHashMap<>();
+
+  Model(Tally tally) {
+    this.tally = tally;
+  }
+
+  /** The history of an ID that a server has just made, or made earlier. */
+  History own(ReplicationHistory ids, long offset) {
+    return histories.computeIfAbsent(
+        ids.id().hex(), _ -> new History(parentOf(ids, offset), offset));
+  }
+
+  private @Nullable History parentOf(ReplicationHistory ids, long offset) {
+    for (ReplicationHistory.Earlier earlier : ids.earlier()) {
+      History known = histories.get(earlier.id().hex());
+      if (known != null && earlier.validUpTo() >= offset && known.at(offset) != null) {
+        return known;
+      }
+    }
+    return null;
+  }
+
+  /**
+   * Notes something for {@link #verify}.
+   *
+   * @param what the beginning of the failure's message
+   */
+  void saw(Check check, String what, String id, long offset, Claim claim) {
+    History named = histories.get(id);
+    History history = named == null ? null : named.at(offset);
+    if (history == null) {
+      tally.excused(check, "no stream has made the dataset");
+      return;
+    }
+    String where = what + " at offset " + offset + " of " + id.substring(0, 8) + " ";
+    if (!history.isBetweenUnits(offset)) {
+      throw new AssertionError(where + "a part of a command or of a transaction");
+    }
+    sightings
+        .computeIfAbsent(history, _ -> new ArrayList<>())
+        .add(new Sighting(check, where, offset, claim));
+  }
+
+  /** Judges all that was seen. Not in the simulated world. */
+  void verify() throws IOException {
+    Expected expected = new Expected();
+    try (Reference dataset = expected.dataset;
+        Reference scratch = new Reference()) {
+      for (Map.Entry<History, List<Sighting>> each : sightings.entrySet()) {
+        each.getValue().sort(Comparator.comparingLong(Sighting::offset));
+        long offset = each.getValue().getFirst().offset;
+        dataset.clear();
+        each.getKey().build(dataset, offset);
+        expected.keys = null;
+        for (Sighting sighting : each.getValue()) {
+          if (sighting.offset > offset) {
+            each.getKey().advance(dataset, offset, sighting.offset);
+            offset = sighting.offset;
+            expected.keys = null;
+          }
+          String wrong = sighting.claim.against(expected, scratch);
+          if (!wrong.isEmpty()) {
+            throw new AssertionError(sighting.what + wrong);
+          }
+          if (sighting.check != Check.READ) {
+            tally.judged(sighting.check);
+          }
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package dev.millrace.engine.simulation.scenario;
+
+import dev.millrace.engine.admin.debug.KeyDigests;
+import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.part.OwnDataset;
+import dev.millrace.engine.protocol.ReplyBuffer;
+import dev.millrace.engine.server.Insight;
+import dev.millrace.engine.snapshot.KeyspaceLoader;
+import dev.millrace.engine.snapshot.RdbReader;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+
+/** A dataset that runs commands and nothing else. No key expires in it. */
+final class Reference implements AutoCloseable {
+
+  private final OwnDataset dataset = Insight.newDataset();
+
+  Reference() {
+    dataset.keyspace().expiryMode(ExpiryMode.IGNORE);
+  }
+
+  void clear() {
+    dataset.keyspace().flush(false);
+    select(0);
+  }
+
+  void select(int database) {
+    Insight.select(dataset, database);
+  }
+
+  /** Returns the reply in RESP. */
+  String ask(List<String> command) {
+    return run(command.stream().map(word -> word.getBytes(StandardCharsets.ISO_8859_1)).toList());
+  }
+
+  /** Runs a command of a replication stream, and returns its reply. Transactions are not queued. */
+  String apply(List<byte[]> command) {
+    return switch (Wire.name(command)) {
+      case "MULTI", "EXEC", "PING", "PUBLISH", "REPLCONF" -> "";
+      case "SELECT" -> {
+        select(Integer.parseInt(new String(command.getLast(), StandardCharsets.US_ASCII)));
+        yield "";
+      }
+      default -> run(command);
+    };
+  }
+
+  private String run(List<byte[]> command) {
+    ReplyBuffer reply = dataset.answer(2, command);
+    String text = new String(reply.chainToArray(), StandardCharsets.ISO_8859_1);
+    reply.discardChain();
+    return text;
+  }
+
+  void load(byte[] rdb) throws IOException {
+    try (RdbReader reader =
+        new RdbReader(
+            Channels.newChannel(new ByteArrayInputStream(rdb)),
+            dataset.keyspace().databases(),
+            true)) {
+      reader.read(new KeyspaceLoader(dataset.keyspace(), KeyspaceLoader.KEEP_EXPIRED));
+    }
+  }
+
+  Map<String, String> keys() {
+    return KeyDigests.of(dataset.keyspace());
+  }
+
+  String debugDigest() {
+    return KeyDigests.ofAll(dataset.keyspace());
+  }
+
+  @Override
+  public void close() {
+    clear();
+    dataset.close();
+  }
+}

@@ -1,0 +1,78 @@
+package dev.millrace.engine.simulation.scenario;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What a stock server with {@code appendonly yes} makes of the files in {@code appendonlydir}.
+ * {@code StockLoaderTest} compares this model with Redis.
+ */
+record StockLoader(Map<String, byte[]> files) {
+
+  static final String MANIFEST = "appendonly.aof.manifest";
+
+  /** Why the server does not start; empty if it does. */
+  String refusal() {
+    if (!files.containsKey(MANIFEST)) {
+      return "";
+    }
+    if (!manifest().endsWith("\n")) {
+      return "the manifest is truncated";
+    }
+    for (String line : manifest().lines().toList()) {
+      if (!line.matches("file [^/ ]+ seq \\d+ type [bih]")) {
+        return "the manifest has the line " + line;
+      }
+    }
+    for (String name : listed("[bi]")) {
+      if (!files.containsKey(name)) {
+        return name + " is missing";
+      }
+    }
+    List<String> increments = listed("i");
+    for (String name : increments) {
+      byte[] bytes = content(name);
+      if (!name.equals(increments.getLast()) && Wire.unitsEnd(bytes) < bytes.length) {
+        return name + " is truncated";
+      }
+    }
+    return "";
+  }
+
+  /** Fills an empty dataset. Without a manifest it stays empty. */
+  void loadInto(Reference dataset) throws IOException {
+    for (String base : listed("b")) {
+      dataset.load(content(base));
+    }
+    for (String name : listed("i")) {
+      dataset.select(0);
+      Wire wire = new Wire(Arrays.copyOf(content(name), Wire.unitsEnd(content(name))));
+      for (List<byte[]> command = wire.next(); command != null; command = wire.next()) {
+        String _ = dataset.apply(command);
+      }
+    }
+  }
+
+  private byte[] content(String name) {
+    return files.getOrDefault(name, new byte[0]);
+  }
+
+  private String manifest() {
+    return new String(content(MANIFEST), StandardCharsets.ISO_8859_1);
+  }
+
+  private List<String> listed(String types) {
+    List<String> names = new ArrayList<>();
+    for (String line : manifest().lines().toList()) {
+      String[] words = line.split(" ", -1);
+      if (words[5].matches(types)) {
+        names.add(words[1]);
+      }
+    }
+    return names;
+  }
+}

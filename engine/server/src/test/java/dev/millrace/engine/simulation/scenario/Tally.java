@@ -1,0 +1,69 @@
+package dev.millrace.engine.simulation.scenario;
+
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** How often each check has judged, and how often it was excused for which reason. */
+final class Tally {
+
+  /** The checks that can be excused. */
+  enum Check {
+    RECOVERED_DATA,
+    RECOVERED_OFFSET,
+    REPLICA_DATA,
+    MASTER_DATA,
+    READ,
+    UNWRITTEN_AGE,
+    UNSYNCED_AGE,
+    STOCK_AFTER_CLEAN_STOP,
+    STOCK_AFTER_CRASH,
+    FULL_SYNC_CAUSE,
+    LINK_LIVENESS,
+    AOF_LIVENESS
+  }
+
+  private final Map<Check, Long> judged = new EnumMap<>(Check.class);
+  private final Map<Check, Map<String, Long>> excused = new EnumMap<>(Check.class);
+
+  void judged(Check check) {
+    judged.merge(check, 1L, Long::sum);
+  }
+
+  void excused(Check check, String reason) {
+    excused.computeIfAbsent(check, _ -> new TreeMap<>()).merge(reason, 1L, Long::sum);
+  }
+
+  /** Counts an excuse, or a judgement if there is none; returns whether the check is to judge. */
+  boolean judges(Check check, String excuse) {
+    if (excuse.isEmpty()) {
+      judged(check);
+    } else {
+      excused(check, excuse);
+    }
+    return excuse.isEmpty();
+  }
+
+  long timesJudged(Check check) {
+    return judged.getOrDefault(check, 0L);
+  }
+
+  long timesExcused(Check check) {
+    return excused.getOrDefault(check, Map.of()).values().stream().mapToLong(n -> n).sum();
+  }
+
+  @Override
+  public String toString() {
+    return Stream.of(Check.values())
+        .map(check ->
+            "%s: judged %d, excused %d %s"
+                .formatted(
+                    check,
+                    timesJudged(check),
+                    timesExcused(check),
+                    excused.getOrDefault(check, Map.of())))
+        .collect(Collectors.joining("\n"));
+  }
+}

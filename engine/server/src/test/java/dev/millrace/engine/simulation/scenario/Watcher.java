@@ -1,0 +1,263 @@
+package dev.millrace.engine.simulation.scenario;
+
+import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
+import static dev.millrace.engine.simulation.scenario.Event.LOCAL_WRITE;
+import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
+import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.UNSAVED_SHUTDOWN;
+import static dev.millrace.engine.simulation.scenario.Event.UNSETTLED;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.admin.debug.KeyDigests;
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.persistence.DatasetPosition;
+import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.server.Insight;
+import dev.millrace.engine.simulation.machine.World;
+import dev.millrace.engine.simulation.scenario.Tally.Check;
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Watches one member's executor from inside. It feeds the {@link Model}, and shows it the dataset
+ * after each start, sync and promotion, now and then in between, and as a stock server would load
+ * it.
+ */
+final class Watcher {
+
+  private static final long LOOK_EVERY_BYTES = 128 << 10;
+
+  /**
+   * The state of a process after its last round.
+   *
+   * @param isPlain whether its AOF led to its dataset, and was not being replaced
+   * @param durable what it reported as fsynced, or -1
+   */
+  private record LastRound(String id, boolean isPlain, long durable, long written) {}
+
+  private final World world;
+  private final Deployment deployment;
+  private final Model model;
+  private final Tally tally;
+  private final Member member;
+  private final DiskAges ages;
+  private @Nullable LastRound last;
+
+  /** What the next start must find at least; -1 if nothing is promised. */
+  private long promisedOffset = -1;
+
+  private String noPromise = "";
+  private boolean isOnNewVolume = true;
+  private long attachedNanos;
+
+  Watcher(World world, Deployment deployment, Checks checks, Member member, DiskAges ages) {
+    this.world = world;
+    this.deployment = deployment;
+    this.model = checks.model();
+    this.tally = checks.tally();
+    this.member = member;
+    this.ages = ages;
+    member.onServer(insight -> new Run(insight).attach());
+    member.onEnd(this::ended);
+  }
+
+  private String when() {
+    return member + " (at " + Duration.ofNanos(world.nanos()).toMillis() + " ms)";
+  }
+
+  private boolean hasLocalWrites() {
+    return deployment.since(0, LOCAL_WRITE);
+  }
+
+  private void ended(Member.End end) {
+    LastRound round = last;
+    if (end != Member.End.POWER_CUT
+        && end != Member.End.WIPE
+        && member.startedNanos() > attachedNanos) {
+      // The start has failed or was killed, and has promised nothing new.
+      return;
+    }
+    if (end == Member.End.WIPE) {
+      isOnNewVolume = true;
+      last = null;
+    } else if (round == null) {
+      return;
+    } else if (member.events.isOngoing(NO_AOF, FILE_REMOVED)) {
+      promiseNothing("a new AOF, or a removed file");
+    } else if (!round.isPlain) {
+      promiseNothing("the AOF was being replaced");
+      if (end != Member.End.POWER_CUT) {
+        checkStockDoesNotStartEmpty();
+      }
+    } else if (end == Member.End.POWER_CUT) {
+      promisedOffset = Math.min(promisedOffset, round.durable);
+    } else {
+      promisedOffset = round.written;
+      checkStock(round, end == Member.End.CLEAN_EXIT);
+    }
+  }
+
+  private void promiseNothing(String why) {
+    promisedOffset = -1;
+    noPromise = why;
+  }
+
+  private void checkStockDoesNotStartEmpty() {
+    member.require(AofFiles.of(member).hasManifest(), "leaves no manifest, so Redis starts empty");
+    tally.excused(Check.STOCK_AFTER_CRASH, "the AOF was being replaced");
+  }
+
+  private void checkStock(LastRound round, boolean isClean) {
+    Check check = isClean ? Check.STOCK_AFTER_CLEAN_STOP : Check.STOCK_AFTER_CRASH;
+    AofFiles files = AofFiles.of(member);
+    StockLoader loader = new StockLoader(files.contentsForRestart(member));
+    if (loader.refusal().isEmpty()) {
+      boolean ignoresLocal = hasLocalWrites();
+      model.saw(
+          check,
+          "Redis loads from " + when(),
+          round.id,
+          files.lastUnitEnd(member),
+          (expected, scratch) -> {
+            scratch.clear();
+            loader.loadInto(scratch);
+            return expected.differenceTo(scratch.keys(), ignoresLocal);
+          });
+    } else if (!isClean) {
+      tally.judged(check);
+    } else if (tally.judges(check, excuseOfRefusal())) {
+      member.require(false, "has stopped cleanly, and Redis refuses it: " + loader.refusal());
+    }
+  }
+
+  private String excuseOfRefusal() {
+    if (member.settings.isDelayed()) {
+      return "a delayed replica";
+    }
+    if (member.events.since(member.startedNanos(), UNSAVED_SHUTDOWN) || !member.hadBeenReady()) {
+      return "NOSAVE, FORCE, or a stop during the load";
+    }
+    return member.events.within(Duration.ofSeconds(1), TIGHT_DISK, FAILING_DISK)
+            || member.events.isOngoing(UNSETTLED)
+        ? "no last base could be written"
+        : "";
+  }
+
+  /** One process. */
+  private final class Run {
+
+    private final Insight server;
+    private final ReplicationStream stream;
+    private final DatasetPosition position;
+    private final Keyspace keyspace;
+    private boolean hasLoaded;
+    private String seenId = "";
+    private long seenRestarts;
+    private long seenOffset;
+    private long endBefore;
+
+    Run(Insight server) {
+      this.server = server;
+      this.stream = server.storage().store().stream();
+      this.position = server.storage().store().position();
+      this.keyspace = server.core().dataset().keyspace;
+    }
+
+    void attach() {
+      attachedNanos = world.nanos();
+      endBefore = stream.offset();
+      if (position.history().idIsOwn()) {
+        History _ = model.own(position.history(), endBefore);
+      }
+      String excuse =
+          member.events.since(member.startedNanos(), NO_AOF, FILE_REMOVED)
+              ? "a new AOF, or a removed file"
+              : promisedOffset < 0 ? noPromise : "";
+      if (!isOnNewVolume
+          && member.settings.is("appendonly", "yes")
+          && tally.judges(Check.RECOVERED_OFFSET, excuse)) {
+        member.require(
+            endBefore >= promisedOffset,
+            "has recovered up to " + endBefore + ", and had promised " + promisedOffset);
+      }
+      promiseNothing("a start that did not finish");
+      isOnNewVolume = false;
+      last = null;
+      ages.reset();
+      server.afterEffect(this::record);
+      server.afterRound(this::roundEnded);
+    }
+
+    private History ownHistory() {
+      ReplicationHistory ids = position.history();
+      return model.own(ids, ids.earlier().isEmpty() ? stream.offset() : ids.previousValidUpTo());
+    }
+
+    private void record(int database, long address, long length) {
+      if (!stream.isFollowing()) {
+        byte[] bytes = new byte[(int) length];
+        Memory.get(address, bytes, 0, bytes.length);
+        ownHistory().add(stream.offset(), database, bytes);
+        ages.wrote(bytes);
+      }
+    }
+
+    private void roundEnded() {
+      if (stream.restarts() != seenRestarts) {
+        ages.reset();
+      }
+      ages.roundEnded(stream.offset());
+      boolean isLoading = server.core().loading().isUnderWay();
+      if (!hasLoaded && isLoading) {
+        return;
+      }
+      boolean isAtItsOffset = !isLoading && !server.core().condition().isDiverged();
+      if (isAtItsOffset) {
+        member.events.end(UNSETTLED);
+      } else {
+        member.events.begin(UNSETTLED);
+      }
+      String id = position.history().id().hex();
+      SegmentedLog log = server.storage().store().log().log();
+      long durable = server.storage().keptLog().durableOffset();
+      boolean isPlain = log != null && durable >= 0 && server.storage().keeper().maySendBase();
+      last =
+          new LastRound(
+              id, isPlain, durable, log == null ? -1 : ages.roundEndUpTo(log.writtenOffset()));
+      if (isAtItsOffset || !stream.isFollowing()) {
+        look(id);
+      }
+      hasLoaded = true;
+    }
+
+    private void look(String id) {
+      long offset = position.offset();
+      boolean isMaster = !stream.isFollowing();
+      if (!hasLoaded
+          || !id.equals(seenId)
+          || stream.restarts() != seenRestarts
+          || offset >= seenOffset + LOOK_EVERY_BYTES) {
+        Check check =
+            !hasLoaded ? Check.RECOVERED_DATA : isMaster ? Check.MASTER_DATA : Check.REPLICA_DATA;
+        History own = isMaster ? ownHistory() : null;
+        Map<String, String> keys = KeyDigests.of(keyspace);
+        boolean ignoresLocal = !isMaster && hasLocalWrites();
+        String what = when() + (hasLoaded ? " has" : " has recovered");
+        if (offset > 0) {
+          model.saw(
+              check, what, id, offset, (expected, _) -> expected.differenceTo(keys, ignoresLocal));
+        }
+        if (own != null && !own.isRooted()) {
+          own.beginsWith(offset, KeyDigests.dump(keyspace));
+        }
+        seenId = id;
+        seenRestarts = stream.restarts();
+        seenOffset = offset;
+      }
+    }
+  }
+}
