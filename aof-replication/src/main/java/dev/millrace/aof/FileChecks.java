@@ -125,12 +125,17 @@ public final class FileChecks {
     }
   }
 
+  /** Checks what a restart needs. */
+  public void checkForRestart() throws IOException {
+    checkSegmentsForRestart();
+    log.restoreManifest();
+  }
+
   /**
-   * Checks what a restart needs. Of the files that have not changed it reads only the newest
+   * The same without the manifest. Of the files that have not changed it reads only the newest
    * segments that were never verified: a change while one was open has left no trace in its stamp.
    */
-  public void checkForRestart() throws IOException {
-    log.restoreManifest();
+  public void checkSegmentsForRestart() throws IOException {
     checkStampsForRestart();
     long from = bases.all().isEmpty() ? 0 : bases.all().getFirst().offset();
     long recent = log.writtenOffset() - RECENT_BYTES;
@@ -143,8 +148,7 @@ public final class FileChecks {
     }
   }
 
-  /** The same without the manifest and the content of the open segment. */
-  public void checkStampsForRestart() throws IOException {
+  private void checkStampsForRestart() throws IOException {
     List<Base> all = bases.files();
     if (!all.isEmpty()) {
       check(all.getFirst());

@@ -156,16 +156,7 @@ public final class Following implements AutoCloseable {
             clients,
             storage.snapshots()::isCongested);
 
-    ownership =
-        new StreamOwnership(
-            store.stream(),
-            replication,
-            core.condition(),
-            dataset,
-            clients,
-            storage.keeper(),
-            storage.baseRequests());
-    storage.dismissReadersBy(replication::closeReplicas);
+    ownership = new StreamOwnership(storage, replication, core.condition(), dataset, clients);
     LostMaster lostMaster = new LostMaster(clients, dataset.keyspace, dataset.clock);
     LinkFollower follower = newFollower(lostMaster, plugins, listeners);
     role =

@@ -12,6 +12,7 @@ import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.LogKeeper;
+import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.replication.Replication;
 
@@ -35,21 +36,19 @@ final class StreamOwnership {
   private final BaseRequests requests;
 
   StreamOwnership(
-      ReplicationStream stream,
+      Storage storage,
       Replication replication,
       ReplicaCondition condition,
       Dataset dataset,
-      Clients clients,
-      LogKeeper keeper,
-      BaseRequests requests) {
+      Clients clients) {
     this.environment = dataset.environment;
-    this.stream = stream;
+    this.stream = storage.store().stream();
     this.replication = replication;
     this.condition = condition;
     this.dataset = dataset;
     this.clients = clients;
-    this.keeper = keeper;
-    this.requests = requests;
+    this.keeper = storage.keeper();
+    this.requests = storage.baseRequests();
   }
 
   /** Where the stream ends. */

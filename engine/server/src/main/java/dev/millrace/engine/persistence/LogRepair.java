@@ -138,7 +138,8 @@ final class LogRepair implements Periodic {
 
   /** The same after one more look at the files. Does I/O, once the executor has ended. */
   boolean isNeededAfterStop() throws IOException {
-    disk.require().checks().checkStampsForRestart();
+    // The end of the open segment has got its checksum only now.
+    disk.require().checks().checkSegmentsForRestart();
     return isNeeded();
   }
 

@@ -56,6 +56,7 @@ record Subsystems(
     OwnObservers observers = new OwnObservers(core, clients);
     Storage storage = new Storage(core, machine.bounds(), fatal);
     MasterSide master = new MasterSide(core, storage);
+    storage.dismissReadersBy(master.replication()::closeReplicas);
     Limits limits =
         new Limits(core, machine.memory(), storage, master.minReplicas(), link, clients.tracking());
     dataset.dispatching.serveBy(

@@ -21,13 +21,7 @@ class StreamOwnershipTest {
   private final FollowerParts parts = new FollowerParts();
   private final StreamOwnership stream =
       new StreamOwnership(
-          parts.stream,
-          parts.replication,
-          parts.condition,
-          parts.dataset,
-          parts.clients,
-          parts.storage.keeper(),
-          parts.storage.baseRequests());
+          parts.storage, parts.replication, parts.condition, parts.dataset, parts.clients);
 
   @BeforeEach
   void follow() throws IOException {

@@ -4,6 +4,7 @@ import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
 import static dev.millrace.engine.simulation.scenario.Event.LOCAL_WRITE;
 import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
+import static dev.millrace.engine.simulation.scenario.Event.REMOVAL;
 import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.UNSAVED_SHUTDOWN;
 import static dev.millrace.engine.simulation.scenario.Event.UNSETTLED;
@@ -114,6 +115,12 @@ final class Watcher {
   private void checkStock(LastRound round, boolean isClean) {
     Check check = isClean ? Check.STOCK_AFTER_CLEAN_STOP : Check.STOCK_AFTER_CRASH;
     AofFiles files = AofFiles.of(member);
+    if (!files.hasManifest()
+        && member.events.since(member.startedNanos(), REMOVAL)
+        && member.events.within(Duration.ofSeconds(1), TIGHT_DISK, FAILING_DISK)) {
+      tally.excused(check, "a removed manifest could not be written again");
+      return;
+    }
     StockLoader loader = new StockLoader(files.contentsForRestart(member));
     if (loader.refusal().isEmpty()) {
       boolean ignoresLocal = hasLocalWrites();
