@@ -173,7 +173,8 @@ public record Startup(
     if (!holdsNothing(from)) {
       return loader.rebuild(from, to);
     }
-    if (loader.loadRdbFile(dataset.clock.refresh(), dataset::loadLibrary)) {
+    // The file becomes the base, so a key that has expired needs its DEL in the stream.
+ if (loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary)) {
       keepAsBase(from, config.persistence.rdbFile(), progress);
     }
     return database;

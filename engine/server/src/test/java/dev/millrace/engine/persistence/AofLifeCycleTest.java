@@ -97,6 +97,23 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
+  void aKeyThatHadExpiredInTheRdbFileShouldNotTakeALaterWriteWithIt() {
+    SimulatedServer server = SimulatedServer.start("appendonly no");
+    server.client().text("SET", "counter", 41, "PX", 1000);
+    server.client().text("SAVE");
+    server.kill();
+    sleepMillis(2000);
+    server.restart("appendonly yes");
+    assertThat(server.client().wire("INCR", "counter")).isEqualTo(":1\r\n");
+
+    server.stop();
+    server.restart("appendonly yes");
+
+    assertThat(server.client().text("GET", "counter")).isEqualTo("1");
+  }
+
+  @Test
+  @Simulated
   void l5_aPromotedWritableReplicaShouldKeepWhatWaitaofHasAcknowledged() {
     SimulatedServer replica = writableReplicaOf(SimulatedServer.start());
     RespClient client = replica.client();
