@@ -21,6 +21,8 @@ public final class BaseDraft implements WritableByteChannel {
   /** Left on the volume beside the base, for manifest and ledger. */
   static final long ROOM_BESIDE_BYTES = 16L << 20;
 
+  static final String RENEWAL = "renewal-";
+
   private static final long CHECK_EVERY_BYTES = 1L << 20;
 
   private final SegmentedLog log;
@@ -101,6 +103,11 @@ public final class BaseDraft implements WritableByteChannel {
 
   private long missingBytes() {
     return Math.max(0, expectedBytes - position) + ROOM_BESIDE_BYTES;
+  }
+
+  /** Whether it holds the dataset that the log had, and not another server's. */
+  boolean isRenewal() {
+    return temporaryName.startsWith(LogFiles.TEMPORARY_PREFIX + RENEWAL);
   }
 
   String temporaryName() {

@@ -1,58 +1,107 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The commands that a start has loaded although a power cut may have corrupted them ({@link
- * TailCheck#doubtful}). Each has an empty file {@code doubt-<offset>}, which stays until the AOF is
- * truncated before the command or replaced, or until the operator deletes it. A new base resolves
- * nothing, because it holds the same value.
+ * TailCheck#doubtful}). Those of one start are in a file {@code doubt-<first offset>}, one offset
+ * per line. It stays until the AOF is truncated before them or replaced by a full sync, or until
+ * the operator deletes it. A new base resolves nothing, because it holds the same values.
  *
  * <p>Stateless; any thread that may do I/O.
  */
-final class Doubts {
-
+public final class Doubts {
   private static final String PREFIX = "doubt-";
 
   private Doubts() {}
 
-  static String fileName(long offset) {
-    return PREFIX + offset;
+  static String fileName(long firstOffset) {
+    return PREFIX + firstOffset;
   }
 
   /** Their offsets, in order. */
-  static List<Long> in(SegmentStore store) throws IOException {
-    return store.list().stream()
-        .filter(name -> name.startsWith(PREFIX))
-        .map(name -> SegmentName.parseOffset(name, PREFIX.length(), name.length()))
-        .filter(offset -> offset >= 0)
+  public static List<Long> in(SegmentStore store) throws IOException {
+    return byFirstOffset(store).values().stream()
+        .flatMap(List::stream)
+        .distinct()
         .sorted()
         .toList();
   }
 
-  static void mark(SegmentStore store, long offset) throws IOException {
-    if (!store.exists(fileName(offset))) {
-      store.create(fileName(offset)).close();
+  /** The offsets in each file. */
+  static SortedMap<Long, List<Long>> byFirstOffset(SegmentStore store) throws IOException {
+    SortedMap<Long, List<Long>> files = new TreeMap<>();
+    for (String name : store.list()) {
+      long first =
+          name.startsWith(PREFIX)
+              ? SegmentName.parseOffset(name, PREFIX.length(), name.length())
+              : -1;
+      if (first >= 0) {
+        files.put(first, read(store, name, first));
+      }
+    }
+    return files;
+  }
+
+  private static List<Long> read(SegmentStore store, String name, long first) throws IOException {
+    try (SegmentFile file = store.openToRead(name)) {
+      ByteBuffer text = ByteBuffer.allocate(Math.toIntExact(file.size()));
+      boolean _ = file.readFully(text, 0);
+      Stream<Long> others =
+          new String(text.array(), StandardCharsets.US_ASCII)
+              .lines()
+              .map(line -> SegmentName.parseOffset(line, 0, line.length()))
+              .filter(offset -> offset > first);
+      return Stream.concat(Stream.of(first), others).toList();
+    }
+  }
+
+  /** Records these offsets, which are in order, if there are any. */
+  public static void mark(SegmentStore store, List<Long> offsets) throws IOException {
+    if (offsets.isEmpty()) {
+      return;
+    }
+    String name = fileName(offsets.getFirst());
+    String text = offsets.stream().map(offset -> offset + "\n").collect(Collectors.joining());
+    try (SegmentFile file = store.exists(name) ? store.open(name) : store.create(name)) {
+      file.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.US_ASCII)), 0);
+      file.truncate(text.length());
+      file.sync();
     }
     store.syncDirectory();
   }
 
   /** The AOF no longer has the commands from {@code end} on. */
   static void forgetFrom(SegmentStore store, long end) throws IOException {
-    for (long offset : in(store)) {
-      if (offset >= end) {
-        store.delete(fileName(offset));
+    for (List<Long> offsets : byFirstOffset(store).values()) {
+      if (offsets.getFirst() >= end) {
+        store.delete(fileName(offsets.getFirst()));
+      } else if (offsets.getLast() >= end) {
+        mark(store, offsets.stream().filter(offset -> offset < end).toList());
       }
     }
   }
 
-  /** What the operator needs to know of one. */
-  static String describe(SegmentStore store, long offset) {
-    return ("the command at offset %d has a run of zero bytes and no checksum, so a power cut may"
-            + " have corrupted it. If your values contain such runs, delete %s. Otherwise fail over"
-            + " to a replica, or stop the server and run `millrace aof truncate %s %d`")
-        .formatted(offset, store.directory().resolve(fileName(offset)), store.directory(), offset);
+  /** What the operator needs to know of one file. */
+  static String describe(SegmentStore store, List<Long> offsets) {
+    long first = offsets.getFirst();
+    String which =
+        offsets.size() == 1
+            ? "the command at offset " + first
+            : "each of " + offsets.size() + " commands from offset " + first + " on";
+    return ("%s has a run of zero bytes and no checksum, so a power cut may"
+            + " have corrupted it. %s lists the offsets, and `millrace aof dump` prints the commands."
+            + " If those values should contain such runs, delete that file. Otherwise get the dataset from another"
+            + " server, or stop the server and run `millrace aof truncate %s %d`")
+        .formatted(which, store.directory().resolve(fileName(first)), store.directory(), first);
   }
 }

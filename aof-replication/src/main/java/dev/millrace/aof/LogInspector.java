@@ -198,10 +198,11 @@ public final class LogInspector {
               "was never fsynced and follows a torn segment",
               true));
     }
-    for (long offset : Doubts.in(store)) {
+    for (List<Long> doubts : Doubts.byFirstOffset(store).values()) {
+      long offset = doubts.getFirst();
       if (before != null && offset < before.end()) {
         findings.add(
-            new Finding(Doubts.fileName(offset), offset, Doubts.describe(store, offset), false));
+            new Finding(Doubts.fileName(offset), offset, Doubts.describe(store, doubts), false));
       }
     }
     return findings;

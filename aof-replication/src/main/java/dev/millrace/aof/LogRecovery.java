@@ -10,9 +10,7 @@ import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
-import java.util.SortedSet;
-import java.util.TreeSet;
+import java.util.SortedMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -257,16 +255,18 @@ final class LogRecovery {
   private void markDoubts(ProvisionalSegments provisional, List<SegmentCheck> checks, long end)
       throws IOException {
     Doubts.forgetFrom(store, end);
-    SortedSet<Long> doubts = new TreeSet<>(Doubts.in(store));
+    List<Long> found = new ArrayList<>();
     for (SegmentCheck check : checks) {
       if (check.equals(checks.getLast()) || provisional.unsealed().contains(check.name())) {
-        OptionalLong doubt = check.doubtfulCommand(state, scanner, end);
-        if (doubt.isPresent() && doubts.add(doubt.getAsLong())) {
-          late.add(() -> Doubts.mark(store, doubt.getAsLong()));
-        }
+        found.addAll(check.doubtfulCommands(state, scanner, end));
       }
     }
-    doubts.forEach(offset -> report.add(Doubts.describe(store, offset)));
+    SortedMap<Long, List<Long>> doubts = Doubts.byFirstOffset(store);
+    if (!found.isEmpty()) {
+      doubts.put(found.getFirst(), found);
+      late.add(() -> Doubts.mark(store, found));
+    }
+    doubts.values().forEach(offsets -> report.add(Doubts.describe(store, offsets)));
   }
 
   /**

@@ -113,6 +113,9 @@ final class LogStart {
     store.rename(draft.temporaryName(), replacement.file());
     store.syncDirectory();
     BaseInfo base = finish(options, store, ledger, clockMillis.getAsLong(), replacement, history);
+    if (!draft.isRenewal()) {
+      Doubts.forgetFrom(store, 0);
+    }
     SegmentName first = new SegmentName(draft.offset());
     Segment open = new Segment(first);
     Recovery recovery =
@@ -188,12 +191,13 @@ final class LogStart {
   /** Deletes manifest, segments, bases and leftovers; the ledger stays. */
   static void deleteAll(SegmentStore store, String logName) throws IOException {
     store.delete(Manifest.fileName(logName));
+    Doubts.forgetFrom(store, 0);
     deleteData(store);
   }
 
   private static void deleteData(SegmentStore store) throws IOException {
     LogFiles files = LogFiles.list(store);
-    Doubts.forgetFrom(store, 0);
+
     for (SegmentName segment : files.allSegments()) {
       SegmentFiles.delete(store, segment);
     }

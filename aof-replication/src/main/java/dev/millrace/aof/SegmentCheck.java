@@ -166,8 +166,8 @@ final class SegmentCheck {
     return end;
   }
 
-  /** The offset of the first command before {@code end} that may have lost a sector. */
-  OptionalLong doubtfulCommand(LedgerState state, StreamScanner scanner, long end)
+  /** The offsets of the commands before {@code end} that may have lost a sector. */
+  List<Long> doubtfulCommands(LedgerState state, StreamScanner scanner, long end)
       throws IOException {
     return tail(Math.max(checksummedEnd(state), durableEnd(state)), end, scanner).doubtful();
   }
@@ -175,7 +175,7 @@ final class SegmentCheck {
   private TailCheck tail(long from, long end, StreamScanner scanner) throws IOException {
     long to = Math.min(end, link.end());
     if (from >= to) {
-      return new TailCheck(OptionalLong.empty(), OptionalLong.empty());
+      return new TailCheck(OptionalLong.empty(), List.of());
     }
     return withContent(
         store,

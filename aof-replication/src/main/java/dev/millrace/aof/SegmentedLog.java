@@ -122,20 +122,7 @@ public final class SegmentedLog implements AutoCloseable {
       throws IOException {
     SegmentStore store = new FileSegmentStore(directory);
     Ledger.Source ledger = ChronicleLedger.in(options.environment(), store);
-    return open(options, terms, store, ledger, scanner, clockMillis, random);
-  }
-
-  /** The same over any store and ledger. */
-  public static SegmentedLog open(
-      LogOptions options,
-      RecoveryTerms terms,
-      SegmentStore store,
-      Ledger.Source ledgers,
-      StreamScanner scanner,
-      LongSupplier clockMillis,
-      RandomGenerator random)
-      throws IOException {
-    return new LogRecovery(options, terms, store, ledgers, scanner, clockMillis, random).open();
+    return new LogRecovery(options, terms, store, ledger, scanner, clockMillis, random).open();
   }
 
   /** Whether it is kept in memory, for replicas alone. Any thread. */
@@ -327,7 +314,16 @@ public final class SegmentedLog implements AutoCloseable {
    */
   public BaseDraft newBase(long offset, long expectedBytes) throws IOException {
     Pin pin = Check.present(pin(offset), "the log at its base");
-    BaseDraft begun = new BaseDraft(this, "", offset, pin, expectedBytes);
+    return withRoom(new BaseDraft(this, "", offset, pin, expectedBytes));
+  }
+
+  /** The same for a base that is to {@link #restart} the log with the dataset that it had. */
+  public BaseDraft newRenewalBase(long offset, long expectedBytes) throws IOException {
+    return withRoom(
+        new BaseDraft(this, BaseDraft.RENEWAL, offset, segments.emptyPin(), expectedBytes));
+  }
+
+  private BaseDraft withRoom(BaseDraft begun) throws IOException {
     draft = begun;
     try {
       retire();

@@ -5,6 +5,8 @@ import dev.millrace.aof.files.SegmentStore;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
@@ -13,10 +15,10 @@ import java.util.OptionalLong;
  * their {@link Proof}s.
  *
  * @param torn the offset of the first command that contradicts its proof
- * @param doubtful the offset of the first one before that which has no proof and may have lost a
- *     sector. Its zeros may as well be a client's, and fsynced, so it must not be truncated
+ * @param doubtful the offsets of those before it that have no proof and may have lost a sector.
+ *     Their zeros may as well be a client's, and fsynced, so they must not be truncated
  */
-public record TailCheck(OptionalLong torn, OptionalLong doubtful) {
+public record TailCheck(OptionalLong torn, List<Long> doubtful) {
 
   /** Other writers' lost sectors can keep an earlier version of their start. */
   private static final MemorySegment ZEROED_SECTOR_END = MemorySegment.ofArray(new byte[64]);
@@ -27,11 +29,11 @@ public record TailCheck(OptionalLong torn, OptionalLong doubtful) {
    * @param content of the segment {@code name}
    * @param from the offset of a command
    */
-  static TailCheck of(
+  public static TailCheck of(
       SegmentStore store, SegmentName name, MemorySegment content, long from, StreamScanner scanner)
       throws IOException {
     long start = name.startOffset();
-    OptionalLong doubtful = OptionalLong.empty();
+    List<Long> doubtful = new ArrayList<>();
     long at = from - start;
     OptionalInt proof = Proof.checksumIn(before(store, name, content, at));
     for (long end = scanner.commandEnd(content, at);
@@ -44,19 +46,12 @@ public record TailCheck(OptionalLong torn, OptionalLong doubtful) {
       if (proof.isPresent() && proof.getAsInt() != Checksums.crc32c(content, at, end)) {
         return new TailCheck(OptionalLong.of(start + at), doubtful);
       }
-      if (proof.isEmpty() && doubtful.isEmpty() && hasZeroedSector(content, at, end)) {
-        doubtful = OptionalLong.of(start + at);
+      if (proof.isEmpty() && hasZeroedSector(content, at, end)) {
+        doubtful.add(start + at);
       }
       proof = OptionalInt.empty();
     }
     return new TailCheck(OptionalLong.empty(), doubtful);
-  }
-
-  /** Whether a start without a ledger would doubt a command of this last segment. */
-  public static boolean isDoubtful(
-      SegmentStore store, SegmentName name, MemorySegment content, StreamScanner scanner)
-      throws IOException {
-    return of(store, name, content, name.startOffset(), scanner).doubtful().isPresent();
   }
 
   /** Where a proof would be. On a replica, a segment may end between a proof and its command. */

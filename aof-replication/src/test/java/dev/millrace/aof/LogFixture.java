@@ -45,14 +45,15 @@ final class LogFixture {
   private static SegmentedLog open(
       MemoryStore store, MemoryLedger ledger, LogOptions options, LongSupplier clockMillis)
       throws IOException {
-    return SegmentedLog.open(
-        options,
-        RecoveryTerms.DEFAULTS,
-        store,
-        ledger.source(),
-        new RespScanner(),
-        clockMillis,
-        new SplittableRandom(SEEDS.incrementAndGet()));
+    return new LogRecovery(
+            options,
+            RecoveryTerms.DEFAULTS,
+            store,
+            ledger.source(),
+            new RespScanner(),
+            clockMillis,
+            new SplittableRandom(SEEDS.incrementAndGet()))
+        .open();
   }
 
   /** A log of three segments, the last open, noted by a checkpoint after every few units. */

@@ -38,14 +38,15 @@ class LogRecoveryTest {
 
   private static SegmentedLog reopen(MemoryStore store, Ledger.Source ledgers, RecoveryTerms terms)
       throws IOException {
-    return SegmentedLog.open(
-        LogFixture.OPTIONS,
-        terms,
-        store,
-        ledgers,
-        new RespScanner(),
-        () -> 0,
-        new SplittableRandom(LogFixture.SEEDS.incrementAndGet()));
+    return new LogRecovery(
+            LogFixture.OPTIONS,
+            terms,
+            store,
+            ledgers,
+            new RespScanner(),
+            () -> 0,
+            new SplittableRandom(LogFixture.SEEDS.incrementAndGet()))
+        .open();
   }
 
   static Manifest manifestOf(MemoryStore store) throws IOException {

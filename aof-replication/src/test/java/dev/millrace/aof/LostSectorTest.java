@@ -114,6 +114,24 @@ class LostSectorTest {
   }
 
   @Test
+  void zerosThatAClientWroteShouldNotHideALaterDoubt() throws IOException {
+    LogFixture fixture = LogFixture.threeSegments(stream);
+    long first = stream.end();
+    fixture.write(stream.add(ZEROS_SET));
+    long second = stream.end();
+    fixture.write(stream.add(LONG_SET));
+    MemoryStore store = withLostSector(fixture);
+
+    SegmentedLog log = reopen(store, fixture.ledger.reopened());
+
+    assertThat(log.checks().doubts()).isEqualTo(2);
+    assertThat(log.recovery().report()).singleElement().asString().contains("each of 2 commands");
+    assertThat(Doubts.in(store)).containsExactly(first, second);
+    Doubts.forgetFrom(store, second);
+    assertThat(Doubts.in(store)).containsExactly(first);
+  }
+
+  @Test
   void zerosWithoutAProofShouldRaiseNoDoubtOnceTheyAreChecksummed() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(ZEROS_SET));

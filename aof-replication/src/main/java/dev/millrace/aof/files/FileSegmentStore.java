@@ -21,6 +21,9 @@ public final class FileSegmentStore implements SegmentStore {
   private final Path directory;
   private final boolean mayCreate;
 
+  /** From the directory's creation until its name has been fsynced. Guarded by this. */
+  private boolean isNameVolatile;
+
   /**
    * Opens the directory, whose parent must exist. It is created when it is missing, now or later: a
    * server whose AOF directory or whole {@code dir} was removed writes a new one.
@@ -53,20 +56,25 @@ public final class FileSegmentStore implements SegmentStore {
   }
 
   private synchronized void requireDirectory() throws IOException {
-    if (Files.isDirectory(directory)) {
-      return;
+    if (!Files.isDirectory(directory)) {
+      createDirectory();
     }
+    Path parent = directory.toAbsolutePath().getParent();
+    if (isNameVolatile && parent != null) {
+      syncDirectory(parent);
+      isNameVolatile = false;
+    }
+  }
+
+  private synchronized void createDirectory() throws IOException {
     if (!mayCreate) {
       throw new NoSuchFileException(directory.toString());
     }
+    isNameVolatile = true;
     try {
       Files.createDirectories(directory);
     } catch (IOException e) {
       throw FileSegmentFile.told(e, directory);
-    }
-    Path parent = directory.toAbsolutePath().getParent();
-    if (parent != null) {
-      syncDirectory(parent);
     }
   }
 

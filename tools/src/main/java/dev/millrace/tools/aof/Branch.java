@@ -126,6 +126,11 @@ public abstract class Branch {
     return List.of();
   }
 
+  /** The offsets of the commands that a power cut may have corrupted, as far as it was verified. */
+  List<Long> doubts() {
+    return List.of();
+  }
+
   /** Whether its stream begins with an empty dataset, and needs no base. */
   boolean startsEmpty() {
     return false;

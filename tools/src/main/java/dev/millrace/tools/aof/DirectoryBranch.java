@@ -4,16 +4,19 @@ import dev.millrace.aof.BackupIndex;
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.BaseName;
 import dev.millrace.aof.Checksum;
+import dev.millrace.aof.Doubts;
 import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.SegmentFiles;
 import dev.millrace.aof.SegmentName;
+import dev.millrace.aof.TailCheck;
 import dev.millrace.aof.TimeMark;
 import dev.millrace.aof.TimeSpan;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
@@ -25,6 +28,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -42,6 +46,7 @@ public final class DirectoryBranch extends Branch {
   private final NavigableMap<Long, ReplicationId> ids = new TreeMap<>();
   private final List<BranchTimes.Page> indexedTimes = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
+  private final SortedSet<Long> doubts = new TreeSet<>();
   private Map<Long, List<Checksum>> ledgerChecksums = Map.of();
   private long identity;
   private long ownFrom;
@@ -61,6 +66,7 @@ public final class DirectoryBranch extends Branch {
       readIndexes(names);
     } else {
       readLedger(ledger);
+      doubts.addAll(Doubts.in(log.store()));
     }
   }
 
@@ -207,6 +213,11 @@ public final class DirectoryBranch extends Branch {
   @Override
   public List<String> notes() {
     List<String> all = new ArrayList<>(notes);
+    if (!doubts.isEmpty()) {
+      all.add(
+          "a power cut may have corrupted long commands that have a run of zero bytes and no checksum: %d, the first at offset %d"
+              .formatted(doubts.size(), doubts.getFirst()));
+    }
     if (missingEnd.isEmpty() && !segments.isEmpty() && !segments.getLast().problem().isEmpty()) {
       all.add(
           segments.getLast().problem()
@@ -309,7 +320,41 @@ public final class DirectoryBranch extends Branch {
                   + sum.from());
         }
       }
+      if (kind == Kind.AOF) {
+        verifyTail(file, segment, upTo);
+      }
     }
+  }
+
+  /** Checks what no checksum of the ledger covers, as a start does. */
+  private void verifyTail(SegmentFile file, Segment segment, long upTo) throws IOException {
+    long from = checksums(segment).stream().mapToLong(Checksum::to).max().orElse(segment.start());
+    if (from >= upTo) {
+      return;
+    }
+    try (Arena arena = Arena.ofShared()) {
+      TailCheck tail =
+          TailCheck.of(
+              log.store(),
+              new SegmentName(segment.start()),
+              file.map(arena, upTo - segment.start()),
+              from,
+              new UnitScanner());
+      if (tail.torn().isPresent()) {
+        throw new IOException(
+            "%s is corrupt: checksum mismatch in the command at offset %d. Restore with --to-offset %d"
+                .formatted(
+                    path().resolve(file.name()), tail.torn().getAsLong(), tail.torn().getAsLong()));
+      }
+      if (segment.start() == segments.getLast().start()) {
+        doubts.addAll(tail.doubtful());
+      }
+    }
+  }
+
+  @Override
+  List<Long> doubts() {
+    return List.copyOf(doubts);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.BaseName;
+import dev.millrace.aof.Doubts;
 import dev.millrace.aof.Manifest;
 import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.files.FileSegmentStore;
@@ -98,6 +99,8 @@ final class RestoredDirectory {
         }
         manifest = manifest.plus(new SegmentName(segment.start()));
       }
+      Doubts.mark(
+          store, point.branch().doubts().stream().filter(doubt -> doubt < point.offset()).toList());
       CopiedLog.completed(store, manifest).write(store, logName);
       if (master != null) {
         NewReplica.writeLedger(store, master, point.offset());

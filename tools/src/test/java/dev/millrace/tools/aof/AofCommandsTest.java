@@ -34,6 +34,8 @@ import redis.clients.jedis.Jedis;
 @Tag("server")
 class AofCommandsTest {
   private static final String VALUE = "v".repeat(10_000);
+  private static final String SET_OF_ZEROS =
+      "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$2000\r\n" + "\0".repeat(2000) + "\r\n";
   private static final int KEYS_BEFORE_BASE = 200;
   private static final int KEYS = 500;
 
@@ -108,6 +110,27 @@ class AofCommandsTest {
   private void append(String file, String text) throws IOException {
     Files.writeString(
         log.resolve(file), text, StandardCharsets.US_ASCII, StandardOpenOption.APPEND);
+  }
+
+  @Test
+  void restoreShouldRefuseACommandThatContradictsItsProof(@TempDir Path other) throws IOException {
+    append(segments().getLast(), "*2\r\n$4\r\nPING\r\n$15\r\ncrc32c:00000000\r\n" + SET_OF_ZEROS);
+
+    CommandLineRun run = CommandLineRun.of("restore", data, other.resolve("new"));
+
+    assertThat(run.status()).isNotZero();
+    assertThat(run.err()).contains("checksum mismatch in the command at offset");
+  }
+
+  @Test
+  void restoreShouldKeepADoubt(@TempDir Path other) throws IOException {
+    String last = segments().getLast();
+    long command = startOf(last) + Files.size(log.resolve(last));
+    append(last, SET_OF_ZEROS);
+
+    assertThat(CommandLineRun.of("restore", data, other.resolve("new")).status()).isZero();
+
+    assertThat(other.resolve("new/appendonlydir/doubt-" + command)).hasContent("" + command);
   }
 
   @Test

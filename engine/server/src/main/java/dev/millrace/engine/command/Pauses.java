@@ -86,8 +86,9 @@ public final class Pauses {
 
   /** Why this request has to wait now; called before every command. */
   public Reason of(Client client, Request request, @Nullable Command command, long nowMillis) {
-    boolean mayWait =
-        migratingKeys.any() || isPaused(nowMillis) || forDisk != Held.NOTHING || handoffs.any();
+    // No write may run while expired keys are still only hidden: replicas would miss their DEL.
+    expire(nowMillis);
+    boolean mayWait = migratingKeys.any() || isSet() || forDisk != Held.NOTHING || handoffs.any();
     return mayWait && command != null ? examine(client, request, command, nowMillis) : Reason.NONE;
   }
 

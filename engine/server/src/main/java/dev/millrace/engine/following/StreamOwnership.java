@@ -100,6 +100,8 @@ final class StreamOwnership {
       replication.history(ReplicationHistory.startingWith(id));
       replication.closeReplicas();
       keyspace.localWrites(false);
+      // Inside a transaction: the base has what it has written so far, and the former AOF must not.
+      dataset.effects.truncate(0);
       condition.promoted(requests.promoted());
     } else {
       condition.promoted(false);

@@ -51,7 +51,9 @@ public final class CopiedLog {
         }
         if (!entry.equals(listed.segments().getLast())) {
           log.followSelects(content);
-        } else if (TailCheck.isDoubtful(store, name, content, new UnitScanner())) {
+        } else if (!TailCheck.of(store, name, content, name.startOffset(), new UnitScanner())
+            .doubtful()
+            .isEmpty()) {
           SegmentName empty = new SegmentName(name.startOffset() + file.size());
           store.create(empty.fileName()).close();
           manifest = manifest.plus(empty);

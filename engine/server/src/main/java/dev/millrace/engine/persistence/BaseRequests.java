@@ -149,11 +149,6 @@ public final class BaseRequests implements Slice {
     return has(Cause.APPENDONLY);
   }
 
-  /** Whether the last attempt has failed, and no other one has begun. */
-  boolean isPausing() {
-    return retry.wasStarted() && !keeper.state().isChanging();
-  }
-
   /** Whether a base was requested and has not begun. */
   boolean isBaseQueued() {
     return FOR_BASE.stream().anyMatch(queue::contains);

@@ -61,6 +61,9 @@ public final class LogKeeper implements KeptLog {
   /** The last state that was not a change. */
   private LogState settled = LogState.OFF;
 
+  /** Where the stream's part in the AOF ends while a switch gives the files other offsets. */
+  private long switchedAt = Long.MAX_VALUE;
+
   // Read by the journal's thread too.
   private volatile Purpose purpose = Purpose.NONE;
 
@@ -159,17 +162,19 @@ public final class LogKeeper implements KeptLog {
 
   @Override
   public long durableOffset() {
-    return isReadAtStart() && settled != LogState.DETACHED ? disk.durableOffset() : -1;
+    return isReadAtStart() && settled.hasJournal() ? acknowledgeableOffset() : -1;
   }
 
   /** The offset up to which replies need not wait for an fsync. */
   long acknowledgeableOffset() {
-    return purpose == Purpose.REPLICAS ? Long.MAX_VALUE : disk.durableOffset();
+    return purpose == Purpose.REPLICAS
+        ? Long.MAX_VALUE
+        : Math.min(disk.durableOffset(), switchedAt);
   }
 
   /** The offset up to which replies need not wait for a write. */
   long crashSafeOffset() {
-    return isReadAtStart() ? disk.require().writtenOffset() : Long.MAX_VALUE;
+    return isReadAtStart() ? Math.min(disk.require().writtenOffset(), switchedAt) : Long.MAX_VALUE;
   }
 
   /** The offset up to which replicas may be sent the stream. Any thread. */
@@ -259,6 +264,9 @@ public final class LogKeeper implements KeptLog {
     if (state.hasJournal()) {
       end();
     }
+    if (through == LogState.SWITCHING && state != LogState.OFF) {
+      switchedAt = Math.min(switchedAt, change.offset);
+    }
     disk.historyOfNextJournal(null);
     enter(through, next, reason);
     return change;
@@ -310,6 +318,7 @@ public final class LogKeeper implements KeptLog {
     public void restartStream(long at, int database) {
       hold.close();
       stream.restartAt(at, database);
+      switchedAt = Long.MAX_VALUE;
       disk.forgetMisread();
       hold = backlog.hold(at);
     }
@@ -357,6 +366,7 @@ public final class LogKeeper implements KeptLog {
       }
       enter(next, reached, reason);
       if (next.hasJournal()) {
+        switchedAt = Long.MAX_VALUE;
         // Also tells the journal how far the stream has come meanwhile.
         stream.control(StreamEvent.Kind.CONFIGURE, options());
       }

@@ -133,7 +133,8 @@ final class LogMaker {
     SegmentedLog log = disk.require();
     Change change = keeper.begin(LogState.RENEWING, keeper.purpose(), reason);
     ReplicationHistory history = places.at(change.offset(), keeper.options()).history();
-    DraftStore store = new DraftStore(() -> log.newRestartBase(change.offset()));
+    long expectedBytes = Math.min(snapshots.datasetBytes(), disk.bytesToRead(change.offset()));
+    DraftStore store = new DraftStore(() -> log.newRenewalBase(change.offset(), expectedBytes));
     snapshots.start(
         store,
         Path.of("base-" + change.offset() + ".rdb"),
@@ -143,9 +144,11 @@ final class LogMaker {
           if (outcome.result() == Result.DONE) {
             LOG.info("started a new AOF with a base of {} keys", outcome.keys());
             change.done();
+          } else if (outcome.result() == Result.ABORTED) {
+            change.undone(Bases.reason(outcome));
           } else {
             LOG.error("cannot start a new AOF, will retry: {}", Bases.reason(outcome));
-            change.undone(Bases.reason(outcome));
+            change.failed(Bases.reason(outcome));
           }
           ended.accept(outcome.result());
         });

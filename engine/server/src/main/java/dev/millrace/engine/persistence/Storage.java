@@ -231,7 +231,7 @@ public final class Storage implements StorageAtShutdown {
 
   @Override
   public boolean isComplete() {
-    return keeper.isReadAtStart() && !(awaitsRenewal() && baseRequests.isPausing());
+    return keeper.isReadAtStart();
   }
 
   private boolean awaitsRenewal() {
@@ -250,7 +250,7 @@ public final class Storage implements StorageAtShutdown {
 
   @Override
   public boolean isBaseAwaited(boolean isForStockToo) {
-    return awaitsRenewal() || lastBase.isAwaited(isForStockToo);
+    return (awaitsRenewal() && !keeper.hasFailed()) || lastBase.isAwaited(isForStockToo);
   }
 
   @Override

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
  * <p>Owned by: executor thread.
  */
 public interface StorageAtShutdown {
-  /** False while the AOF lacks its first base, or after its renewal has failed. */
+  /** False while the AOF lacks its first base. */
   boolean isComplete();
 
   /** Whether the AOF has failed, so that even what was written to it may be lost. */

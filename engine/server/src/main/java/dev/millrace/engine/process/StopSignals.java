@@ -4,6 +4,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.Lifecycle;
 import dev.millrace.engine.config.ServerSettings;
 import dev.millrace.engine.config.ShutdownMode;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -19,6 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StopSignals {
   private static final Logger LOG = LoggerFactory.getLogger(StopSignals.class);
+  private static final Duration LOG_PATIENCE = Duration.ofMillis(500);
 
   /** Hands a cluster master's slots to a replica, and waits for the outcome. */
   @FunctionalInterface
@@ -75,7 +77,9 @@ public final class StopSignals {
         "INT",
         () -> {
           if (asked.get()) {
-            LOG.warn("You insist... exiting now.");
+            lifecycle.forcing();
+            announce("You insist... exiting now.");
+
             System.exit(1);
           }
           end("SIGINT", settings.shutdownOnSigint.value());
@@ -84,8 +88,9 @@ public final class StopSignals {
 
   /** What a signal asks for. */
   public void end(String signal, Set<ShutdownMode> modes) {
-    LOG.warn("Received {} scheduling shutdown...", signal);
     asked.set(true);
+    announce("Received " + signal + " scheduling shutdown...");
+
     if (modes.contains(ShutdownMode.FAILOVER)) {
       try {
         failover.run();
@@ -96,6 +101,17 @@ public final class StopSignals {
     end(modes, () -> asked.set(false));
   }
 
+  /** Waits only briefly for the server log, which may be on a disk that hangs. */
+  private void announce(String message) {
+    Thread logging = environment.newThread("signal-log", () -> LOG.warn("{}", message));
+    logging.start();
+    try {
+      boolean _ = logging.join(LOG_PATIENCE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   /**
    * Requests a shutdown. As in Redis, a signal does not change the options of one that is under
    * way.
@@ -103,7 +119,6 @@ public final class StopSignals {
    * @param goesOn told on the executor's thread when it does not end, after all
    */
   public void end(Set<ShutdownMode> modes, Runnable goesOn) {
-    ending.accept(true);
     Boolean save = modes.contains(ShutdownMode.SAVE) ? Boolean.TRUE : null;
     Lifecycle.Shutdown how =
         new Lifecycle.Shutdown(
@@ -113,6 +128,7 @@ public final class StopSignals {
     if (how.force()) {
       lifecycle.forcing();
     }
+    ending.accept(true);
     executor.accept(() ->
         lifecycle.shutdown(
             lifecycle.isShuttingDown() ? Lifecycle.Shutdown.DEFAULT : how,

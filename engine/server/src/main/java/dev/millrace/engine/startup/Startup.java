@@ -174,7 +174,7 @@ public record Startup(
       return loader.rebuild(from, to);
     }
     // The file becomes the base, so a key that has expired needs its DEL in the stream.
- if (loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary)) {
+    if (loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary)) {
       keepAsBase(from, config.persistence.rdbFile(), progress);
     }
     return database;

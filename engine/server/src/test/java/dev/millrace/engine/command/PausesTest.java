@@ -57,6 +57,17 @@ class PausesTest {
   }
 
   @Test
+  void aPauseThatIsOverShouldBeEndedBeforeTheNextCommandRuns() {
+    List<Boolean> paused = new ArrayList<>();
+    pauses.onPause(paused::add);
+    pauses.pause(500, true, 0);
+
+    assertThat(reason(SET, 500)).isEqualTo(Reason.NONE);
+
+    assertThat(paused).containsExactly(true, false);
+  }
+
+  @Test
   void writesShouldWaitUntilEveryHolderHasReleasedThem() {
     List<String> done = new ArrayList<>();
     pauses.holdWrites(Holder.CLUSTER, true);

@@ -8,6 +8,9 @@ import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +21,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class AofLifeCycleTest {
 
   private static final String SMALL_SEGMENTS = "aof-segment-size 4kb";
+
+  private static Set<String> files(SimulatedServer server) {
+    return server.disk.list("/data/appendonlydir").keySet();
+  }
 
   private static String writeUntilRefused(SimulatedServer server) {
     String[] reply = {""};
@@ -58,6 +65,17 @@ class AofLifeCycleTest {
     assertThat(server.log()).doesNotContain("started a new AOF");
   }
 
+  @Test
+  @Simulated
+  void aDirectoryThatWasRecreatedWithoutDescriptorsShouldOutlastAPowerCut() {
+    SimulatedServer server = SimulatedServer.start(SMALL_SEGMENTS);
+    server.disk.device().exhaustDescriptors();
+    server.disk.remove("/data", "appendonlydir");
+    String _ = writeUntilRefused(server);
+
+    assertRecovers(server);
+  }
+
   @ParameterizedTest
   @EnumSource(names = {"WRITE", "FSYNC", "CREATE", "RENAME"})
   @Simulated
@@ -93,6 +111,75 @@ class AofLifeCycleTest {
     replica.restart();
 
     assertThat(replica.client().text("GET", "k")).isEqualTo("later");
+  }
+
+  @Test
+  @Simulated
+  void aPromotionThatInterruptsAFullSyncShouldAcknowledgeNothingBeforeItsOwnBase() {
+    SimulatedServer master = SimulatedServer.start();
+    master.client().text("SET", "large", "v".repeat(100_000));
+    SimulatedServer replica = SimulatedServer.start("appendfsync always");
+    RespClient client = replica.client();
+    replica.disk.device().slowDown(100);
+    client.text("REPLICAOF", master.host.address(), master.port());
+    while (files(replica).stream().noneMatch(name -> name.startsWith("restart-"))) {
+      sleepMillis(1);
+    }
+    client.text("REPLICAOF", "NO", "ONE");
+    client.text("SET", "own", "v");
+
+    assertThat(replica.log()).contains("started a new AOF");
+  }
+
+  @Test
+  @Simulated
+  void aPromotionWhoseBaseFindsNoSpaceShouldRefuseWritesUntilItDoes() {
+    SimulatedServer replica = writableReplicaOf(SimulatedServer.start());
+    replica.disk.fillUpTo(0);
+    replica.client().text("REPLICAOF", "NO", "ONE");
+    assertThat(writeUntilRefused(replica)).contains("MISCONF");
+
+    replica.disk.freeForeignSpace();
+
+    assertRecovers(replica);
+  }
+
+  @Test
+  @Simulated
+  void l5_aPromotionInsideATransactionShouldAppendNothingUnderItsMastersId() {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer replica = writableReplicaOf(master);
+    replica.disk.device().fail(Device.Operation.RENAME);
+    RespClient client = replica.client();
+    client.text("MULTI");
+    client.text("SET", "own", "v");
+    client.text("REPLICAOF", "NO", "ONE");
+    client.call("EXEC");
+    sleepMillis(100);
+    replica.kill();
+    replica.disk.device().repair();
+
+    replica.restart(master.replicaOf());
+
+    assertThat(replica.client().call("GET", "own")).isNull();
+  }
+
+  @Test
+  @Simulated
+  void aDoubtShouldOutlastARenewalButNotAFullSync() throws IOException {
+    SimulatedServer server = SimulatedServer.start(SMALL_SEGMENTS);
+    server.client().text("SET", "k", "v");
+    server.stop();
+    Files.createFile(server.directory().resolve("appendonlydir/doubt-23"));
+    server.restart();
+    server.disk.device().fail(Device.Operation.FSYNC);
+    String _ = writeUntilRefused(server);
+    assertRecovers(server);
+    assertThat(server.infoNumber("persistence", "aof_doubtful_commands")).isOne();
+
+    server.follow(SimulatedServer.start());
+
+    eventually(() -> server.infoNumber("persistence", "aof_doubtful_commands") == 0);
   }
 
   @Test

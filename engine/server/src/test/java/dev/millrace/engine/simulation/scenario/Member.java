@@ -48,6 +48,9 @@ final class Member {
   /** A lost ledger is written again after 10 s. */
   private static final Duration LEDGER_RETRY = Duration.ofSeconds(12);
 
+  /** A start does not wait until the ledger has recorded it. */
+  private static final Duration LEDGER_START = Duration.ofMillis(100);
+
   /** How a process has ended. The last two also follow the others. */
   enum End {
     CLEAN_EXIT,
@@ -199,6 +202,12 @@ final class Member {
     events.begin(DOWN);
     if (events.within(LEDGER_RETRY, TIGHT_DISK, FILE_REMOVED, NO_AOF)
         || events.since(startedNanos, FAILING_DISK)) {
+      events.mark(LOST_HISTORY);
+    }
+    if (startedAfterCleanExit
+        && process.exitStatus().orElse(1) != 0
+        && world.nanos() - startedNanos < LEDGER_START.toNanos()) {
+      // The ledger may not have recorded this start, and then still ends at that exit.
       events.mark(LOST_HISTORY);
     }
     if (events.within(Duration.ofSeconds(2), HUNG_DISK, SLOW_DISK)) {

@@ -149,7 +149,7 @@ final class Monitor {
     }
     boolean isRecovering =
         member.events.within(RENEWAL_TIME, AOF_ERROR)
-            && checks.tally().judges(Check.AOF_LIVENESS, excuseOfAofError());
+            && checks.tally().judges(Check.AOF_LIVENESS, excuseOfAofError(info));
     forbid("reports an AOF error on a healthy disk", 4, isFailing && isRecovering);
     forbid(
         "hides that it cannot write its AOF",
@@ -172,14 +172,14 @@ final class Monitor {
             && !member.events.since(member.startedNanos(), FAILING_DISK));
   }
 
-  private String excuseOfAofError() {
+  private String excuseOfAofError(Info info) {
     if (member.settings.isDelayed() && member.events.since(member.startedNanos(), FAILING_DISK)) {
       return "a delayed replica needs a restart";
     }
     return member.events.isOngoing(
             TIGHT_DISK, HUNG_DISK, BRIEFLY_HUNG_DISK, SLOW_DISK, FAILING_DISK)
         ? "the disk fault goes on"
-        : member.events.isOngoing(UNSETTLED) ? "it waits for a full sync" : "";
+        : !info.isMaster() && member.events.isOngoing(UNSETTLED) ? "it waits for a full sync" : "";
   }
 
   /** A master that is beyond {@code maxmemory} must evict, or else refuse writes. */

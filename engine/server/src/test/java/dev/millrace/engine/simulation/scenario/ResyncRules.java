@@ -104,7 +104,10 @@ final class ResyncRules {
     boolean hasNewAof = master.events.since(since, FULL_SYNC, RENEWAL);
     return switch (decision.group(3)) {
       case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" ->
-          mayHaveDiverged(replica) || master.events.since(since, FULL_SYNC);
+          mayHaveDiverged(replica)
+              || master.events.since(since, FULL_SYNC)
+              // A master keeps no ID under which nothing was written.
+              || decision.group().contains(" at 0; held: ");
       // A sync or a rollback that is interrupted leaves a dataset that no offset describes.
       case "FIRST_SYNC" ->
           since == 0

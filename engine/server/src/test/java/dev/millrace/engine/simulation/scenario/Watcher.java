@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
+import static dev.millrace.engine.simulation.scenario.Event.CORRUPTION;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
 import static dev.millrace.engine.simulation.scenario.Event.LOCAL_WRITE;
@@ -19,6 +20,7 @@ import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.server.Insight;
 import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Tally.Check;
+import dev.millrace.engine.snapshot.RdbFormatException;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -124,6 +126,8 @@ final class Watcher {
     StockLoader loader = new StockLoader(files.contentsForRestart(member));
     if (loader.refusal().isEmpty()) {
       boolean ignoresLocal = hasLocalWrites();
+      boolean mayBeCorrupt = member.events.since(0, CORRUPTION);
+
       model.saw(
           check,
           "Redis loads from " + when(),
@@ -131,7 +135,12 @@ final class Watcher {
           files.lastUnitEnd(member),
           (expected, scratch) -> {
             scratch.clear();
-            loader.loadInto(scratch);
+            try {
+              loader.loadInto(scratch);
+            } catch (RdbFormatException refusal) {
+              return mayBeCorrupt ? "" : "a corrupt base: " + refusal.getMessage();
+            }
+
             return expected.differenceTo(scratch.keys(), ignoresLocal);
           });
     } else if (!isClean) {
