@@ -164,7 +164,13 @@ class EngineArchitectureTest {
                 List.of(
                     "OwnProcess", "Supervision", "StopSignals", "OomScore", "StandardOutputLog"),
             "offline",
-                List.of("KeySelection", "PastStream", "PastKeys", "StreamCheck", "StreamKeys"),
+                List.of(
+                    "CopiedLog",
+                    "KeySelection",
+                    "PastStream",
+                    "PastKeys",
+                    "StreamCheck",
+                    "StreamKeys"),
             "server", List.of("Server", "MillraceServer", "OrderlyEnd", "Exit"));
     shown.forEach((name, expected) ->
         assertThat(

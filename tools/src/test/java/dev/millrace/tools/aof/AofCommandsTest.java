@@ -269,12 +269,14 @@ class AofCommandsTest {
     assertThat(run.status()).isZero();
     int select = "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n".length();
     int set = "*3\r\n$3\r\nSET\r\n$5\r\nfirst\r\n$9\r\none two\n_\r\n".length();
+    int proof = "*2\r\n$4\r\nPING\r\n$15\r\ncrc32c:09375d38\r\n".length();
     assertThat(run.lines())
         .startsWith(
             "# " + segments().getFirst(),
             "0 SELECT 0",
             select + " SET first \"one two\\n\\x01\"",
-            select + set + " SET key:0 " + "v".repeat(40) + "...(10000 bytes)");
+            select + set + " PING crc32c:09375d38",
+            select + set + proof + " SET key:0 " + "v".repeat(40) + "...(10000 bytes)");
     assertThat(run.lines()).filteredOn(line -> line.contains(" SET key:")).hasSize(KEYS);
     assertThat(run.lines())
         .filteredOn(line -> line.startsWith("# "))
@@ -300,15 +302,15 @@ class AofCommandsTest {
   @Test
   void dumpShouldKeepToTheRangeAndPrintWholeValuesWhenAsked() {
     List<String> all = CommandLineRun.of("aof", "dump", data).lines();
-    String third = all.get(3);
-    long from = Long.parseLong(third.substring(0, third.indexOf(' ')));
+    String large = all.get(4);
+    long from = Long.parseLong(large.substring(0, large.indexOf(' ')));
     CommandLineRun run =
         CommandLineRun.of("aof", "dump", data, "--from", from, "--to", from + 1, "--full");
     assertThat(run.lines().subList(1, run.lines().size()))
         .containsExactly(from + " SET key:0 " + VALUE);
     // The offset of the byte after: the range begins at the next command.
     assertThat(CommandLineRun.of("aof", "dump", data, "--from", from + 1).lines().get(1))
-        .isEqualTo(all.get(4));
+        .isEqualTo(all.get(5));
   }
 
   @Test

@@ -14,6 +14,7 @@ import dev.millrace.tools.store.ObjectStore;
 import dev.millrace.tools.store.ObjectStore.Condition;
 import dev.millrace.tools.store.StoreException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -163,6 +164,8 @@ class BucketRestoreTest {
   void shouldResumeADownloadAndVerifyWhatItFinds() throws IOException {
     byte[] dataset = new byte[20 << 20];
     random.nextBytes(dataset);
+    // A restore reads the base as far as its first SELECTDB.
+    ByteBuffer.wrap(dataset).put("REDIS0010\u00fe\0".getBytes(StandardCharsets.ISO_8859_1));
     byte[] large =
         RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of("SET", "k", "v".repeat(9 << 20)));
     try (SteppedBackup backup = new SteppedBackup(master, bucket, root, 1)) {

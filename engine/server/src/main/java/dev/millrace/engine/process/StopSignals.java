@@ -106,7 +106,7 @@ public final class StopSignals {
     Thread logging = environment.newThread("signal-log", () -> LOG.warn("{}", message));
     logging.start();
     try {
-      boolean _ = logging.join(LOG_PATIENCE);
+      environment.join(logging, LOG_PATIENCE.toNanos());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
