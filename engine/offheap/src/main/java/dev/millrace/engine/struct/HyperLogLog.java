@@ -162,46 +162,6 @@ public final class HyperLogLog {
     return index == REGISTERS;
   }
 
-  /**
-   * Raises registers to those of a value.
-   *
-   * @param registers {@link #REGISTERS} of them
-   * @return false when the value is damaged
-   */
-  public static boolean merge(byte[] registers, long address, long bytes) {
-    if (isDense(address)) {
-      for (int i = 0; i < REGISTERS; i += 8) {
-        long eight = eightRegisters(address, i);
-        for (int j = i; j < i + 8; j++) {
-          byte value = (byte) (eight & 63);
-          if (value > registers[j]) {
-            registers[j] = value;
-          }
-          eight >>>= 6;
-        }
-      }
-      return true;
-    }
-    int index = 0;
-    long end = address + bytes;
-    for (long at = address + HEADER_BYTES; at < end; at += SparseRegisters.bytes(at)) {
-      int run = SparseRegisters.run(at, end);
-      byte value = (byte) SparseRegisters.value(at);
-      if (run > REGISTERS - index) {
-        return false;
-      }
-      if (value > 0) {
-        for (int i = index; i < index + run; i++) {
-          if (value > registers[i]) {
-            registers[i] = value;
-          }
-        }
-      }
-      index += run;
-    }
-    return index == REGISTERS;
-  }
-
   /** Eight registers of six bits, from one whose number is a multiple of eight. */
   private static long eightRegisters(long address, int index) {
     // Two bytes early, where the header is, so that the last eight are not read past their end.
@@ -239,25 +199,24 @@ public final class HyperLogLog {
     return index == REGISTERS ? estimate(histogram) : -1;
   }
 
-  /** Estimates the cardinality from registers. */
-  public static long count(byte[] registers, int[] histogram) {
-    java.util.Arrays.fill(histogram, 0);
-    for (byte value : registers) {
-      histogram[value]++;
-    }
-    return estimate(histogram);
-  }
-
   /** Ertl's improved estimator over how many registers have which value. */
-  private static long estimate(int[] histogram) {
+  static long estimate(int[] histogram) {
     double m = REGISTERS;
     double z = m * tau((m - histogram[RANK_MAX]) / m);
     for (int rank = RANK_MAX - 1; rank >= 1; rank--) {
       z += histogram[rank];
       z *= 0.5;
     }
-    z += m * sigma(histogram[0] / m);
-    return Math.round(ALPHA * m * m / z);
+    return estimate(z, histogram[0]);
+  }
+
+  /**
+   * The same from the sum of 2^-rank over the registers that are not 0, and the number of the
+   * others.
+   */
+  static long estimate(double weights, int zeros) {
+    double m = REGISTERS;
+    return Math.round(ALPHA * m * m / (weights + m * sigma(zeros / m)));
   }
 
   private static double sigma(double share) {

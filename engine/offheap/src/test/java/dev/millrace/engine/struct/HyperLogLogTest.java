@@ -90,9 +90,8 @@ class HyperLogLogTest {
     try (Region region = new Region(2 * HyperLogLog.DENSE_BYTES)) {
       long value = region.address();
       HyperLogLog.create(value);
-      byte[] registers = new byte[HyperLogLog.REGISTERS];
-      assertThat(HyperLogLog.merge(registers, value, HyperLogLog.EMPTY_BYTES)).isTrue();
-      assertThat(HyperLogLog.merge(registers, value, HyperLogLog.EMPTY_BYTES - 1)).isFalse();
+      assertThat(new RegisterUnion().merge(value, HyperLogLog.EMPTY_BYTES)).isTrue();
+      assertThat(new RegisterUnion().merge(value, HyperLogLog.EMPTY_BYTES - 1)).isFalse();
       assertThat(HyperLogLog.count(value, HyperLogLog.EMPTY_BYTES - 1, new int[64])).isEqualTo(-1);
       assertThat(
               HyperLogLog.toDense(
@@ -114,7 +113,7 @@ class HyperLogLogTest {
         Memory.putByte(sparse + HyperLogLog.HEADER_BYTES + 2L * i + 1, (byte) 0xff);
       }
       Memory.putByte(sparse + bytes - 1, (byte) 0xff);
-      assertThat(HyperLogLog.merge(new byte[HyperLogLog.REGISTERS], sparse, bytes)).isFalse();
+      assertThat(new RegisterUnion().merge(sparse, bytes)).isFalse();
       assertThat(HyperLogLog.toDense(sparse, bytes, sparse + bytes)).isFalse();
       assertThat(HyperLogLog.count(sparse, bytes, new int[64])).isEqualTo(-1);
     }

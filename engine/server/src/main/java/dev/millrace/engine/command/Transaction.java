@@ -4,6 +4,7 @@ import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Transaction {
-  private static final int QUEUE_BYTES = 4096;
 
   private boolean open;
   private boolean aborted;
   private boolean queuesWrite;
-  private List<Command> kinds = List.of();
+  private final List<Command> kinds = new ArrayList<>();
   private @Nullable RequestBuffer queue;
+  private @Nullable TransactionQueues lender;
 
   /** True between MULTI and EXEC or DISCARD. */
   public boolean isOpen() {
@@ -49,10 +50,11 @@ public final class Transaction {
   }
 
   /** Copies a command to the end of the queue. */
-  public void queue(Request request, Command command) {
+  public void queue(Request request, Command command, TransactionQueues queues) {
     RequestBuffer target = queue;
     if (target == null) {
-      target = new RequestBuffer(QUEUE_BYTES);
+      target = queues.take();
+      lender = queues;
       queue = target;
     }
     queuesWrite |= command.isWrite() || command.has(CommandFlag.MAY_REPLICATE);
@@ -66,9 +68,7 @@ public final class Transaction {
         return;
       }
     }
-    if (kinds.isEmpty()) {
-      kinds = new ArrayList<>(2);
-    }
+
     kinds.add(command);
   }
 
@@ -87,7 +87,7 @@ public final class Transaction {
 
   /** Bytes held by the queue. */
   public long memoryBytes() {
-    return queue == null ? 0 : queue.memoryBytes();
+    return queue == null ? 0 : queue.heldBytes();
   }
 
   /** True when a queued command may add to the stream. */
@@ -102,14 +102,14 @@ public final class Transaction {
     source.select(index, into);
   }
 
-  /** Ends the transaction and frees its queue. */
+  /** Ends the transaction and returns its queue. */
   public void close() {
     open = false;
     aborted = false;
     queuesWrite = false;
-    kinds = List.of();
+    kinds.clear();
     if (queue != null) {
-      queue.close();
+      Objects.requireNonNull(lender).giveBack(queue);
       queue = null;
     }
   }

@@ -12,6 +12,7 @@ import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.command.MigrationLabel;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.command.Transaction;
+import dev.millrace.engine.command.TransactionQueues;
 import dev.millrace.engine.command.script.ScriptRunner;
 import dev.millrace.engine.command.transaction.TransactionRunner;
 import dev.millrace.engine.keyspace.SkippedData;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: executor thread.
  */
-public final class Dispatcher {
+public final class Dispatcher implements AutoCloseable {
   private final Environment environment;
   private final Call call;
   private final Effects effects;
@@ -46,6 +47,7 @@ public final class Dispatcher {
   private final WaiterDispatch waiters;
   private final TransactionDispatch transactions;
   private final ScriptDispatch scripts;
+  private final TransactionQueues queues = new TransactionQueues();
   private @Nullable String busy;
 
   // The client of a call of apply() that is under way, and what that call is to return.
@@ -170,7 +172,7 @@ public final class Dispatcher {
         && !command.has(CommandFlag.NO_MULTI)
         && !command.has(Trait.NEVER_QUEUED)) {
       if (transaction.hasRoomFor(request) || client.isMasterOrInternal()) {
-        transaction.queue(request, command.judged(request));
+        transaction.queue(request, command.judged(request), queues);
         client.reply().simple("QUEUED");
       } else {
         errors.refuse(client, request, command, "ERR transaction is too large: more than 1 GB");
@@ -495,5 +497,10 @@ public final class Dispatcher {
 
   public Environment environment() {
     return environment;
+  }
+
+  @Override
+  public void close() {
+    queues.close();
   }
 }

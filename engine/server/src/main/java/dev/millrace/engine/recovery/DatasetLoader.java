@@ -143,14 +143,15 @@ public final class DatasetLoader {
             List.of(),
             List.of());
     dataset.dispatching.replayBy(dispatcher);
-    try (LogReplay replay =
-        new LogReplay(
-            dispatcher,
-            dataset.internal,
-            lookup,
-            dataset.keyspace,
-            dataset.clock,
-            progress::afterEach)) {
+    try (dispatcher;
+        LogReplay replay =
+            new LogReplay(
+                dispatcher,
+                dataset.internal,
+                lookup,
+                dataset.keyspace,
+                dataset.clock,
+                progress::afterEach)) {
       replayed.giveTo(replay);
     } finally {
       dataset.dispatching.replayBy(null);

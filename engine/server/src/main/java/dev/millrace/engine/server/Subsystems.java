@@ -129,6 +129,7 @@ record Subsystems(
     storage.store().close();
     following.close();
     clients.close();
+    core.dataset().dispatching.serving().close();
     core.close();
     storage.directories().close();
   }

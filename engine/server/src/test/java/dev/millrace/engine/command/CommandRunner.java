@@ -317,6 +317,7 @@ public final class CommandRunner implements AutoCloseable {
   @Override
   public void close() {
     sessions.forEach(Session::close);
+    dispatcher.close();
     scripts.close();
     libraries.close();
     scriptEngine.close();

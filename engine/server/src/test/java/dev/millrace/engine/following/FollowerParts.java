@@ -159,6 +159,7 @@ final class FollowerParts implements AutoCloseable {
   @Override
   public void close() throws IOException {
     applier.close();
+    dispatcher.close();
     delay.close();
     trial.close();
     master.close();

@@ -1,7 +1,5 @@
 package dev.millrace.engine.admin.info;
 
-import java.util.Locale;
-
 /** The CPU section of INFO. */
 final class CpuInfo {
   private CpuInfo() {}
@@ -23,6 +21,6 @@ final class CpuInfo {
   }
 
   private static String seconds(long micros) {
-    return String.format(Locale.ROOT, "%.6f", micros / 1e6);
+    return InfoWriter.fixed(micros / 1e6, 6);
   }
 }

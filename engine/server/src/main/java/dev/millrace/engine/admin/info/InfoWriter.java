@@ -9,7 +9,9 @@ import java.util.Locale;
  * <p>Owned by: executor thread.
  */
 public final class InfoWriter {
-  private final StringBuilder text = new StringBuilder();
+  private static final int USUAL_LENGTH = 8192;
+
+  private final StringBuilder text = new StringBuilder(USUAL_LENGTH);
 
   void section(InfoSection section) {
     if (!text.isEmpty()) {
@@ -36,12 +38,12 @@ public final class InfoWriter {
 
   /** A number with two digits after the point. */
   public void decimal(String name, double value) {
-    field(name, String.format(Locale.ROOT, "%.2f", value));
+    field(name, fixed(value, 2));
   }
 
   /** A percentage with two digits after the point. */
   public void percent(String name, long part, long whole) {
-    field(name, String.format(Locale.ROOT, "%.2f%%", whole == 0 ? 0 : part * 100.0 / whole));
+    field(name, fixed(whole == 0 ? 0 : part * 100.0 / whole, 2) + "%");
   }
 
   /** Bytes, and in a second field the same for people. */
@@ -62,7 +64,19 @@ public final class InfoWriter {
       amount /= 1024;
       unit++;
     }
-    return String.format(Locale.ROOT, "%.2f%c", amount, units.charAt(unit));
+    return fixed(amount, 2) + units.charAt(unit);
+  }
+
+  /**
+   * A number with 1 to 6 digits after the point. {@code String.format} takes thirty times as long.
+   */
+  public static String fixed(double value, int digits) {
+    if (!(value >= 0 && value < 1e12)) {
+      return String.format(Locale.ROOT, "%." + digits + "f", value);
+    }
+    long unit = Math.powExact(10L, digits);
+    long units = Math.round(value * unit);
+    return units / unit + "." + Long.toString(unit + units % unit).substring(1);
   }
 
   /** The lines so far. */

@@ -11,6 +11,20 @@ import java.util.function.LongSupplier;
 public record ServerInfo(Config config, ServerStatus server, LongSupplier clockMillis) {
   private static final long LRU_CLOCK_MAX = (1 << 24) - 1;
 
+  /** Read once, at the first INFO, because it takes several files of /proc. */
+  private static final class ThisProcess {
+    static final long ID = ProcessHandle.current().pid();
+    static final String EXECUTABLE = ProcessHandle.current().info().command().orElse("");
+
+    /** As uname has it. */
+    static final String SYSTEM =
+        String.join(
+            " ",
+            System.getProperty("os.name"),
+            System.getProperty("os.version"),
+            System.getProperty("os.arch", "").replace("amd64", "x86_64"));
+  }
+
   public InfoSection section() {
     return InfoSection.of("Server", this::write);
   }
@@ -25,21 +39,14 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
     out.field("redis_build_id", "0");
     out.field("redis_mode", config.mode().word());
     out.field("millrace_version", server.version());
-    out.field(
-        "os",
-        System.getProperty("os.name")
-            + " "
-            + System.getProperty("os.version")
-            + " "
-            // As uname has it.
-            + System.getProperty("os.arch", "").replace("amd64", "x86_64"));
+    out.field("os", ThisProcess.SYSTEM);
     out.field("arch_bits", 64);
     out.field("monotonic_clock", "POSIX clock_gettime");
     out.field("multiplexing_api", server.transport());
     out.field("atomicvar_api", "VarHandle");
     out.field("gcc_version", "0.0.0");
     out.field("java_version", System.getProperty("java.version", ""));
-    out.field("process_id", ProcessHandle.current().pid());
+    out.field("process_id", ThisProcess.ID);
     out.field("process_supervised", server.supervisor());
     out.field("run_id", server.runId());
     out.field("tcp_port", server.port());
@@ -49,7 +56,7 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
     out.field("hz", config.server.hz.value());
     out.field("configured_hz", config.server.hz.value());
     out.field("lru_clock", now / 1000 & LRU_CLOCK_MAX);
-    out.field("executable", ProcessHandle.current().info().command().orElse(""));
+    out.field("executable", ThisProcess.EXECUTABLE);
     out.field("config_file", file == null ? "" : file);
     out.field("io_threads_active", config.network.ioThreads.value() > 1);
     out.field("tls_engine", server.tlsEngine());

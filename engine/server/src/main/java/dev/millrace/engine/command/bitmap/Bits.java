@@ -14,6 +14,8 @@ final class Bits {
     XOR
   }
 
+  private static final int WORDS_PER_STEP = 1 << 16;
+
   private Bits() {}
 
   /** How many bits are set in a range of bytes. */
@@ -21,18 +23,22 @@ final class Bits {
     long count = 0;
     long at = address;
     long end = address + bytes;
-    for (; end - at >= 32; at += 32) {
-      count +=
-          Long.bitCount(Memory.getLong(at))
-              + Long.bitCount(Memory.getLong(at + 8))
-              + Long.bitCount(Memory.getLong(at + 16))
-              + Long.bitCount(Memory.getLong(at + 24));
-    }
-    for (; end - at >= 8; at += 8) {
-      count += Long.bitCount(Memory.getLong(at));
+    while (end - at >= Long.BYTES) {
+      int words = (int) Math.min((end - at) / Long.BYTES, WORDS_PER_STEP);
+      count += countWords(at, words);
+      at += (long) words * Long.BYTES;
     }
     for (; at < end; at++) {
       count += Integer.bitCount(Memory.getByte(at) & 0xff);
+    }
+    return count;
+  }
+
+  /** The JIT compiler vectorizes a loop of this form, which counts with an int. */
+  private static long countWords(long address, int words) {
+    long count = 0;
+    for (int i = 0; i < words; i++) {
+      count += Long.bitCount(Memory.getLong(address + 8L * i));
     }
     return count;
   }

@@ -12,6 +12,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.FieldEvent;
+import dev.millrace.engine.command.string.DecimalSum;
 import dev.millrace.engine.command.string.LongDouble;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
@@ -47,6 +48,7 @@ final class HashCounterCommands implements CommandGroup {
   private final HashType hashes;
   private final FieldEvent event = new FieldEvent();
   private final Element value = new Element();
+  private final DecimalSum sum = new DecimalSum();
 
   HashCounterCommands(HashType hashes) {
     this.hashes = hashes;
@@ -121,22 +123,19 @@ final class HashCounterCommands implements CommandGroup {
   }
 
   private void addReal(Call call) {
-    LongDouble increment = real(call.address(3), call.length(3));
-    if (increment == null) {
-      throw CommandError.NOT_A_FLOAT;
-    }
-    if (increment.isInfinite()) {
-      throw INFINITE_INCREMENT;
+    if (!sum.set(call.address(3), call.length(3))) {
+      // Its errors precede those of the key.
+      increment(call);
     }
     Database database = call.database();
     long hash = call.keyHash(1);
     long entry = HashCommands.findForWrite(call, hashes, 2, 2);
-    LongDouble sum = (isThere(call, entry) ? real() : LongDouble.of(0)).plus(increment);
-    if (sum == null || sum.isInfinite()) {
-      throw NOT_FINITE;
-    }
+    boolean exists = isThere(call, entry);
+    byte[] text =
+        beginSum(exists) && sum.add(call.address(3), call.length(3))
+            ? sum.text()
+            : generalSum(call, exists);
     long expireAt = expireAt(call, entry);
-    byte[] text = sum.toString().getBytes(StandardCharsets.US_ASCII);
     entry = entry != 0 ? entry : hashes.create(database, call.address(1), call.length(1), hash);
     hashes.set(database, entry, hash, call.address(2), call.length(2), text);
     call.changed();
@@ -147,6 +146,33 @@ final class HashCounterCommands implements CommandGroup {
     if (expireAt >= 0) {
       propagateExpiry(call, expireAt);
     }
+  }
+
+  private boolean beginSum(boolean exists) {
+    if (exists && !value.isInteger()) {
+      return sum.set(value.address(), value.length());
+    }
+    sum.set(exists ? value.integer() : 0);
+    return true;
+  }
+
+  private byte[] generalSum(Call call, boolean exists) {
+    LongDouble after = (exists ? real() : LongDouble.of(0)).plus(increment(call));
+    if (after == null || after.isInfinite()) {
+      throw NOT_FINITE;
+    }
+    return after.toString().getBytes(StandardCharsets.US_ASCII);
+  }
+
+  private static LongDouble increment(Call call) {
+    LongDouble increment = real(call.address(3), call.length(3));
+    if (increment == null) {
+      throw CommandError.NOT_A_FLOAT;
+    }
+    if (increment.isInfinite()) {
+      throw INFINITE_INCREMENT;
+    }
+    return increment;
   }
 
   private long expireAt(Call call, long entry) {

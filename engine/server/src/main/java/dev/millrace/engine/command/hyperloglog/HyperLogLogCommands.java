@@ -18,7 +18,7 @@ import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.struct.HyperLogLog;
-import java.util.Arrays;
+import dev.millrace.engine.struct.RegisterUnion;
 import java.util.List;
 import java.util.function.LongSupplier;
 
@@ -30,7 +30,7 @@ import java.util.function.LongSupplier;
 public final class HyperLogLogCommands implements CommandGroup {
   private final Scratch scratch;
   private final HyperLogLogValue value;
-  private final byte[] registers = new byte[HyperLogLog.REGISTERS];
+  private final RegisterUnion union = new RegisterUnion();
   private final int[] histogram = new int[64];
 
   /**
@@ -124,7 +124,7 @@ public final class HyperLogLogCommands implements CommandGroup {
   private void count(Call call) {
     if (call.argc() > 2) {
       collect(call);
-      call.reply().integer(HyperLogLog.count(registers, histogram));
+      call.reply().integer(union.count());
       return;
     }
     long entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
@@ -140,8 +140,7 @@ public final class HyperLogLogCommands implements CommandGroup {
     }
     long cardinality = HyperLogLog.cached(Entry.valueAddress(entry));
     if (cardinality < 0) {
-      cardinality =
-          HyperLogLog.count(Entry.valueAddress(entry), Entry.valueLength(entry), histogram);
+      cardinality = estimate(Entry.valueAddress(entry), Entry.valueLength(entry));
       if (cardinality < 0) {
         throw HyperLogLogValue.DAMAGED;
       }
@@ -155,6 +154,15 @@ public final class HyperLogLogCommands implements CommandGroup {
     call.reply().integer(cardinality);
   }
 
+  private long estimate(long address, long bytes) {
+    if (!HyperLogLog.isDense(address)) {
+      return HyperLogLog.count(address, bytes, histogram);
+    }
+    union.clear();
+    union.merge(address, bytes);
+    return union.count();
+  }
+
   private void merge(Call call) {
     boolean densely = collect(call);
     long entry = call.database().findForWrite(call.address(1), call.length(1), call.keyHash(1));
@@ -166,9 +174,12 @@ public final class HyperLogLogCommands implements CommandGroup {
     if (densely && !value.isDense()) {
       value.makeDense();
     }
-    for (int i = 0; i < HyperLogLog.REGISTERS; i++) {
-      if (registers[i] != 0) {
-        value.raise(i, registers[i]);
+    if (value.isDense()) {
+      // The destination is one of the sources.
+      union.writeTo(value.address());
+    } else {
+      for (int i = union.nextRaised(0); i < HyperLogLog.REGISTERS; i = union.nextRaised(i + 1)) {
+        value.raise(i, union.register(i));
       }
     }
     HyperLogLog.forgetCached(value.address());
@@ -180,7 +191,7 @@ public final class HyperLogLogCommands implements CommandGroup {
 
   /** Collects the highest registers of all keys; true when one of them is dense. */
   private boolean collect(Call call) {
-    Arrays.fill(registers, (byte) 0);
+    union.clear();
     boolean densely = false;
     for (int i = 1; i < call.argc(); i++) {
       long entry = call.database().find(call.address(i), call.length(i), call.keyHash(i));
@@ -190,7 +201,7 @@ public final class HyperLogLogCommands implements CommandGroup {
       HyperLogLogValue.require(entry);
       long address = Entry.valueAddress(entry);
       densely |= HyperLogLog.isDense(address);
-      if (!HyperLogLog.merge(registers, address, Entry.valueLength(entry))) {
+      if (!union.merge(address, Entry.valueLength(entry))) {
         throw HyperLogLogValue.DAMAGED;
       }
     }

@@ -38,6 +38,8 @@ final class CounterCommands implements CommandGroup {
   private static final CommandError NOT_FINITE =
       CommandError.ofData("ERR increment would produce NaN or Infinity");
 
+  private final DecimalSum sum = new DecimalSum();
+
   @Override
   public void declare(CommandTable table) {
     table.add(
@@ -128,13 +130,10 @@ final class CounterCommands implements CommandGroup {
     long hash = call.keyHash(1);
     long entry = database.findForWrite(call.address(1), call.length(1), hash);
     StringValue.require(entry);
-    LongDouble before = entry == 0 ? LongDouble.of(0) : real(entry);
-    LongDouble increment = real(call.address(2), call.length(2), CommandError.NOT_A_FLOAT);
-    LongDouble sum = before.plus(increment);
-    if (sum == null || sum.isInfinite()) {
-      throw NOT_FINITE;
-    }
-    byte[] text = sum.toString().getBytes(StandardCharsets.US_ASCII);
+    byte[] text =
+        beginSum(entry) && sum.add(call.address(2), call.length(2))
+            ? sum.text()
+            : generalSum(call, entry);
     storeText(call, text, Database.KEEP_EXPIRY);
     call.changed();
     call.keyChanged(1);
@@ -145,6 +144,23 @@ final class CounterCommands implements CommandGroup {
         .argument(call.address(1), call.length(1))
         .argument(text)
         .argument(KEEPTTL);
+  }
+
+  private boolean beginSum(long entry) {
+    if (entry != 0 && !Entry.isInt(entry)) {
+      return sum.set(Entry.valueAddress(entry), Entry.valueLength(entry));
+    }
+    sum.set(entry == 0 ? 0 : Entry.longValue(entry));
+    return true;
+  }
+
+  private static byte[] generalSum(Call call, long entry) {
+    LongDouble before = entry == 0 ? LongDouble.of(0) : real(entry);
+    LongDouble after = before.plus(real(call.address(2), call.length(2), CommandError.NOT_A_FLOAT));
+    if (after == null || after.isInfinite()) {
+      throw NOT_FINITE;
+    }
+    return after.toString().getBytes(StandardCharsets.US_ASCII);
   }
 
   static void storeText(Call call, byte[] text, long expireAt) {
