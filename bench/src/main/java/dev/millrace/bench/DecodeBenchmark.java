@@ -7,7 +7,6 @@ import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.protocol.RequestDecoder;
 import dev.millrace.engine.protocol.RequestLimits;
-import java.io.ByteArrayOutputStream;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -60,11 +59,7 @@ public class DecodeBenchmark {
   }
 
   private static Region pipeline(LongFunction<byte[]> command) {
-    ByteArrayOutputStream all = new ByteArrayOutputStream();
-    for (int i = 0; i < LONG; i++) {
-      all.writeBytes(command.apply(i * 7919L));
-    }
-    return Requests.offHeap(all.toByteArray());
+    return Requests.offHeap(Requests.pipeline(command, LONG));
   }
 
   private int decode(Region pipeline, int commands) {

@@ -2,8 +2,10 @@ package dev.millrace.bench;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.function.LongFunction;
 
 /**
  * Commands as {@code redis-benchmark} sends them: 16-byte keys {@code key:000000000042}, 64-byte
@@ -48,5 +50,14 @@ final class Requests {
 
   private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
+  }
+
+  /** The requests of so many different keys, one after the other. */
+  static byte[] pipeline(LongFunction<byte[]> request, int count) {
+    ByteArrayOutputStream all = new ByteArrayOutputStream();
+    for (int i = 0; i < count; i++) {
+      all.writeBytes(request.apply(i * 7919L));
+    }
+    return all.toByteArray();
   }
 }

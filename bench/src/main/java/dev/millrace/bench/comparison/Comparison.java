@@ -39,6 +39,11 @@ public final class Comparison {
     return rounds.size();
   }
 
+  /** Whether this contender took part. */
+  public boolean has(String contender) {
+    return rounds.getFirst().containsKey(contender);
+  }
+
   public List<Sample> samples(String contender) {
     return rounds.stream().map(round -> Objects.requireNonNull(round.get(contender))).toList();
   }

@@ -6,6 +6,7 @@ import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.LineupOptions;
 import dev.millrace.bench.comparison.MachineOptions;
 import dev.millrace.bench.comparison.Progress;
+import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.load.LoadGenerator;
@@ -32,11 +33,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * What the two runs of {@code bench/latency} share: their options, how a server is started, and
- * that a failed run still reports what it has measured.
+ * What the runs of {@code bench/latency} share: their options, how a server is started, and that a
+ * failed run still reports what it has measured.
  */
 @SuppressWarnings("NullAway.Init") // picocli sets the options, and call() the rest
-public abstract sealed class LatencyCommand implements Callable<Integer> permits Curve, Peak {
+public abstract sealed class LatencyCommand implements Callable<Integer>
+    permits Curve, FirstSeconds, Peak {
   static final int CONNECTIONS = 50;
 
   private static final List<String> CONTENDERS = List.of("millrace", "epoll", "redis8", "valkey9");
@@ -84,7 +86,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer> permits
     this.checkout = checkout;
   }
 
-  /** Runs the write peak if the first argument is {@code peak}, and otherwise the curve. */
+  /** The first argument may be {@code peak} or {@code first}; otherwise the curve is measured. */
   public static void main(String[] arguments) throws IOException {
     System.exit(
         execute(
@@ -95,12 +97,17 @@ public abstract sealed class LatencyCommand implements Callable<Integer> permits
   }
 
   static int execute(Contender checkout, List<String> arguments, PrintWriter out, PrintWriter err) {
-    boolean isPeak = !arguments.isEmpty() && arguments.getFirst().equals("peak");
-    return new CommandLine(isPeak ? new Peak(checkout) : new Curve(checkout))
+    LatencyCommand command =
+        switch (arguments.isEmpty() ? "" : arguments.getFirst()) {
+          case "peak" -> new Peak(checkout);
+          case "first" -> new FirstSeconds(checkout);
+          default -> new Curve(checkout);
+        };
+    return new CommandLine(command)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setOut(out)
         .setErr(err)
-        .execute(arguments.stream().skip(isPeak ? 1 : 0).toArray(String[]::new));
+        .execute(arguments.stream().skip(command instanceof Curve ? 0 : 1).toArray(String[]::new));
   }
 
   /** Throws {@link IllegalArgumentException} if the options make no sense. */
@@ -178,21 +185,33 @@ public abstract sealed class LatencyCommand implements Callable<Integer> permits
       prefix.addAll(
           resources.add(new CpuQuota(CpuQuota.Parent.ofThisProcess(), quotaCores)).prefix());
     }
-    List<String> all = new ArrayList<>(required);
-    directives.forEach((name, value) -> all.addAll(List.of("--" + name, value)));
+
     RunningServer server =
-        resources.add(new RunningServer(new MeasuredServer(contender, prefix, all)));
+        resources.add(
+            new RunningServer(new MeasuredServer(contender, prefix, directives(required))));
     try {
       server.prepare();
       server.fill(generator, keys, traffic.valueBytes());
       Path drawn = generator.drawKeys(keys, KeyDraw.uniform(keys, new SplittableRandom(seed)));
       Entrant entrant =
           resources.add(new Entrant(server, generator.connect(server.plainPort(), traffic, drawn)));
-      generatorIo = entrant.generatorIo();
+      loadsBy(entrant.generatorIo());
       return entrant;
     } catch (IOException e) {
       throw server.explain(e);
     }
+  }
+
+  /** The directives of a run, followed by those of {@code --all}. */
+  List<String> directives(List<String> required) {
+    List<String> all = new ArrayList<>(required);
+    directives.forEach((name, value) -> all.addAll(List.of("--" + name, value)));
+    return all;
+  }
+
+  /** Notes the generator's kind of I/O for the report. */
+  void loadsBy(String io) {
+    generatorIo = io;
   }
 
   void startBusyLoop(Resources resources) throws IOException {

@@ -5,6 +5,7 @@ import static dev.millrace.bench.comparison.Markdown.format;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.Sample;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.LoadGenerator;

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  *
  * <p>Owned by: one generator thread.
  */
-final class ReplyCounter {
+public final class ReplyCounter {
   private static final int LINE_MAX = 1 << 16;
 
   /** Bytes of a bulk string, its line end included, that are still to come. */
@@ -25,7 +25,7 @@ final class ReplyCounter {
    * @return how many replies were completed
    * @throws IllegalStateException at an error reply, with its text
    */
-  int count(ByteBuffer in) {
+  public int count(ByteBuffer in) {
     int whole = 0;
     while (in.hasRemaining()) {
       if (skip > 0) {

@@ -94,6 +94,17 @@ class LatencyCommandTest {
   }
 
   @Test
+  void shouldMeasureTheFirstSecondsAfterARestartAndAPromotion() {
+    int status =
+        run(
+            "first --contenders millrace --keys 1000 --rate 1000 --seconds 0.1 --later 0.1 --replica-seconds 0");
+
+    assertThat(status).as("%s", progress).isZero();
+    assertThat(cell("Latency", "Millrace after a restart", 3)).isPositive();
+    assertThat(cell("Latency", "Millrace after a promotion", 3)).isPositive();
+  }
+
+  @Test
   void shouldFailAPeakWithTooFewRewrites() {
     int status = run(PEAK + "--contenders redis7 --seconds 0.1");
 

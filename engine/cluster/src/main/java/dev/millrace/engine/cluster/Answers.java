@@ -91,13 +91,11 @@ final class Answers {
     int assigned = 0;
     int failed = 0;
     int suspected = 0;
-    for (int slot = 0; slot < SlotTable.SLOTS; slot++) {
-      Node owner = cluster.slots().owner(slot);
-      if (owner != null) {
-        assigned++;
-        failed += owner.hasFailed() ? 1 : 0;
-        suspected += !owner.hasFailed() && owner.is(NodeFlag.SUSPECTED) ? 1 : 0;
-      }
+    for (Node node : cluster.nodes().all()) {
+      int slots = cluster.slots().count(node);
+      assigned += slots;
+      failed += node.hasFailed() ? slots : 0;
+      suspected += !node.hasFailed() && node.is(NodeFlag.SUSPECTED) ? slots : 0;
     }
     StringBuilder out = new StringBuilder();
     field(out, "cluster_state", cluster.isOk() ? "ok" : "fail");
@@ -141,10 +139,7 @@ final class Answers {
     List<SlotRange> ranges = new ArrayList<>();
     for (int first = 0; first < SlotTable.SLOTS; ) {
       Node owner = cluster.slots().owner(first);
-      int end = first + 1;
-      while (end < SlotTable.SLOTS && cluster.slots().owner(end) == owner) {
-        end++;
-      }
+      int end = cluster.slots().endOfRange(first);
       if (owner != null) {
         ranges.add(new SlotRange(first, end - 1));
       }

@@ -232,6 +232,11 @@ class EntryTables implements AutoCloseable {
     return entries.scan(cursor, visitor);
   }
 
+  /** Visits every entry once, in the order of the table's memory. */
+  void forEach(EntryVisitor visitor) {
+    entries.forEach(visitor);
+  }
+
   /** The cut of a snapshot: the walk emits all entries as they are at this instant. */
   Walk startWalk(EntryVisitor emit) {
     return entries.startWalk(emit);

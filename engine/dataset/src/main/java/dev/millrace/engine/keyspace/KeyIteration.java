@@ -1,5 +1,6 @@
 package dev.millrace.engine.keyspace;
 
+import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.struct.EntryVisitor;
 
 /**
@@ -14,9 +15,17 @@ public final class KeyIteration {
   private static final long RANDOM_TRIES = 1000;
   private static final long ALL_VOLATILE_TRIES = 100;
 
+  /** So many entries are loaded from memory side by side. */
+  private static final int BATCH = 32;
+
   private final Keyspace keyspace;
   private final Database database;
   private final LongQueue past = new LongQueue();
+  private final long[] batch = new long[BATCH];
+  private int batched;
+
+  @SuppressWarnings("UnusedVariable") // the loads would be optimized away without it
+  private long loaded;
 
   KeyIteration(Keyspace keyspace, Database database) {
     this.keyspace = keyspace;
@@ -39,6 +48,30 @@ public final class KeyIteration {
       }
     }
     return 0;
+  }
+
+  /** KEYS: visits every live entry, and deletes none. The visitor must not change the keyspace. */
+  public void forEach(EntryVisitor visitor) {
+    batched = 0;
+    database
+        .tables()
+        .forEach(entry -> {
+          batch[batched++] = entry;
+          if (batched == BATCH) {
+            visitBatch(visitor);
+          }
+        });
+    visitBatch(visitor);
+  }
+
+  private void visitBatch(EntryVisitor visitor) {
+    loaded = Memory.loadAhead(batch, batched);
+    for (int i = 0; i < batched; i++) {
+      if (!keyspace.isPast(batch[i])) {
+        visitor.visit(batch[i]);
+      }
+    }
+    batched = 0;
   }
 
   /**

@@ -68,6 +68,6 @@ final class ByteBuilder {
 
   /** Pushes all of it as one string. */
   void push(long lua) {
-    LuaValues.push(lua, Arrays.copyOf(bytes, length));
+    LuaValues.push(lua, bytes, length);
   }
 }

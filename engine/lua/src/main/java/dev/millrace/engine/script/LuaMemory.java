@@ -26,10 +26,6 @@ import java.util.Set;
 final class LuaMemory {
   private static final FunctionDescriptor TYPE =
       FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
-  private static final MethodHandle REALLOC =
-      LuaLibrary.systemHandle("realloc", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG));
-  private static final MethodHandle FREE =
-      LuaLibrary.systemHandle("free", FunctionDescriptor.ofVoid(JAVA_LONG));
 
   private static final int VALUE_BYTES = 16;
 
@@ -43,6 +39,7 @@ final class LuaMemory {
   private long oneStack;
 
   private final Set<Long> otherStacks = new HashSet<>();
+  private final Blocks blocks = new Blocks();
   private final long bytesMax;
   private long usedBytes;
   private boolean unbounded = true;
@@ -71,6 +68,11 @@ final class LuaMemory {
     return usedBytes;
   }
 
+  /** Called after the state is closed. */
+  void close() {
+    blocks.release();
+  }
+
   /** Bytes that may still be taken. */
   long room() {
     return bytesMax - usedBytes;
@@ -93,7 +95,7 @@ final class LuaMemory {
       if (newBytes == 0) {
         if (block != 0) {
           usedBytes -= taken;
-          FREE.invokeExact(block);
+          blocks.free(block, taken);
           if (stack) {
             forget(block);
           }
@@ -104,7 +106,7 @@ final class LuaMemory {
       if (grown > 0 && !unbounded && usedBytes + grown > bytesMax) {
         return 0;
       }
-      long moved = (long) REALLOC.invokeExact(block, newBytes + margin);
+      long moved = blocks.resize(block, newBytes + margin);
       if (moved != 0) {
         usedBytes += grown;
         if (stack && moved != block) {

@@ -343,6 +343,7 @@ public final class LuaState implements AutoCloseable {
       closed = true;
       memory.unbounded(true);
       LuaApi.close(main);
+      memory.close();
       assert memory.usedBytes() == 0 : memory.usedBytes() + " bytes lost";
       arena.close();
     }

@@ -3,6 +3,8 @@ package dev.millrace.engine.script;
 import dev.millrace.engine.memory.HeapShare;
 import dev.millrace.engine.memory.MemoryRefusedError;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -19,6 +21,14 @@ public final class LuaValues {
   private static final long PLACE = Native.cString(CONSTANTS, "Sl");
   private static final long ALL = Native.cString(CONSTANTS, "nSl");
   private static final int ACTIVATION_BYTES = 128;
+  private static final int STAGING_BYTES = 4096;
+
+  /**
+   * Lua copies a string from here. No script runs meanwhile, because the sandbox has no finalizers.
+   */
+  private static final ThreadLocal<MemorySegment> STAGING =
+      ThreadLocal.withInitial(() -> Arena.ofAuto().allocate(STAGING_BYTES));
+
   private static final String[] TYPE_NAMES = {
     "nil", "boolean", "userdata", "number", "string", "table", "function", "userdata", "thread"
   };
@@ -32,9 +42,23 @@ public final class LuaValues {
 
   /** Pushes a string. */
   public static void push(long lua, byte[] bytes) {
-    try (Arena arena = Arena.ofConfined()) {
-      LuaApi.pushLString(lua, Native.bytes(arena, bytes), bytes.length);
+    push(lua, bytes, bytes.length);
+  }
+
+  /** Pushes the beginning of an array as a string. */
+  static void push(long lua, byte[] bytes, int length) {
+    if (length <= STAGING_BYTES) {
+      push(lua, bytes, length, STAGING.get());
+      return;
     }
+    try (Arena arena = Arena.ofConfined()) {
+      push(lua, bytes, length, arena.allocate(length));
+    }
+  }
+
+  private static void push(long lua, byte[] bytes, int length, MemorySegment staging) {
+    MemorySegment.copy(bytes, 0, staging, ValueLayout.JAVA_BYTE, 0, length);
+    LuaApi.pushLString(lua, staging.address(), length);
   }
 
   /** Sets a field of the table at {@code index} (absolute) to the value on top, which is popped. */

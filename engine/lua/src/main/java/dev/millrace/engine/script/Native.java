@@ -30,6 +30,10 @@ final class Native {
     return ALL.get(ValueLayout.JAVA_LONG_UNALIGNED, address);
   }
 
+  static void putLong(long address, long value) {
+    ALL.set(ValueLayout.JAVA_LONG_UNALIGNED, address, value);
+  }
+
   static byte[] bytes(long address, int length) {
     byte[] copy = new byte[length];
     MemorySegment.copy(ALL, ValueLayout.JAVA_BYTE, address, copy, 0, length);

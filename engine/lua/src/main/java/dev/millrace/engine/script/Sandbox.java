@@ -238,10 +238,23 @@ public final class Sandbox {
 
   /** Sets a global variable to the value on top of the main coroutine, which is popped. */
   public void setGlobal(String name) {
+    LuaValues.push(state.main(), name);
+    setNamedGlobal();
+  }
+
+  /** The same for a name that is set often. */
+  public void setGlobal(LuaText name) {
+    name.push(state.main());
+    setNamedGlobal();
+  }
+
+  /** The stack ends with the value and the name. */
+  private void setNamedGlobal() {
     long lua = state.main();
-    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE + globals);
     LuaApi.insert(lua, -2);
-    LuaValues.setField(lua, LuaApi.top(lua) - 1, name);
+    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE + globals);
+    LuaApi.insert(lua, -3);
+    LuaApi.rawSet(lua, -3);
     LuaApi.setTop(lua, -2);
   }
 

@@ -4,10 +4,17 @@ import java.lang.management.ManagementFactory;
 
 /** How much memory the machine has. Stateless; any thread. */
 public final class MachineMemory {
+  /** Read once, because the JVM reads several cgroup files for it. */
+  private static final long TOTAL_BYTES = readTotalBytes();
+
   private MachineMemory() {}
 
   /** All of it, in bytes; 0 where the system does not say. */
   public static long totalBytes() {
+    return TOTAL_BYTES;
+  }
+
+  private static long readTotalBytes() {
     return ManagementFactory.getOperatingSystemMXBean()
             instanceof com.sun.management.OperatingSystemMXBean system
         ? system.getTotalMemorySize()

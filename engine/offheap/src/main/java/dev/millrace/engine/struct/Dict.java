@@ -308,7 +308,7 @@ public final class Dict extends DictTables implements AutoCloseable {
     }
   }
 
-  /** Visits every entry, in no order: only for dicts known to be small. The visitor as in scan. */
+  /** Visits every entry in one call, in no order. The visitor is as in scan. */
   public void forEach(EntryVisitor visitor) {
     visits++;
     try {

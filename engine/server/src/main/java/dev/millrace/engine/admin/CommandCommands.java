@@ -12,8 +12,10 @@ import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,9 @@ public final class CommandCommands implements CommandGroup {
 
   private final CommandTable table;
 
+  /** By protocol version. Client libraries ask for it when they connect, and it never changes. */
+  private final Map<Integer, byte[]> allDetails = new HashMap<>();
+
   /** The commands, about everything in {@code table}. */
   public CommandCommands(CommandTable table) {
     this.table = table;
@@ -40,7 +45,7 @@ public final class CommandCommands implements CommandGroup {
   public void declare(CommandTable into) {
     into.add(
         CommandDeclarations.command()
-            .handledBy(call -> CommandReplies.details(call.reply(), table.shown()))
+            .handledBy(this::all)
             .subcommand(CommandDeclarations.commandGetkeys().handledBy(call -> keys(call, false)))
             .subcommand(
                 CommandDeclarations.commandGetkeysandflags().handledBy(call -> keys(call, true)))
@@ -71,9 +76,17 @@ public final class CommandCommands implements CommandGroup {
                     .handledBy(call -> call.reply().integer(table.shown().size()))));
   }
 
+  private void all(Call call) {
+    ReplyWriter reply = call.reply();
+    reply.raw(
+        allDetails.computeIfAbsent(
+            reply.protocol(),
+            _ -> reply.encode(out -> CommandReplies.details(out, table.shown()))));
+  }
+
   private void info(Call call) {
     if (call.argc() == 2) {
-      CommandReplies.details(call.reply(), table.shown());
+      all(call);
       return;
     }
     call.reply().array(call.argc() - 2L);

@@ -39,6 +39,7 @@ public final class Command implements KnownCommand {
   private final String complexity;
   private final List<Argument> arguments;
   private final Map<String, Command> subcommands;
+  private final Command[] subcommandArray;
   private final @Nullable CommandHandler handler;
   private final @Nullable Command parent;
   private final @Nullable Judgement judgement;
@@ -124,6 +125,7 @@ public final class Command implements KnownCommand {
       children.put(child.name, new Command(child, this, interception));
     }
     this.subcommands = java.util.Collections.unmodifiableMap(children);
+    this.subcommandArray = children.values().toArray(Command[]::new);
     this.isPrepared =
         preparation != null || children.values().stream().anyMatch(child -> child.isPrepared);
   }
@@ -270,11 +272,18 @@ public final class Command implements KnownCommand {
 
   /** The subcommand that {@code request} names, one of this command; this where it names none. */
   public Command called(Request request) {
-    if (subcommands.isEmpty() || request.argc() < 2) {
-      return this;
-    }
-    Command child = subcommands.get(request.text(1).toLowerCase(Locale.ROOT));
+    Command child = request.argc() < 2 ? null : subcommand(request);
     return child == null ? this : child;
+  }
+
+  /** The subcommand that the request's first argument names, or null. */
+  public @Nullable Command subcommand(Request request) {
+    for (Command child : subcommandArray) {
+      if (request.is(1, child.nameBytes())) {
+        return child;
+      }
+    }
+    return null;
   }
 
   /** What must be over before {@code request}, one of this command, runs; null for most. */

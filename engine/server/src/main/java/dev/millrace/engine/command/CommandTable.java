@@ -8,12 +8,10 @@ import dev.millrace.engine.protocol.CommandLookup;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +25,7 @@ public final class CommandTable implements CommandLookup {
 
   private final Map<String, Command> byName = new LinkedHashMap<>();
   private final TypedNames typed = new TypedNames(this);
-  private final Set<Command> unshown = new HashSet<>();
+  private final List<Command> shown = new ArrayList<>();
   private Mode mode = Mode.STANDALONE;
   private RedisVersion version = RedisVersion.DEFAULT;
   private KeyHashing hashing = KeyHashing.PLAIN;
@@ -88,6 +86,9 @@ public final class CommandTable implements CommandLookup {
     if (byName.putIfAbsent(command.name(), command) != null) {
       throw new IllegalStateException("declared twice: " + command.name());
     }
+    if (mode.keepsData() || !command.has(Trait.UNSHOWN_BY_SENTINEL)) {
+      shown.add(command);
+    }
     if (byName.size() * 4 > slots.length) {
       slots = new Command[slots.length * 2];
       byName.values().forEach(this::place);
@@ -104,7 +105,7 @@ public final class CommandTable implements CommandLookup {
     add(declaration);
     Command command = byName.get(declaration.name());
     if (command != null && version.isRedis70()) {
-      unshown.add(command);
+      shown.remove(command);
       typed.rename(command.name(), "");
     }
   }
@@ -195,10 +196,7 @@ public final class CommandTable implements CommandLookup {
 
   /** Those that COMMAND tells of. */
   public Collection<Command> shown() {
-    return all().stream()
-        .filter(command -> mode.keepsData() || !command.has(Trait.UNSHOWN_BY_SENTINEL))
-        .filter(command -> !unshown.contains(command))
-        .toList();
+    return Collections.unmodifiableList(shown);
   }
 
   /** Every command, in order of declaration. */

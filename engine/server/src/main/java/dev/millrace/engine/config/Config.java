@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -212,10 +213,11 @@ public final class Config {
    */
   public Map<String, String> get(List<String> patterns) {
     Map<String, String> found = new LinkedHashMap<>();
+    Set<String> lowerCaseNames = new HashSet<>();
     for (String pattern : patterns) {
       if (!GlobPattern.isPattern(pattern)) {
         Directive directive = find(pattern);
-        if (directive != null && !containsIgnoringCase(found, pattern)) {
+        if (directive != null && lowerCaseNames.add(pattern.toLowerCase(Locale.ROOT))) {
           found.put(pattern, directive.text());
         }
         continue;
@@ -223,25 +225,20 @@ public final class Config {
       GlobPattern glob = GlobPattern.ignoringCase(pattern);
       for (Directive directive : all) {
         String alias = directive.alias();
-        if (!directive.isHidden() && glob.matches(directive.name())) {
-          putOnce(found, directive.name(), directive);
+        if (!directive.isHidden()
+            && glob.matches(directive.name())
+            && lowerCaseNames.add(directive.name())) {
+          found.put(directive.name(), directive.text());
         }
-        if (!directive.isHidden() && alias != null && glob.matches(alias)) {
-          putOnce(found, alias, directive);
+        if (!directive.isHidden()
+            && alias != null
+            && glob.matches(alias)
+            && lowerCaseNames.add(alias)) {
+          found.put(alias, directive.text());
         }
       }
     }
     return found;
-  }
-
-  private static void putOnce(Map<String, String> found, String name, Directive directive) {
-    if (!containsIgnoringCase(found, name)) {
-      found.put(name, directive.text());
-    }
-  }
-
-  private static boolean containsIgnoringCase(Map<String, String> found, String name) {
-    return found.containsKey(name) || found.keySet().stream().anyMatch(name::equalsIgnoreCase);
   }
 
   /**

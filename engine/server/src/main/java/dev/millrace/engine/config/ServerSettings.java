@@ -103,6 +103,7 @@ public final class ServerSettings {
   public final ChoiceDirective<Supervised> supervised;
   public final NumberDirective hz;
   public final BooleanDirective dynamicHz;
+  public final BooleanDirective warmUp;
   public final NumberDirective shutdownTimeout;
   public final ValueDirective<Set<ShutdownMode>> shutdownOnSigint;
   public final ValueDirective<Set<ShutdownMode>> shutdownOnSigterm;
@@ -165,6 +166,7 @@ public final class ServerSettings {
     supervised = declare.choice("supervised", Supervised.NO, IMMUTABLE);
     hz = declare.integer("hz", 10, 0, INT_MAX).clampedTo(1, 500);
     dynamicHz = declare.bool("dynamic-hz", true);
+    warmUp = declare.bool("warm-up", true, IMMUTABLE);
     shutdownTimeout = declare.integer("shutdown-timeout", 10, 0, INT_MAX);
     shutdownOnSigint = shutdownModes(declare, "shutdown-on-sigint");
     shutdownOnSigterm = shutdownModes(declare, "shutdown-on-sigterm");

@@ -118,7 +118,10 @@ final class Offering {
     long now = environment.nanoTime();
     rate.polled(firstHeardAt, clientsHeard);
     long nanos = pollNanos.getAsLong();
-    boolean polls = rate.areFewAndQuick(nanos) && polling.begin(firstHeardAt, now + nanos);
+    boolean isLarge = commandsUntold > COMMANDS_ON_THIS_CORE || largePollAt == firstHeardAt;
+    // Beside a deep pipeline or a large value, a wake-up costs less than polling does.
+    boolean polls =
+        !isLarge && rate.areFewAndQuick(nanos) && polling.begin(firstHeardAt, now + nanos);
     if (polls) {
       sink.expectMore(now + nanos);
     }

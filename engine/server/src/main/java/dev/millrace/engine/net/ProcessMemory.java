@@ -2,9 +2,10 @@ package dev.millrace.engine.net;
 
 import dev.millrace.engine.memory.MachineMemory;
 import dev.millrace.engine.memory.Pages;
+import java.io.FileInputStream;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.OptionalLong;
 
 /**
@@ -33,10 +34,13 @@ public interface ProcessMemory {
 
   /** Empty without procfs, which is memory, not a disk: reading it waits for nothing. */
   default OptionalLong residentBytes() {
-    try {
-      String[] pages = Files.readString(Path.of("/proc/self/statm")).split(" ", -1);
+    try (InputStream statm = new FileInputStream("/proc/self/statm")) {
+      byte[] line = new byte[128];
+      String[] pages =
+          new String(line, 0, Math.max(0, statm.read(line)), StandardCharsets.US_ASCII)
+              .split(" ", 3);
       return OptionalLong.of(Long.parseLong(pages[1]) * Pages.PAGE_BYTES);
-    } catch (IOException | NumberFormatException e) {
+    } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
       return OptionalLong.empty();
     }
   }

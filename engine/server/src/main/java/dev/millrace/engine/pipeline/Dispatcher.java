@@ -20,7 +20,6 @@ import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.pipeline.Gatekeeper.Asked;
 import dev.millrace.engine.protocol.Request;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -277,8 +276,7 @@ public final class Dispatcher implements AutoCloseable {
       return null;
     }
     if (command.isContainer() && request.argc() > 1) {
-      Command child =
-          command.subcommands().get(UnknownCommand.shown(request, 1).toLowerCase(Locale.ROOT));
+      Command child = command.subcommand(request);
       if (child == null) {
         errors.unknownSubcommand(client, request, command);
         return null;

@@ -9,7 +9,6 @@ import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.command.transaction.TransactionRunner;
 import dev.millrace.engine.protocol.Request;
-import java.util.Locale;
 
 /**
  * Runs EXEC: the queued commands as one unit, or none of them if one was rejected or a watched key
@@ -75,7 +74,7 @@ final class TransactionDispatch implements TransactionRunner {
     Command command = (Command) queued.command();
     assert command != null;
     if (command.isContainer()) {
-      command = command.subcommands().get(queued.text(1).toLowerCase(Locale.ROOT));
+      command = command.subcommand(queued);
       assert command != null;
     }
     if (!client.user().mayDoAll()) {

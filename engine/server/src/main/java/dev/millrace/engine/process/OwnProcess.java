@@ -65,6 +65,11 @@ public final class OwnProcess {
     }
   }
 
+  /** Returns a daemon thread that logs nothing, and neither do the threads that it creates. */
+  public static Thread silentThread(String name, Runnable task) {
+    return Thread.ofPlatform().daemon().group(SilentThreads.GROUP).name(name).unstarted(task);
+  }
+
   public Supervision supervision() {
     return supervision;
   }

@@ -51,6 +51,9 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
     RepeatedWarnings raft = new RepeatedWarnings("org.apache.ratis", System::nanoTime);
     raft.start();
     context.addTurboFilter(raft);
+    SilentThreads silent = new SilentThreads();
+    silent.start();
+    context.addTurboFilter(silent);
     ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.WARN);
     root.addAppender(out);

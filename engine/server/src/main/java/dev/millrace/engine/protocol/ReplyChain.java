@@ -23,7 +23,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     boolean admits(long bytesPending);
   }
 
-  private final ReplyPool pool;
+  final ReplyPool pool;
   private final ReplySink sink;
   private @Nullable Bound bound;
   private boolean overflowed;

@@ -6,6 +6,8 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.memory.RealText;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * Writes the replies of one client, RESP2 or RESP3, into pooled buffers. It holds buffers only from
@@ -54,6 +56,19 @@ public final class ReplyWriter extends ReplyChain {
   /** The protocol version, 2 or 3. */
   public int protocol() {
     return protocol;
+  }
+
+  /** Returns the bytes of a reply in this writer's protocol, for {@link #raw}; sends nothing. */
+  public byte[] encode(Consumer<ReplyWriter> reply) {
+    ReplyWriter aside = new ReplyWriter(pool, new DroppedReplies());
+    aside.protocol(protocol);
+    reply.accept(aside);
+    ReplyBuffer first = Objects.requireNonNull(aside.take());
+    try {
+      return first.chainToArray();
+    } finally {
+      first.discardChain();
+    }
   }
 
   /** {@code +OK}. */

@@ -97,7 +97,9 @@ public final class MillraceServer {
       process.showRole(link::isSet);
       Runtime.getRuntime().addShutdownHook(new Thread(new Stopping(server, process), "shutdown"));
       server.stopSignals().heed();
+      WarmUp warmUp = WarmUp.begin(config, server);
       server.start();
+      warmUp.loaded();
       process.ready(link.isSet(), link::isConnected);
     } catch (LogDamagedException e) {
       System.err.println(

@@ -19,6 +19,8 @@ import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.startup.StartLoading;
 import dev.millrace.engine.startup.Startup;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -42,6 +44,7 @@ public final class Server {
   private final StartLoading loading;
   private final Runnable onFatal;
   private final Queue<Runnable> signals = new ConcurrentLinkedQueue<>();
+  private final List<Runnable> roleWatchers = new ArrayList<>();
   private final CountDownLatch ended = new CountDownLatch(1);
   private @Nullable Thread executorThread;
 
@@ -73,7 +76,8 @@ public final class Server {
     plugins.join(new SharedParts(dataset.types, dataset.scratch));
     plugins.prepare(config);
     OomScore oomScore = new OomScore(OomScore.OF_THIS_PROCESS, config.server, link::isSet);
-    subsystems = Subsystems.build(machine, core, plugins, link, oomScore::roleChanged, onFatal);
+    subsystems = Subsystems.build(machine, core, plugins, link, this::roleChanged, onFatal);
+    roleWatchers.add(oomScore::roleChanged);
     forcedEnd = new ForcedEnd(core.environment(), this::shutdownProgress, onFatal);
     lifecycle = newLifecycle(subsystems, supervision, onShutdown, forcedEnd);
     PausedExpiry pausedExpiry = new PausedExpiry(core, link::isSet);
@@ -150,6 +154,15 @@ public final class Server {
         core.clock(),
         core.dataset().keyspace,
         storage.backPressure());
+  }
+
+  /** Has the executor run this when the server becomes a replica or a master. Before the start. */
+  void onRoleChange(Runnable watcher) {
+    roleWatchers.add(watcher);
+  }
+
+  private void roleChanged() {
+    roleWatchers.forEach(Runnable::run);
   }
 
   /** The link to the master, if one is followed. */

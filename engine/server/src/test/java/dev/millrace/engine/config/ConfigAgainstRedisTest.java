@@ -81,6 +81,7 @@ class ConfigAgainstRedisTest {
           "tls-engine",
           "io-poll-time",
           "executor-affinity",
+          "warm-up",
           "io-transport");
 
   @TempDir Path directory;

@@ -53,6 +53,17 @@ public final class SlotTable {
     return owners[slot];
   }
 
+  /** The number of slots that a node has. */
+  public int count(Node owner) {
+    return owner.slots.cardinality();
+  }
+
+  /** The first slot after {@code first} that does not have its owner. */
+  public int endOfRange(int first) {
+    Node owner = owners[first];
+    return owner == null ? first + 1 : owner.slots.nextClearBit(first);
+  }
+
   /** The slots of a master. */
   public BitSet of(Node owner) {
     return (BitSet) owner.slots.clone();

@@ -162,6 +162,7 @@ final class HashRdb {
 
   private boolean hasFieldTwice(long lp) {
     try (MemberSet seen = new MemberSet(memory)) {
+      seen.expect(Listpack.count(lp) / 2);
       for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
         Listpack.read(lp, pos, element);
         if (!seen.add(element)) {

@@ -32,6 +32,11 @@ public final class MemberSet implements AutoCloseable {
     table.create(0);
   }
 
+  /** Makes room for members that are known to come, so that the table need not grow in steps. */
+  public void expect(long members) {
+    table.dict.reserve(members);
+  }
+
   /** Adds an element's text; false when it is there already. */
   public boolean add(Element member) {
     long address = textOf(member);

@@ -11,7 +11,6 @@ import dev.millrace.engine.pipeline.Statistics;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * The sections of INFO that count commands: their calls, errors and latency.
@@ -46,14 +45,16 @@ public record CommandsInfo(
       double micros = counted.nanos() / 1e3;
       out.field(
           "cmdstat_" + command.fullName(),
-          String.format(
-                  Locale.ROOT,
-                  "calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d",
-                  counted.calls(),
-                  (long) micros,
-                  counted.calls() == 0 ? 0.0 : micros / counted.calls(),
-                  counted.rejectedCalls(),
-                  counted.failedCalls())
+          "calls="
+              + counted.calls()
+              + ",usec="
+              + (long) micros
+              + ",usec_per_call="
+              + InfoWriter.fixed(counted.calls() == 0 ? 0.0 : micros / counted.calls(), 2)
+              + ",rejected_calls="
+              + counted.rejectedCalls()
+              + ",failed_calls="
+              + counted.failedCalls()
               + slowCalls(counted.slowCalls()));
     }
   }
@@ -62,12 +63,12 @@ public record CommandsInfo(
     if (slow.count() == 0 || config.server.redisVersion.value().isRedis70()) {
       return "";
     }
-    return String.format(
-        Locale.ROOT,
-        ",slowlog_count=%d,slowlog_time_ms_sum=%.2f,slowlog_time_ms_max=%.2f",
-        slow.count(),
-        slow.totalMillis(),
-        slow.longestMillis());
+    return ",slowlog_count="
+        + slow.count()
+        + ",slowlog_time_ms_sum="
+        + InfoWriter.fixed(slow.totalMillis(), 2)
+        + ",slowlog_time_ms_max="
+        + InfoWriter.fixed(slow.longestMillis(), 2);
   }
 
   private void errorStatistics(InfoWriter out) {
@@ -78,20 +79,23 @@ public record CommandsInfo(
 
   private void latencyStatistics(InfoWriter out) {
     List<Double> percentiles = config.server.latencyTrackingInfoPercentiles.value();
+    List<String> names =
+        percentiles.stream()
+            .map(each -> "p" + BigDecimal.valueOf(each).stripTrailingZeros().toPlainString() + "=")
+            .toList();
     for (Command command : everyCommand()) {
       LatencyHistogram histogram = latency.histogram(command);
       if (histogram == null) {
         continue;
       }
       StringBuilder values = new StringBuilder();
-      for (double percentile : percentiles) {
+      for (int i = 0; i < names.size(); i++) {
         if (!values.isEmpty()) {
           values.append(',');
         }
-        String name = BigDecimal.valueOf(percentile).stripTrailingZeros().toPlainString();
-        values.append(
-            String.format(
-                Locale.ROOT, "p%s=%.3f", name, histogram.percentileNanos(percentile) / 1e3));
+        values
+            .append(names.get(i))
+            .append(InfoWriter.fixed(histogram.percentileNanos(percentiles.get(i)) / 1e3, 3));
       }
       out.field("latency_percentiles_usec_" + command.fullName(), values.toString());
     }

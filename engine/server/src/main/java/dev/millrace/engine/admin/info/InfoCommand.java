@@ -18,6 +18,7 @@ import java.util.function.Supplier;
  */
 public final class InfoCommand implements CommandGroup {
   private final Supplier<List<InfoSection>> sections;
+  private final InfoWriter out = new InfoWriter();
 
   /** The command over these sections, which are asked for when it runs. */
   public InfoCommand(Supplier<List<InfoSection>> sections) {
@@ -36,7 +37,7 @@ public final class InfoCommand implements CommandGroup {
     }
     boolean all = asked.contains("all") || asked.contains("everything");
     boolean defaults = asked.isEmpty() || asked.contains("default");
-    InfoWriter out = new InfoWriter();
+    out.clear();
     for (InfoSection section : sections.get()) {
       if (all || (defaults && section.isDefault()) || asked.contains(section.name())) {
         out.section(section);

@@ -48,7 +48,10 @@ public final class InfoSections {
   }
 
   private static String describe(RedisModuleName module) {
-    return "name=%s,ver=%d,api=1,filters=0,usedby=[],using=[],options=[]"
-        .formatted(module.name(), module.version());
+    return "name="
+        + module.name()
+        + ",ver="
+        + module.version()
+        + ",api=1,filters=0,usedby=[],using=[],options=[]";
   }
 }

@@ -9,9 +9,12 @@ import java.util.Locale;
  * <p>Owned by: executor thread.
  */
 public final class InfoWriter {
-  private static final int USUAL_LENGTH = 8192;
 
-  private final StringBuilder text = new StringBuilder(USUAL_LENGTH);
+  private final StringBuilder text = new StringBuilder();
+
+  void clear() {
+    text.setLength(0);
+  }
 
   void section(InfoSection section) {
     if (!text.isEmpty()) {
@@ -49,7 +52,8 @@ public final class InfoWriter {
   /** Bytes, and in a second field the same for people. */
   public void memory(String name, long bytes) {
     field(name, bytes);
-    field(name + "_human", human(bytes));
+    text.append(name);
+    field("_human", human(bytes));
   }
 
   /** Bytes as people read them: {@code 943.32K}. */
@@ -70,7 +74,7 @@ public final class InfoWriter {
   /**
    * A number with 1 to 6 digits after the point. {@code String.format} takes thirty times as long.
    */
-  public static String fixed(double value, int digits) {
+  static String fixed(double value, int digits) {
     if (!(value >= 0 && value < 1e12)) {
       return String.format(Locale.ROOT, "%." + digits + "f", value);
     }

@@ -11,6 +11,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.Trait;
+import dev.millrace.engine.command.bitmap.BitCombiner.Operation;
 import dev.millrace.engine.command.string.StringValue;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
@@ -65,6 +66,7 @@ final class BitOperationCommand implements CommandGroup {
   private static final int SOURCES_KEPT = 1024;
 
   private final Scratch scratch;
+  private final BitCombiner combiner = new BitCombiner();
   private long[] sources = new long[16];
 
   BitOperationCommand(Scratch scratch) {
@@ -172,41 +174,47 @@ final class BitOperationCommand implements CommandGroup {
   /** Behind the result there is room for the digits of a number, then for ONE's work. */
   private void combine(Kind kind, int count, long result, long length) {
     switch (kind) {
-      case AND -> fold(Bits.Operation.AND, 0, count, result, length);
-      case OR -> fold(Bits.Operation.OR, 0, count, result, length);
-      case XOR -> fold(Bits.Operation.XOR, 0, count, result, length);
-      case NOT -> {
-        fold(Bits.Operation.OR, 0, count, result, length);
-        Bits.invert(result, length);
-      }
+      case AND -> fold(Operation.AND, 0, count, result, length);
+      case OR -> fold(Operation.OR, 0, count, result, length);
+      case XOR -> fold(Operation.XOR, 0, count, result, length);
+      case NOT -> combiner.invert(BitString.address(sources[0], result + length), result, length);
       case DIFF, ANDOR -> {
-        fold(Bits.Operation.OR, 1, count, result, length);
+        fold(Operation.OR, 1, count, result, length);
         if (kind == Kind.DIFF) {
-          Bits.invert(result, length);
+          combiner.invert(result, result, length);
         }
-        apply(Bits.Operation.AND, 0, result, length);
+        apply(Operation.AND, 0, result, length);
       }
       case DIFF1 -> {
-        fold(Bits.Operation.OR, 0, count, result, length);
-        apply(Bits.Operation.XOR, 0, result, length);
+        fold(Operation.OR, 0, count, result, length);
+        apply(Operation.XOR, 0, result, length);
       }
       case ONE -> exactlyOne(count, result, length);
     }
   }
 
-  private void fold(Bits.Operation operation, int first, int count, long result, long length) {
+  private void fold(Operation operation, int first, int count, long result, long length) {
     long n = BitString.length(sources[first]);
-    Memory.copy(BitString.address(sources[first], result + length), result, n);
+    long source = BitString.address(sources[first], result + length);
+    int next = first + 1;
+    // Two numbers would need the same room for their digits.
+    if (next < count && n > Decimal.MAX_LENGTH && BitString.length(sources[next]) == n) {
+      combiner.combine(
+          operation, source, BitString.address(sources[next++], result + length), result, n);
+    } else {
+      Memory.copy(source, result, n);
+    }
     Memory.fill(result + n, length - n, (byte) 0);
-    for (int i = first + 1; i < count; i++) {
+    for (int i = next; i < count; i++) {
       apply(operation, i, result, length);
     }
   }
 
-  private void apply(Bits.Operation operation, int source, long result, long length) {
+  private void apply(Operation operation, int source, long result, long length) {
     long n = BitString.length(sources[source]);
-    Bits.combine(operation, result, BitString.address(sources[source], result + length), n);
-    if (operation == Bits.Operation.AND) {
+    combiner.combine(
+        operation, result, BitString.address(sources[source], result + length), result, n);
+    if (operation == Operation.AND) {
       Memory.fill(result + n, length - n, (byte) 0);
     }
   }
@@ -238,6 +246,16 @@ final class BitOperationCommand implements CommandGroup {
   private static void store(Call call, long result, long length) {
     Database database = call.database();
     long hash = call.keyHash(DESTINATION);
+    if (length > Entry.INLINE_STRING_BYTES) {
+      database.setString(
+          call.address(DESTINATION),
+          call.length(DESTINATION),
+          hash,
+          result,
+          length,
+          Database.NO_EXPIRY);
+      return;
+    }
     long entry =
         database.setZeros(call.address(DESTINATION), call.length(DESTINATION), hash, length);
     Memory.copy(result, Entry.valueAddress(entry), length);

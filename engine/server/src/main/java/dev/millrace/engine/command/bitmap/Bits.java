@@ -3,18 +3,10 @@ package dev.millrace.engine.command.bitmap;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Counts, finds and combines bits in memory, eight bytes a step. Bit 0 is the highest bit of the
- * first byte. Stateless; any thread.
+ * Counts and finds bits in memory, eight bytes a step. Bit 0 is the highest bit of the first byte.
+ * Stateless; any thread.
  */
 final class Bits {
-  /** What a string is combined with another by. */
-  enum Operation {
-    AND,
-    OR,
-    XOR
-  }
-
-  private static final int WORDS_PER_STEP = 1 << 16;
 
   private Bits() {}
 
@@ -23,22 +15,16 @@ final class Bits {
     long count = 0;
     long at = address;
     long end = address + bytes;
-    while (end - at >= Long.BYTES) {
-      int words = (int) Math.min((end - at) / Long.BYTES, WORDS_PER_STEP);
-      count += countWords(at, words);
-      at += (long) words * Long.BYTES;
+    for (; end - at >= 4 * Long.BYTES; at += 4 * Long.BYTES) {
+      count +=
+          (Long.bitCount(Memory.getLong(at)) + Long.bitCount(Memory.getLong(at + 8)))
+              + (Long.bitCount(Memory.getLong(at + 16)) + Long.bitCount(Memory.getLong(at + 24)));
+    }
+    for (; end - at >= Long.BYTES; at += Long.BYTES) {
+      count += Long.bitCount(Memory.getLong(at));
     }
     for (; at < end; at++) {
       count += Integer.bitCount(Memory.getByte(at) & 0xff);
-    }
-    return count;
-  }
-
-  /** The JIT compiler vectorizes a loop of this form, which counts with an int. */
-  private static long countWords(long address, int words) {
-    long count = 0;
-    for (int i = 0; i < words; i++) {
-      count += Long.bitCount(Memory.getLong(address + 8L * i));
     }
     return count;
   }
@@ -67,8 +53,11 @@ final class Bits {
     current = bit == 1 ? current & ~head : current | head;
     while (current == (skipped & 0xff)) {
       at++;
-      while (lastByte - at >= 7 && Memory.getLong(address + at) == skipped) {
-        at += 8;
+      if (lastByte - at >= Long.BYTES && Memory.getLong(address + at) == skipped) {
+        // The run of such bytes ends where it differs from itself, a word further on.
+        long compared = lastByte + 1 - at - Long.BYTES;
+        long same = Memory.mismatch(address + at, address + at + Long.BYTES, compared);
+        at += Long.BYTES + (same < 0 ? compared : same);
       }
       if (at > lastByte) {
         return -1;
@@ -78,48 +67,6 @@ final class Bits {
     int wanted = bit == 1 ? current : ~current & 0xff;
     long position = (at << 3) + Integer.numberOfLeadingZeros(wanted << 24);
     return position <= last ? position : -1;
-  }
-
-  /** Combines so many bytes of {@code to} with those of {@code with}. */
-  static void combine(Operation operation, long to, long with, long bytes) {
-    long i = 0;
-    switch (operation) {
-      case AND -> {
-        for (; bytes - i >= 8; i += 8) {
-          Memory.putLong(to + i, Memory.getLong(to + i) & Memory.getLong(with + i));
-        }
-        for (; i < bytes; i++) {
-          Memory.putByte(to + i, (byte) (Memory.getByte(to + i) & Memory.getByte(with + i)));
-        }
-      }
-      case OR -> {
-        for (; bytes - i >= 8; i += 8) {
-          Memory.putLong(to + i, Memory.getLong(to + i) | Memory.getLong(with + i));
-        }
-        for (; i < bytes; i++) {
-          Memory.putByte(to + i, (byte) (Memory.getByte(to + i) | Memory.getByte(with + i)));
-        }
-      }
-      case XOR -> {
-        for (; bytes - i >= 8; i += 8) {
-          Memory.putLong(to + i, Memory.getLong(to + i) ^ Memory.getLong(with + i));
-        }
-        for (; i < bytes; i++) {
-          Memory.putByte(to + i, (byte) (Memory.getByte(to + i) ^ Memory.getByte(with + i)));
-        }
-      }
-    }
-  }
-
-  /** Inverts so many bytes. */
-  static void invert(long address, long bytes) {
-    long i = 0;
-    for (; bytes - i >= 8; i += 8) {
-      Memory.putLong(address + i, ~Memory.getLong(address + i));
-    }
-    for (; i < bytes; i++) {
-      Memory.putByte(address + i, (byte) ~Memory.getByte(address + i));
-    }
   }
 
   /** A field of up to 64 bits as an unsigned number; bits beyond the string's end are 0. */

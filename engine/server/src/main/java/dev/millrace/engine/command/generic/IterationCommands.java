@@ -11,8 +11,6 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
-import dev.millrace.engine.keyspace.ExpiryMode;
-import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.protocol.ReplyWriter;
 
@@ -78,21 +76,6 @@ final class IterationCommands implements CommandGroup {
   }
 
   private void keys(Call call) {
-    Keyspace keyspace = call.keyspace();
-    ExpiryMode mode = keyspace.expiryMode();
-    // Deleting what has expired on the way could move the table under the cursor and show a key
-    // twice; hidden, it stays where it is.
-    if (mode == ExpiryMode.DELETE) {
-      keyspace.expiryMode(ExpiryMode.HIDE);
-    }
-    try {
-      replyMatching(call);
-    } finally {
-      keyspace.expiryMode(mode);
-    }
-  }
-
-  private static void replyMatching(Call call) {
     long pattern = call.address(1);
     int patternLength = call.length(1);
     boolean everything = GlobPattern.isEverything(pattern, patternLength);
@@ -100,22 +83,16 @@ final class IterationCommands implements CommandGroup {
     ReplyWriter reply = call.reply();
     long[] matched = {0};
     reply.begin();
-    long cursor = 0;
-    do {
-      cursor =
-          database
-              .iteration()
-              .scan(
-                  cursor,
-                  entry -> {
-                    long key = Entry.keyAddress(entry);
-                    int length = Entry.keyLength(entry);
-                    if (everything || GlobPattern.matches(pattern, patternLength, key, length)) {
-                      reply.bulk(key, length);
-                      matched[0]++;
-                    }
-                  });
-    } while (cursor != 0);
+    database
+        .iteration()
+        .forEach(entry -> {
+          long key = Entry.keyAddress(entry);
+          int length = Entry.keyLength(entry);
+          if (everything || GlobPattern.matches(pattern, patternLength, key, length)) {
+            reply.bulk(key, length);
+            matched[0]++;
+          }
+        });
     reply.endArray(matched[0]);
   }
 

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Libraries implements AutoCloseable {
+  private static final CommandError BAD_KEY_COUNT =
+      new CommandError("ERR Bad number of keys provided");
+
   /** What RESTORE does with libraries that are there already. */
   public enum Policy {
     FLUSH,
@@ -258,7 +261,7 @@ public final class Libraries implements AutoCloseable {
     if (function == null) {
       throw new CommandError("ERR Function not found");
     }
-    int keys = ScriptEngine.keyCount(call, new CommandError("ERR Bad number of keys provided"));
+    int keys = ScriptEngine.keyCount(call, BAD_KEY_COUNT);
     engine.require(function.flags(), onlyReads);
     LuaState lua = state.get().lua();
     long main = lua.main();

@@ -4,6 +4,7 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.config.RedisVersion;
+import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.protocol.CommandLookup;
@@ -19,7 +20,6 @@ import dev.millrace.engine.script.LuaError;
 import dev.millrace.engine.script.LuaState;
 import dev.millrace.engine.script.LuaValues;
 import java.nio.charset.StandardCharsets;
-import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +54,10 @@ final class ScriptCalls implements AutoCloseable {
   private final RequestBuffer arguments = new RequestBuffer(BUFFER_BYTES);
   private final Request request = new Request();
   private final LuaReplies replies = new LuaReplies();
-  private final Region length = new Region(Long.BYTES);
+
+  /** For the length of a string, or the digits of a number. */
+  private final Region scratch = new Region(Decimal.MAX_LENGTH);
+
   private final RedisVersion version;
   private int callsMade;
   private boolean unrestricted;
@@ -174,8 +177,8 @@ final class ScriptCalls implements AutoCloseable {
     for (int i = 1; i <= count; i++) {
       int type = LuaApi.type(lua, i);
       if (type == LuaApi.TYPE_STRING) {
-        long address = LuaApi.toLString(lua, i, length.address());
-        int bytes = (int) Memory.getLong(length.address());
+        long address = LuaApi.toLString(lua, i, scratch.address());
+        int bytes = (int) Memory.getLong(scratch.address());
         if (bytes == 0) {
           arguments.argument(new byte[0]);
           continue;
@@ -184,7 +187,7 @@ final class ScriptCalls implements AutoCloseable {
         arguments.argument(address, bytes);
         Memory.disown(address);
       } else if (type == LuaApi.TYPE_NUMBER) {
-        arguments.argument(digits(LuaApi.toNumber(lua, i)));
+        takeNumber(LuaApi.toNumber(lua, i));
       } else {
         throw LuaError.table(WRONG_ARGUMENTS);
       }
@@ -194,11 +197,17 @@ final class ScriptCalls implements AutoCloseable {
     LuaApi.setTop(lua, 0);
   }
 
+  private void takeNumber(double value) {
+    if (value == Math.rint(value) && Math.abs(value) < 1e17 && (value != 0 || 1 / value > 0)) {
+      arguments.argument(scratch.address(), Decimal.format((long) value, scratch.address()));
+    } else {
+      arguments.argument(digits(value));
+    }
+  }
+
   private byte[] digits(double value) {
     String text;
-    if (value == Math.rint(value) && Math.abs(value) < 1e17 && (value != 0 || 1 / value > 0)) {
-      text = Long.toString((long) value);
-    } else if (Double.isNaN(value)) {
+    if (Double.isNaN(value)) {
       text = Double.doubleToRawLongBits(value) < 0 ? "-nan" : "nan";
     } else if (Double.isInfinite(value)) {
       text = value > 0 ? "inf" : "-inf";
@@ -211,7 +220,7 @@ final class ScriptCalls implements AutoCloseable {
   private Command command() {
     Command command = (Command) request.command();
     if (command != null && command.isContainer() && request.argc() > 1) {
-      command = command.subcommands().get(request.text(1).toLowerCase(Locale.ROOT));
+      command = command.subcommand(request);
     }
     if (command == null) {
       throw refused(UNKNOWN);
@@ -310,7 +319,7 @@ final class ScriptCalls implements AutoCloseable {
       throw LuaError.table("ERR Invalid command passed to redis.acl_check_cmd()");
     }
     if (command.isContainer() && request.argc() > 1) {
-      Command child = command.subcommands().get(request.text(1).toLowerCase(Locale.ROOT));
+      Command child = command.subcommand(request);
       command = child == null ? command : child;
     }
     boolean allowed = Objects.requireNonNull(runner).mayRun(current().caller, request, command);
@@ -328,6 +337,6 @@ final class ScriptCalls implements AutoCloseable {
     client.transaction().close();
     client.reply().flush(null, false);
     arguments.close();
-    length.close();
+    scratch.close();
   }
 }

@@ -8,10 +8,12 @@ import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.script.LuaApi;
 import dev.millrace.engine.script.LuaState;
+import dev.millrace.engine.script.LuaText;
 import dev.millrace.engine.script.LuaValues;
 import dev.millrace.engine.script.Sandbox;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
@@ -27,6 +29,8 @@ public final class Scripts implements AutoCloseable {
   static final String NO_DEBUGGER =
       "ERR The script debugger is not supported. Scripts of this connection are refused, not run,"
           + " until SCRIPT DEBUG NO.";
+  private static final LuaText KEYS = new LuaText("KEYS");
+  private static final LuaText ARGV = new LuaText("ARGV");
   private static final int SHA_DIGITS = 40;
   private static final int FIRST_FUNCTION = 1 << 22;
   private static final int OVERHEAD_BYTES = 160;
@@ -125,9 +129,9 @@ public final class Scripts implements AutoCloseable {
     Sandbox box = state.get().sandbox();
     long main = lua.main();
     ScriptEngine.pushArguments(main, call, 3, keys);
-    box.setGlobal("KEYS");
+    box.setGlobal(KEYS);
     ScriptEngine.pushArguments(main, call, 3 + keys, call.argc() - 3 - keys);
-    box.setGlobal("ARGV");
+    box.setGlobal(ARGV);
     LuaApi.rawGetAt(main, LuaApi.REGISTRY, script.function);
     engine.run(call, lua, script.sha, false, script.flags, onlyReads, 0);
   }
@@ -165,12 +169,18 @@ public final class Scripts implements AutoCloseable {
     if (length != SHA_DIGITS) {
       return null;
     }
-    long prefix = 0;
-    for (int i = 0; i < 16; i++) {
-      prefix = (prefix << 4) | (Character.digit(Memory.getByte(sha + i), 16) & 15);
-    }
-    Script script = bySha.get(prefix);
+    Script script = bySha.get(prefix(Memory.getLong(sha), Memory.getLong(sha + Long.BYTES)));
     return script != null && Memory.equalIgnoreCase(sha, length, script.shaBytes) ? script : null;
+  }
+
+  /** The 64 bits of 16 hexadecimal digits in either case, in some order. */
+  private static long prefix(long firstDigits, long nextDigits) {
+    return values(firstDigits) << 4 | values(nextDigits);
+  }
+
+  /** Only a letter has bit 6, and its low four bits are its value less 9. */
+  private static long values(long digits) {
+    return (digits & 0x0f0f0f0f0f0f0f0fL) + (digits >>> 6 & 0x0101010101010101L) * 9;
   }
 
   /** The script whose source is an argument, compiled now when it is new. */
@@ -196,7 +206,8 @@ public final class Scripts implements AutoCloseable {
     LuaApi.rawSetAt(main, LuaApi.REGISTRY, function);
     Script script = new Script(sha, source, shebang.flags(), function);
     bySource.put(hash, script);
-    bySha.put(Long.parseUnsignedLong(sha, 0, 16, 16), script);
+    ByteBuffer digits = ByteBuffer.wrap(script.shaBytes).order(ByteOrder.LITTLE_ENDIAN);
+    bySha.put(prefix(digits.getLong(0), digits.getLong(Long.BYTES)), script);
     sourceBytes += source.length;
     return script;
   }

@@ -111,6 +111,7 @@ final class UnionCommands implements CommandGroup {
         subtract(result);
       } else {
         for (int i = 0; i < sources.count(); i++) {
+          result.expect(sources.get(i) == 0 ? 0 : sets.size(sources.get(i)));
           forEach(sources.get(i), collect);
         }
       }

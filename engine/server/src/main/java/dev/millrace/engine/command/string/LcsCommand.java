@@ -11,7 +11,7 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.function.LongSupplier;
@@ -42,13 +42,15 @@ final class LcsCommand implements CommandGroup {
   private static final int CELL_BYTES = 4;
 
   private final LongSupplier tableBytesMax;
+  private final Scratch scratch;
 
   private boolean wantsLength;
   private boolean wantsMatches;
   private boolean wantsMatchLengths;
   private long matchLengthMin;
 
-  LcsCommand(LongSupplier tableBytesMax) {
+  LcsCommand(LongSupplier tableBytesMax, Scratch scratch) {
+    this.scratch = scratch;
     this.tableBytesMax = tableBytesMax;
   }
 
@@ -78,17 +80,16 @@ final class LcsCommand implements CommandGroup {
     long first = find(call, 1);
     long second = find(call, 2);
     readOptions(call);
-    try (Region digits = new Region(2L * Decimal.MAX_LENGTH)) {
-      long a = text(first, digits.address());
-      long b = text(second, digits.address() + Decimal.MAX_LENGTH);
-      long aLength = first == 0 ? 0 : Entry.valueLength(first);
-      long bLength = second == 0 ? 0 : Entry.valueLength(second);
-      requireRoom(aLength, bLength);
-      boolean needsPath = wantsMatches || !wantsLength;
-      try (LongestCommonSubsequence common =
-          new LongestCommonSubsequence(a, aLength, b, bLength, needsPath)) {
-        reply(call.reply(), common, a, aLength, bLength);
-      }
+    long digits = scratch.room(2L * Decimal.MAX_LENGTH);
+    long a = text(first, digits);
+    long b = text(second, digits + Decimal.MAX_LENGTH);
+    long aLength = first == 0 ? 0 : Entry.valueLength(first);
+    long bLength = second == 0 ? 0 : Entry.valueLength(second);
+    requireRoom(aLength, bLength);
+    boolean needsPath = wantsMatches || !wantsLength;
+    try (LongestCommonSubsequence common =
+        new LongestCommonSubsequence(a, aLength, b, bLength, needsPath)) {
+      reply(call.reply(), common, a, aLength, bLength);
     }
   }
 

@@ -12,6 +12,7 @@ import java.util.function.LongSupplier;
  */
 public final class StringCommands implements CommandGroup {
   private final LongSupplier valueBytesMax;
+  private final Scratch scratch;
   private final ValueComparison comparison;
 
   /**
@@ -23,6 +24,7 @@ public final class StringCommands implements CommandGroup {
   public StringCommands(LongSupplier valueBytesMax, Scratch scratch) {
     this.comparison = new ValueComparison(scratch);
     this.valueBytesMax = valueBytesMax;
+    this.scratch = scratch;
   }
 
   @Override
@@ -35,6 +37,6 @@ public final class StringCommands implements CommandGroup {
         new IncrementExCommand(),
         new CounterCommands(),
         new RangeCommands(valueBytesMax),
-        new LcsCommand(valueBytesMax));
+        new LcsCommand(valueBytesMax, scratch));
   }
 }

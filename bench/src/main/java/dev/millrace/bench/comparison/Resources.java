@@ -1,4 +1,4 @@
-package dev.millrace.bench.latency;
+package dev.millrace.bench.comparison;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -10,10 +10,10 @@ import java.util.Deque;
  *
  * <p>Owned by: the thread of the run.
  */
-final class Resources implements Closeable {
+public final class Resources implements Closeable {
   private final Deque<Closeable> open = new ArrayDeque<>();
 
-  <T extends Closeable> T add(T resource) {
+  public <T extends Closeable> T add(T resource) {
     open.push(resource);
     return resource;
   }

@@ -1,0 +1,183 @@
+package dev.millrace.bench;
+
+import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.engine.config.ConfigFileException;
+import java.io.BufferedReader;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.BenchmarkMode;
+import org.openjdk.jmh.annotations.Fork;
+import org.openjdk.jmh.annotations.Measurement;
+import org.openjdk.jmh.annotations.Mode;
+import org.openjdk.jmh.annotations.OperationsPerInvocation;
+import org.openjdk.jmh.annotations.OutputTimeUnit;
+import org.openjdk.jmh.annotations.Scope;
+import org.openjdk.jmh.annotations.Setup;
+import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
+import org.openjdk.jmh.annotations.Warmup;
+
+/**
+ * What brings a replica up to date: a snapshot, a partial resync from the AOF, and applying the
+ * replication stream. Figures are per key or SET, of 64 bytes.
+ */
+@State(Scope.Thread)
+@BenchmarkMode(Mode.AverageTime)
+@OutputTimeUnit(TimeUnit.NANOSECONDS)
+@Fork(1)
+@Warmup(iterations = 5, time = 1)
+@Measurement(iterations = 5, time = 1)
+@OperationsPerInvocation(ReplicationBenchmark.KEYS)
+@SuppressWarnings("NullAway.Init")
+public class ReplicationBenchmark {
+  static final int KEYS = 100_000;
+
+  /** A master whose AOF holds a SET for each key, and whose backlog holds hardly any. */
+  @State(Scope.Thread)
+  public static class Master {
+    private final ByteBuffer received = ByteBuffer.allocateDirect(1 << 20);
+    private ServerInProcess server;
+    private String replicationId;
+    private long streamBytes;
+
+    /** Starts and fills it. */
+    @Setup
+    public void start() throws IOException, ConfigFileException {
+      server = new ServerInProcess("--repl-backlog-size", "16kb");
+      server.client().fill(KEYS, 64);
+      replicationId =
+          Objects.requireNonNull(server.client().info("replication").get("master_replid"));
+      streamBytes = server.offset();
+    }
+
+    /** Stops it. */
+    @TearDown
+    public void stop() throws IOException, InterruptedException {
+      server.stop();
+    }
+  }
+
+  /** A replica, whose master is the benchmark's end of a socket. */
+  @State(Scope.Thread)
+  public static class Replica {
+    /** An empty RDB file, without a checksum. */
+    private static final String EMPTY_BASE = "REDIS0009\u00ff\0\0\0\0\0\0\0\0";
+
+    private static final byte[] GETACK = latin1(PlainClient.command("REPLCONF", "GETACK", "*"));
+
+    private final byte[] sets = Requests.pipeline(Requests::set, KEYS);
+    private ServerInProcess server;
+    private Socket link;
+    private BufferedReader lines;
+    private long offset;
+
+    /** Starts it, and answers its handshake with an empty dataset. */
+    @Setup
+    public void start() throws IOException, ConfigFileException {
+      try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        server =
+            new ServerInProcess(
+                "--replicaof", "127.0.0.1", Integer.toString(listener.getLocalPort()));
+        link = listener.accept();
+      }
+      link.setTcpNoDelay(true);
+      lines =
+          new BufferedReader(
+              new InputStreamReader(link.getInputStream(), StandardCharsets.ISO_8859_1));
+      for (String name = nextCommand().getFirst();
+          !name.equals("PSYNC");
+          name = nextCommand().getFirst()) {
+        link.getOutputStream().write(latin1(name.equals("PING") ? "+PONG\r\n" : "+OK\r\n"));
+      }
+      String header = "+FULLRESYNC " + "a".repeat(40) + " 0\r\n$" + EMPTY_BASE.length() + "\r\n";
+      link.getOutputStream().write(latin1(header + EMPTY_BASE));
+    }
+
+    private List<String> nextCommand() throws IOException {
+      String header;
+      do {
+        header = nextLine();
+      } while (header.isEmpty());
+      List<String> words = new ArrayList<>();
+      for (int left = Integer.parseInt(header.substring(1)); left > 0; left--) {
+        nextLine();
+        words.add(nextLine());
+      }
+      return words;
+    }
+
+    private String nextLine() throws IOException {
+      return Objects.requireNonNull(lines.readLine(), "the replica has closed its link");
+    }
+
+    /** Stops it. */
+    @TearDown
+    public void stop() throws IOException, InterruptedException {
+      link.close();
+      server.stop();
+    }
+  }
+
+  /** SAVE, with its fsync. */
+  @Benchmark
+  public String snapshot(Master master) throws IOException {
+    return master.server.client().call("SAVE");
+  }
+
+  /** PSYNC from the first offset, which the master serves from its AOF by {@code sendfile}. */
+  @Benchmark
+  public long resyncFromDisk(Master master) throws IOException {
+    InetSocketAddress address =
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), master.server.port());
+    try (SocketChannel link = SocketChannel.open(address)) {
+      link.write(ByteBuffer.wrap(latin1(PlainClient.command("PSYNC", master.replicationId, "1"))));
+      String reply =
+          new String(
+              link.socket().getInputStream().readNBytes("+CONTINUE".length()),
+              StandardCharsets.US_ASCII);
+      if (!reply.equals("+CONTINUE")) {
+        throw new IOException("no partial resync: " + reply);
+      }
+      long bytes = 0;
+      while (bytes < master.streamBytes) {
+        int read = link.read(master.received.clear());
+        if (read < 0) {
+          throw new EOFException("the master has closed the link");
+        }
+        bytes += read;
+      }
+      return bytes;
+    }
+  }
+
+  /** From the master's first byte until the replica has applied the last SET. */
+  @Benchmark
+  public long apply(Replica replica) throws IOException {
+    replica.link.getOutputStream().write(replica.sets);
+    replica.link.getOutputStream().write(Replica.GETACK);
+    long wanted = replica.offset + replica.sets.length;
+    replica.offset = wanted + Replica.GETACK.length;
+    List<String> words;
+    do {
+      words = replica.nextCommand();
+    } while (!words.get(1).equals("ACK") || Long.parseLong(words.get(2)) < wanted);
+    return wanted;
+  }
+
+  private static byte[] latin1(String text) {
+    return text.getBytes(StandardCharsets.ISO_8859_1);
+  }
+}

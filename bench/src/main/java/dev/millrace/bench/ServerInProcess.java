@@ -1,0 +1,66 @@
+package dev.millrace.bench;
+
+import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigFileException;
+import dev.millrace.engine.config.ConfigLoader;
+import dev.millrace.engine.config.ServerArguments;
+import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.server.Server;
+import dev.millrace.process.ServerProcess;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A whole server in the benchmark's JVM, where JMH's profilers see it, and one client.
+ *
+ * <p>Owned by: the benchmark's thread.
+ */
+final class ServerInProcess {
+  private final ScratchDirectory directory = ScratchDirectory.create();
+  private final Server server;
+  private final PlainClient client;
+
+  ServerInProcess(String... directives) throws IOException, ConfigFileException {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                "--bind",
+                "127.0.0.1",
+                "--port",
+                Integer.toString(ServerProcess.freePort()),
+                "--dir",
+                directory.path().toString(),
+                "--save",
+                ""));
+    arguments.addAll(List.of(directives));
+    ServerParts parts = new ServerParts(List.of());
+    Config config = new Config();
+    new ConfigLoader(config, "Millrace")
+        .load(ServerArguments.parse(arguments), InputStream.nullInputStream());
+    server = new Server(config, parts, () -> {}, () -> {});
+    server.start();
+    client = new PlainClient(server.port());
+  }
+
+  int port() {
+    return server.port();
+  }
+
+  PlainClient client() {
+    return client;
+  }
+
+  long offset() throws IOException {
+    return client.info("replication", "master_repl_offset");
+  }
+
+  void stop() throws IOException, InterruptedException {
+    try (directory) {
+      client.close();
+      server.stop();
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package dev.millrace.bench.commands;
+
+import dev.millrace.bench.commands.Workload.Kind;
+import dev.millrace.bench.commands.Workload.Step;
+import dev.millrace.bench.servers.PlainClient;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** All workloads and their dataset, from the text files beside this class. */
+final class Catalog {
+  private static final int BATCHES = 32;
+  private static final int LOADED_AT_ONCE = 500;
+  private static final Pattern NAMED = Pattern.compile("(?<= )[@<]\\S+");
+
+  private Catalog() {}
+
+  static List<Workload> workloads() {
+    List<Workload> all = new ArrayList<>();
+    Kind kind = Kind.DATA;
+    for (String line : lines("workloads.txt")) {
+      if (line.startsWith("[")) {
+        kind = Kind.valueOf(line.substring(1, line.length() - 1).toUpperCase(Locale.ROOT));
+      } else {
+        all.add(
+            new Workload(
+                kind,
+                line,
+                new Template(line).commandNames(),
+                (clients, depth) -> pipeline(line, clients, depth)));
+      }
+    }
+    all.addAll(Shapes.all());
+    all.add(BullMq.workload());
+    return all;
+  }
+
+  /** Patterns of the commands that {@code unmeasured.txt} excuses. */
+  static List<Pattern> unmeasured() {
+    return lines("unmeasured.txt").stream()
+        .filter(line -> line.startsWith(" "))
+        .flatMap(line -> Stream.of(line.strip().split(" ", -1)))
+        .map(name -> Pattern.compile(Pattern.quote(name).replace("*", "\\E.*\\Q")))
+        .toList();
+  }
+
+  /** Adds the keys of {@code dataset.txt} and the functions of {@code library.lua} to a server. */
+  static void loadDataset(int port) throws IOException {
+    try (Wire wire = new Wire(port)) {
+      for (String line : lines("dataset.txt")) {
+        String[] parts = line.split(" ", 2);
+        int times = Integer.parseInt(parts[0]);
+        Template template = new Template(parts[1]);
+        for (int first = 0; first < times; first += LOADED_AT_ONCE) {
+          wire.exchange(template.batch(first, Math.min(LOADED_AT_ONCE, times - first)));
+        }
+      }
+      wire.exchange(Batch.of(List.of(List.of("FUNCTION", "LOAD", "REPLACE", text("library.lua")))));
+    }
+  }
+
+  private static Step pipeline(String line, Clients clients, int depth) throws IOException {
+    Template template = new Template(line, resolveNames(line, clients.port()));
+    List<Batch> batches =
+        IntStream.range(0, BATCHES).mapToObj(i -> template.batch(i * depth, depth)).toList();
+    Iterator<Batch> inTurn = Stream.iterate(0, i -> (i + 1) % BATCHES).map(batches::get).iterator();
+    Wire wire = clients.connect();
+    return () -> {
+      wire.exchange(inTurn.next());
+      return depth;
+    };
+  }
+
+  /**
+   * Asks the server for the digest of each {@code @script} and the payload of each {@code <key}.
+   */
+  private static Map<String, String> resolveNames(String line, int port) throws IOException {
+    Map<String, String> named = new HashMap<>();
+    for (String word : NAMED.matcher(line).results().map(MatchResult::group).toList()) {
+      String name = word.substring(1);
+      String command =
+          word.startsWith("@")
+              ? PlainClient.command("SCRIPT", "LOAD", script(name))
+              : PlainClient.command("DUMP", name);
+      try (PlainClient client = new PlainClient(port)) {
+        named.put(word, client.answers(List.of(command)).getFirst());
+      }
+    }
+    return named;
+  }
+
+  private static String script(String name) {
+    return Stream.of(text("scripts.lua").split("-- @", -1))
+        .filter(script -> script.startsWith(name + ":"))
+        .map(script -> script.substring(script.indexOf('\n')))
+        .findFirst()
+        .orElseThrow(() -> new IllegalArgumentException("scripts.lua has no script " + name));
+  }
+
+  private static List<String> lines(String resource) {
+    return text(resource).lines().filter(line -> !line.isBlank() && !line.startsWith("#")).toList();
+  }
+
+  static String text(String resource) {
+    try (InputStream in = Objects.requireNonNull(Catalog.class.getResourceAsStream(resource))) {
+      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,176 @@
+package dev.millrace.bench.commands;
+
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.commands.Workload.Kind;
+import dev.millrace.bench.comparison.Comparison;
+import dev.millrace.bench.comparison.Lineup;
+import dev.millrace.bench.comparison.LineupOptions;
+import dev.millrace.bench.comparison.Progress;
+import dev.millrace.bench.comparison.Resources;
+import dev.millrace.bench.comparison.RunningServer;
+import dev.millrace.bench.servers.ClusterNodes;
+import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.Durability;
+import dev.millrace.bench.servers.MeasuredServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The options and the course of {@code bench/commands}. */
+@Command(
+    name = "bench/commands",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    sortOptions = false,
+    description = "Measures the CPU time of each kind of request beside Redis and Valkey.")
+@SuppressWarnings("NullAway.Init") // picocli sets the options
+public final class CommandsRun implements Callable<Integer> {
+  private static final List<String> CONTENDERS = List.of("millrace", "redis8", "valkey9");
+
+  @Option(names = "--only", paramLabel = "REGEX", description = "Only the rows that contain this.")
+  private Pattern only = Pattern.compile("");
+
+  @Option(names = "--rounds", description = "Turns of each server in each row.")
+  private int rounds = 5;
+
+  @Option(names = "--seconds", description = "The length of a turn.")
+  private double seconds = 0.1;
+
+  @Option(
+      names = "--warmup-seconds",
+      description = "A JVM runs each row until its JIT compiler is idle, for at most this long.")
+  private double warmupSeconds = 5;
+
+  @Option(names = "--chart", description = "Draw the sorted ratios into this SVG file.")
+  private @Nullable Path chart;
+
+  @Mixin private LineupOptions lineupOptions;
+  @Spec private CommandSpec spec;
+
+  private final Progress progress = new Progress(() -> spec.commandLine().getErr());
+  private final Contender checkout;
+
+  CommandsRun(Contender checkout) {
+    this.checkout = checkout;
+  }
+
+  public static void main(String[] arguments) throws IOException {
+    System.exit(new CommandLine(new CommandsRun(Contender.millrace())).execute(arguments));
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    List<Workload> selected =
+        Catalog.workloads().stream().filter(each -> only.matcher(each.title()).find()).toList();
+    require(!selected.isEmpty(), "--only: no row contains '" + only + "'");
+    require(rounds >= 1, "--rounds must be at least 1");
+    require(
+        chart == null || Files.isDirectory(chart.toAbsolutePath().resolveSibling(".")),
+        "--chart: the directory of " + chart + " does not exist");
+    Lineup lineup = lineup();
+    Results results = new Results(Lineup.titles(lineup.all()));
+    int status = ExitCode.OK;
+    try {
+      measure(
+          lineup, selected.stream().filter(each -> each.kind() != Kind.CLUSTER).toList(), results);
+      measure(
+          lineup, selected.stream().filter(each -> each.kind() == Kind.CLUSTER).toList(), results);
+    } catch (IOException e) {
+      progress.say("the run failed, so the report is incomplete: " + e.getMessage());
+      spec.commandLine().getOut().println("**Incomplete: the run failed.**");
+      status = ExitCode.SOFTWARE;
+    }
+    spec.commandLine().getOut().append(results.markdown()).flush();
+    if (chart != null && status == ExitCode.OK) {
+      Files.writeString(chart, results.chart());
+    }
+    return status;
+  }
+
+  private Lineup lineup() throws IOException {
+    try {
+      Lineup lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::say);
+      require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
+      return lineup;
+    } catch (IllegalArgumentException e) {
+      throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
+    }
+  }
+
+  private void require(boolean condition, String message) {
+    if (!condition) {
+      throw new CommandLine.ParameterException(spec.commandLine(), message);
+    }
+  }
+
+  /** Starts the servers for workloads of which all or none need a cluster. */
+  private void measure(Lineup lineup, List<Workload> workloads, Results results)
+      throws IOException, InterruptedException {
+    if (workloads.isEmpty()) {
+      return;
+    }
+    try (Resources resources = new Resources()) {
+      Map<String, RunningServer> servers = new LinkedHashMap<>();
+      for (Contender each : lineup.all()) {
+        progress.say("starting " + each.title());
+        Contender started =
+            workloads.getFirst().kind() == Kind.CLUSTER ? ClusterNodes.of(each) : each;
+        RunningServer server =
+            resources.add(
+                new RunningServer(
+                    new MeasuredServer(started, List.of(), Durability.EVERYSEC.directives())));
+        server.prepare();
+        servers.put(each.title(), server);
+      }
+      Measurement measurement =
+          new Measurement(
+              servers,
+              lineup.peerTitles(),
+              rounds,
+              (long) (seconds * 1e9),
+              (long) (warmupSeconds * 1e9));
+      for (Kind kind : Kind.values()) {
+        measure(
+            measurement, workloads.stream().filter(each -> each.kind() == kind).toList(), results);
+      }
+    }
+  }
+
+  /** Workloads of one kind, which begin on a fresh dataset. */
+  private void measure(Measurement measurement, List<Workload> workloads, Results results)
+      throws IOException {
+    if (workloads.isEmpty()) {
+      return;
+    }
+    Kind kind = workloads.getFirst().kind();
+    for (RunningServer server : measurement.servers().values()) {
+      server.call("FLUSHALL SYNC");
+      if (kind.usesDataset()) {
+        Catalog.loadDataset(server.plainPort());
+      }
+    }
+    for (Workload workload : workloads) {
+      try {
+        Comparison row = measurement.of(workload);
+        results.add(kind, row);
+        progress.say(format("%5.2f  %s", results.ratio(row), workload.title()));
+      } catch (IOException e) {
+        throw new IOException(workload.title() + ": " + e.getMessage(), e);
+      }
+    }
+  }
+}

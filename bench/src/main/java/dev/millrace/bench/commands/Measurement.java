@@ -1,0 +1,105 @@
+package dev.millrace.bench.commands;
+
+import dev.millrace.bench.commands.Workload.Step;
+import dev.millrace.bench.comparison.Comparison;
+import dev.millrace.bench.comparison.Resources;
+import dev.millrace.bench.comparison.RunningServer;
+import dev.millrace.bench.comparison.Sample;
+import dev.millrace.bench.load.Run;
+import dev.millrace.bench.servers.ThreadTimes;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.locks.LockSupport;
+
+/**
+ * Measures one workload on all servers, in turn.
+ *
+ * @param servers by title
+ * @param warmupNanos the longest wait for a JIT compiler to become idle
+ */
+record Measurement(
+    Map<String, RunningServer> servers,
+    List<String> peers,
+    int rounds,
+    long turnNanos,
+    long warmupNanos) {
+  private static final int PROBE_DEPTH = 8;
+  private static final int DEPTH_MAX = 128;
+
+  /** A pipeline is as deep as a peer can serve in this time. */
+  private static final double PIPELINE_MICROS = 800;
+
+  /** The kernel updates the CPU time of a running thread only at a tick, or when it sleeps. */
+  private static final long SETTLING_NANOS = 1_000_000;
+
+  /** A peer that replies with an error is left out, because it lacks the command. */
+  Comparison of(Workload workload) throws IOException {
+    Map<String, RunningServer> able = new LinkedHashMap<>(servers);
+    double peerMicros = Double.MAX_VALUE;
+    for (String peer : peers) {
+      RunningServer server = Objects.requireNonNull(able.get(peer));
+      try (Resources resources = new Resources()) {
+        Step step = workload.opener().open(new Clients(server.plainPort(), resources), PROBE_DEPTH);
+        step.run();
+        peerMicros = Math.min(peerMicros, turn(server, step, turnNanos / 10).cpuMicros());
+      } catch (Wire.ErrorReply e) {
+        able.remove(peer);
+        if (peers.stream().noneMatch(able::containsKey)) {
+          throw server.explain(e);
+        }
+      }
+    }
+    return compare(workload, able, Math.clamp((long) (PIPELINE_MICROS / peerMicros), 2, DEPTH_MAX));
+  }
+
+  private Comparison compare(Workload workload, Map<String, RunningServer> able, int depth)
+      throws IOException {
+    Comparison comparison =
+        new Comparison(workload.title(), peers.stream().filter(able::containsKey).toList());
+    try (Resources resources = new Resources()) {
+      Map<RunningServer, Step> steps = new HashMap<>();
+      for (RunningServer server : able.values()) {
+        Step step = workload.opener().open(new Clients(server.plainPort(), resources), depth);
+        warmUp(server, step);
+        steps.put(server, step);
+      }
+      for (int i = 0; i < rounds; i++) {
+        Map<String, Sample> round = new HashMap<>();
+        for (Map.Entry<String, RunningServer> each : able.entrySet()) {
+          round.put(
+              each.getKey(),
+              turn(each.getValue(), Objects.requireNonNull(steps.get(each.getValue())), turnNanos));
+        }
+        comparison.add(round);
+      }
+    }
+    return comparison;
+  }
+
+  private void warmUp(RunningServer server, Step step) throws IOException {
+    long deadline = System.nanoTime() + warmupNanos;
+    if (!turn(server, step, turnNanos / 10).hasCompiler()) {
+      return;
+    }
+    // The compiler is also idle while a method is collecting its profile.
+    for (int idleTurns = 0; idleTurns < 2 && System.nanoTime() < deadline; ) {
+      idleTurns = turn(server, step, turnNanos).isCompiling() ? 0 : idleTurns + 1;
+    }
+  }
+
+  private static Sample turn(RunningServer server, Step step, long nanos) throws IOException {
+    ThreadTimes before = server.threadTimes();
+    long start = System.nanoTime();
+    long requests = 0;
+    do {
+      requests += step.run();
+    } while (System.nanoTime() - start < nanos);
+    Run run = new Run(requests, System.nanoTime() - start, 0);
+    LockSupport.parkNanos(SETTLING_NANOS);
+    return new Sample(run, server.threadTimes().since(before));
+  }
+}

@@ -1,0 +1,64 @@
+package dev.millrace.bench.commands;
+
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Draws one thin bar for each ratio, up or down from 1 on a logarithmic axis. A bar's tooltip names
+ * its request. The colors are legible on light and dark pages.
+ */
+final class SortedChart {
+  private static final int LEFT = 40;
+  private static final int BARS_WIDTH = 800;
+  private static final int TOP = 30;
+  private static final int DOUBLING = 45;
+
+  /** The axis goes from 1/8 to 8; longer bars end there. */
+  private static final int DOUBLINGS = 3;
+
+  private SortedChart() {}
+
+  static String svg(List<Map.Entry<String, Double>> ratios) {
+    StringBuilder svg = new StringBuilder();
+    svg.append(
+        format(
+            "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%d\" height=\"%d\" viewBox=\"0 0 %1$d %2$d\""
+                + " font-family=\"sans-serif\" font-size=\"11\" fill=\"#808080\">\n"
+                + "<text x=\"%d\" y=\"14\">CPU time of %d kinds of request, to the better peer's: lower is better</text>\n",
+            LEFT + BARS_WIDTH, TOP + 2 * DOUBLINGS * DOUBLING + 10, LEFT, ratios.size()));
+    for (int power = -DOUBLINGS; power <= DOUBLINGS; power++) {
+      double y = heightOf(Math.pow(2, power));
+      svg.append(
+          format(
+              "<path d=\"M%d %.1fh%d\" stroke=\"#808080\" stroke-opacity=\"0.3\"/><text x=\"%d\" y=\"%.1f\" text-anchor=\"end\">%s</text>\n",
+              LEFT,
+              y,
+              BARS_WIDTH,
+              LEFT - 6,
+              y + 4,
+              (power < 0 ? "1/" : "") + (1 << Math.abs(power))));
+    }
+    double width = (double) BARS_WIDTH / ratios.size();
+    for (int i = 0; i < ratios.size(); i++) {
+      double ratio = ratios.get(i).getValue();
+      svg.append(
+          format(
+              "<path d=\"M%.1f %.1fV%.1f\" stroke=\"%s\" stroke-width=\"%.1f\"><title>%.2f %s</title></path>\n",
+              LEFT + (i + 0.5) * width,
+              heightOf(1),
+              heightOf(ratio),
+              ratio > 1 ? "#c07a3a" : "#2f8f5b",
+              0.9 * width,
+              ratio,
+              ratios.get(i).getKey().replace("&", "&amp;").replace("<", "&lt;")));
+    }
+    return svg.append("</svg>\n").toString();
+  }
+
+  private static double heightOf(double ratio) {
+    return TOP
+        + DOUBLING * (DOUBLINGS - Math.clamp(Math.log(ratio) / Math.log(2), -DOUBLINGS, DOUBLINGS));
+  }
+}

@@ -1,0 +1,107 @@
+package dev.millrace.bench.commands;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A line that stands for many similar requests. The head of {@code workloads.txt} has the syntax.
+ *
+ * <p>Owned by: the thread of the run.
+ */
+final class Template {
+  /** The number of keys of each small kind in the dataset. */
+  static final int KEYS = 10_000;
+
+  private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
+  private static final Pattern RANGE = Pattern.compile("(\\d+)\\.\\.(\\d+)\\*(.+)");
+  private static final Pattern FIELD = Pattern.compile("\\{([krvb])(\\d*)}");
+
+  private final List<List<String>> commands;
+  private final Map<String, String> named;
+  private final SplittableRandom random = new SplittableRandom(1);
+
+  /** Each word that is a key of {@code named} is replaced by its value. */
+  Template(String line, Map<String, String> named) {
+    this.commands = Stream.of(line.split(" ;; ", -1)).map(Template::words).toList();
+    this.named = named;
+  }
+
+  Template(String line) {
+    this(line, Map.of());
+  }
+
+  private static List<String> words(String command) {
+    return WORD.matcher(command)
+        .results()
+        .flatMap(word -> word.group(1) == null ? expand(word.group(2)) : Stream.of(word.group(1)))
+        .toList();
+  }
+
+  private static Stream<String> expand(String word) {
+    Matcher range = RANGE.matcher(word);
+    if (!range.matches()) {
+      return Stream.of(word);
+    }
+    return IntStream.rangeClosed(Integer.parseInt(range.group(1)), Integer.parseInt(range.group(2)))
+        .mapToObj(number -> range.group(3).replace("#", Integer.toString(number)))
+        .flatMap(words -> Stream.of(words.split(",", -1)));
+  }
+
+  /** As {@link Workload#commands}. */
+  Set<String> commandNames() {
+    return commands.stream()
+        .flatMap(words ->
+            Stream.of(words.getFirst(), words.stream().limit(2).collect(Collectors.joining("|"))))
+        .map(name -> name.toLowerCase(Locale.ROOT))
+        .collect(Collectors.toSet());
+  }
+
+  /** The repetitions with these numbers. */
+  Batch batch(int first, int count) {
+    List<List<String>> all = new ArrayList<>();
+    for (int number = first; number < first + count; number++) {
+      // A prime stride visits every key, and not in the order of their creation.
+      int key = (int) (number * 7919L % KEYS);
+      for (List<String> words : commands) {
+        all.add(words.stream().map(word -> fill(word, key)).toList());
+      }
+    }
+    return Batch.of(all);
+  }
+
+  private String fill(String word, int key) {
+    String value = named.get(word);
+    return value != null
+        ? value
+        : FIELD.matcher(word).replaceAll(field -> Matcher.quoteReplacement(fill(field, key)));
+  }
+
+  private String fill(MatchResult field, int key) {
+    int size = field.group(2).isEmpty() ? KEYS : Integer.parseInt(field.group(2));
+    return switch (field.group(1)) {
+      case "k" -> Integer.toString(key % size);
+      case "r" -> Integer.toString(random.nextInt(size));
+      case "v" -> text(size, 'a', 10);
+      default -> text(size, 0, 256);
+    };
+  }
+
+  private String text(int length, int lowest, int kinds) {
+    byte[] bytes = new byte[length];
+    for (int i = 0; i < length; i++) {
+      bytes[i] = (byte) (lowest + random.nextInt(kinds));
+    }
+    return new String(bytes, StandardCharsets.ISO_8859_1);
+  }
+}

@@ -1,0 +1,70 @@
+package dev.millrace.bench.commands;
+
+import dev.millrace.bench.load.ReplyCounter;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+
+/**
+ * A connection that counts its replies, and fails at an error reply.
+ *
+ * <p>Owned by: the thread of the run, as is the buffer that all connections share.
+ */
+final class Wire implements Closeable {
+  /** The server has replied with an error. */
+  static final class ErrorReply extends IOException {
+    private static final long serialVersionUID = 1;
+
+    ErrorReply(IllegalStateException cause) {
+      super(cause.getMessage(), cause);
+    }
+  }
+
+  private static final int TIMEOUT_MILLIS = 60_000;
+  private static final byte[] BUFFER = new byte[1 << 18];
+
+  private final Socket socket;
+  private final ReplyCounter counter = new ReplyCounter();
+  private int received;
+
+  Wire(int port) throws IOException {
+    socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(TIMEOUT_MILLIS);
+    // Without TIME_WAIT, a connection for each request does not use up the ports.
+    socket.setSoLinger(true, 0);
+  }
+
+  void send(Batch batch) throws IOException {
+    batch.writeTo(socket.getOutputStream());
+  }
+
+  /** Waits for so many replies or pushed messages. */
+  void receive(int replies) throws IOException {
+    while (received < replies) {
+      int bytes = socket.getInputStream().read(BUFFER);
+      if (bytes < 0) {
+        throw new EOFException("the server closed the connection");
+      }
+      try {
+        received += counter.count(ByteBuffer.wrap(BUFFER, 0, bytes));
+      } catch (IllegalStateException e) {
+        throw new ErrorReply(e);
+      }
+    }
+    received -= replies;
+  }
+
+  void exchange(Batch batch) throws IOException {
+    send(batch);
+    receive(batch.commands());
+  }
+
+  @Override
+  public void close() throws IOException {
+    socket.close();
+  }
+}

@@ -1,0 +1,152 @@
+package dev.millrace.bench.latency;
+
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.load.Form;
+import dev.millrace.bench.load.KeyDraw;
+import dev.millrace.bench.load.LoadGenerator;
+import dev.millrace.bench.load.NativeLoad;
+import dev.millrace.bench.load.Run;
+import dev.millrace.bench.load.Traffic;
+import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.Durability;
+import dev.millrace.bench.servers.MeasuredServer;
+import dev.millrace.bench.servers.PlainClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Measures what the first clients of a restarted server and of a promoted replica see. */
+@Command(
+    name = "bench/latency first",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    showDefaultValues = true,
+    description =
+        "Compare the latency of the first seconds after a restart and after a promotion with that of later.")
+final class FirstSeconds extends LatencyCommand {
+  private static final Traffic TRAFFIC =
+      new Traffic(Form.MIX, CONNECTIONS, 1, 1000, Traffic.Security.PLAIN);
+  private static final long WAIT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
+
+  @Option(names = "--rate", description = "Requests per second.")
+  private int perSecond = 20_000;
+
+  @Option(names = "--keys", description = "Number of keys, each with 1,000 bytes.")
+  private int keys = 1_000_000;
+
+  @Option(names = "--seconds", description = "Length of each measurement.")
+  private double seconds = 2;
+
+  @Option(names = "--later", description = "Seconds of load between the two measurements.")
+  private double laterSeconds = 60;
+
+  @Option(
+      names = "--replica-seconds",
+      description = "How long the replica is in sync before its promotion.")
+  private double replicaSeconds = 30;
+
+  private final List<String> rows = new ArrayList<>();
+
+  FirstSeconds(Contender checkout) {
+    super(checkout);
+  }
+
+  @Override
+  void readOptions() {
+    require(perSecond >= 1, "--rate must be at least 1");
+    require(keys >= 1, "--keys must be at least 1");
+    require(Math.min(seconds, laterSeconds) >= 0.01, "--seconds and --later must be at least 0.01");
+  }
+
+  @Override
+  void measure(LoadGenerator generator) throws IOException, InterruptedException {
+    Path drawn = generator.drawKeys(keys, KeyDraw.uniform(keys, new SplittableRandom(seed)));
+    for (Contender contender : lineup.all()) {
+      progress.say("filling " + contender.title());
+      try (MeasuredServer filled = start(contender)) {
+        generator.fill(filled.port(), keys, TRAFFIC.valueBytes());
+        call(filled, "BGREWRITEAOF");
+        await(filled, "aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0");
+        long killedAt = System.nanoTime();
+        try (MeasuredServer restarted = filled.killAndStart()) {
+          String event = format("a restart of %.2f s", (System.nanoTime() - killedAt) / 1e9);
+          measure(restarted, event, generator, drawn);
+          measurePromotion(restarted, generator, drawn);
+        }
+      }
+    }
+  }
+
+  private void measurePromotion(MeasuredServer master, LoadGenerator generator, Path drawn)
+      throws IOException, InterruptedException {
+    try (MeasuredServer replica = start(master.contender())) {
+      call(replica, "REPLICAOF 127.0.0.1 " + master.port());
+      await(replica, "master_link_status:up");
+      TimeUnit.NANOSECONDS.sleep(nanos(replicaSeconds));
+      master.kill();
+      call(replica, "REPLICAOF NO ONE");
+      measure(replica, "a promotion", generator, drawn);
+    }
+  }
+
+  private void measure(MeasuredServer server, String event, LoadGenerator generator, Path drawn)
+      throws IOException, InterruptedException {
+    try (NativeLoad load = generator.connect(server.port(), TRAFFIC, drawn)) {
+      loadsBy(load.title());
+      Run.Percentiles first = load.runAtRate(nanos(seconds), perSecond, 1).latency();
+      progress.say("measuring " + server.name() + " after " + event);
+      load.runAtRate(nanos(laterSeconds), perSecond, 2);
+      Run.Percentiles later = load.runAtRate(nanos(seconds), perSecond, 1).latency();
+      rows.add(
+          format(
+              "%s after %s | %.0f | %.0f | %.0f | %.0f | **%.1f**",
+              server.name(),
+              event,
+              first.p50(),
+              first.p99(),
+              later.p50(),
+              later.p99(),
+              first.p99() / later.p99()));
+    }
+  }
+
+  private MeasuredServer start(Contender contender) throws IOException, InterruptedException {
+    return new MeasuredServer(contender, List.of(), directives(Durability.EVERYSEC.directives()));
+  }
+
+  private static String call(MeasuredServer server, String command) throws IOException {
+    try (PlainClient client = new PlainClient(server.port())) {
+      return client.call(command);
+    }
+  }
+
+  private static void await(MeasuredServer server, String info)
+      throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + WAIT_NANOS_MAX;
+    while (!call(server, "INFO persistence replication").contains(info)) {
+      if (System.nanoTime() > deadline) {
+        throw new IOException(server.name() + " did not reach " + info);
+      }
+      TimeUnit.MILLISECONDS.sleep(100);
+    }
+  }
+
+  @Override
+  String report() {
+    return format(
+            "## The first seconds\n\n- %,d requests per second for %s s, and again after %s s of that load; %,d keys; `appendonly yes`%s.\n",
+            perSecond, seconds, laterSeconds, keys, describeDirectives())
+        + describeConditions()
+        + Markdown.table(
+            "Latency in µs",
+            "server | p50 at first | p99 at first | p50 later | p99 later | ratio of p99",
+            rows);
+  }
+}

@@ -1,0 +1,128 @@
+package dev.millrace.bench.commands;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.engine.client.BlockingClient;
+import dev.millrace.engine.client.Endpoint;
+import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.client.ReplyLimits;
+import dev.millrace.engine.client.Transport;
+import dev.millrace.engine.testing.LiveServer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+import picocli.CommandLine.ExitCode;
+
+/** The catalog, and runs that are as short as they can be. Their times mean nothing. */
+class CommandsRunTest {
+  private static final String SHORT = "--rounds 1 --seconds 0 --warmup-seconds 0 ";
+
+  private final StringWriter tables = new StringWriter();
+  private final StringWriter progress = new StringWriter();
+
+  private int run(String arguments) {
+    return new CommandLine(
+            new CommandsRun(new Contender("Millrace", LiveServer.program(), List.of())))
+        .setOut(new PrintWriter(tables))
+        .setErr(new PrintWriter(progress))
+        .execute(arguments.split(" ", -1));
+  }
+
+  @Test
+  @Tag("server")
+  void everyCommandHasAWorkloadOrAReason() throws Exception {
+    List<String> offered;
+    try (LiveServer server = LiveServer.start()) {
+      offered = commandsOf(server.port());
+    }
+    Set<String> measured =
+        Catalog.workloads().stream()
+            .flatMap(each -> each.commands().stream())
+            .collect(Collectors.toSet());
+
+    assertThat(offered)
+        .contains("get", "config|get")
+        .filteredOn(name -> !measured.contains(name))
+        .filteredOn(name -> offered.stream().noneMatch(other -> other.startsWith(name + "|")))
+        .filteredOn(name ->
+            Catalog.unmeasured().stream().noneMatch(excused -> excused.matcher(name).matches()))
+        .as("commands that are in neither workloads.txt, Shapes nor unmeasured.txt")
+        .isEmpty();
+  }
+
+  private static List<String> commandsOf(int port) throws IOException {
+    Endpoint endpoint =
+        new Endpoint(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
+    try (BlockingClient client =
+        BlockingClient.connect(endpoint, Transport.plain(1 << 16), "Millrace", ReplyLimits.LARGE)) {
+      client.requests().command(StandardCharsets.US_ASCII, List.of("COMMAND", "LIST"));
+      client.requests().flush();
+      return ((Reply.Items) client.replies().read())
+          .all().stream().map(name -> ((Reply.Text) name).text()).toList();
+    }
+  }
+
+  @Test
+  void aTemplateExpandsRangesAndUsesOneKeyThroughoutARequest() throws IOException {
+    Batch batch = new Template("HSET h:{k} 1..2*f#,x ;; ECHO 'a {k3}'").batch(1, 1);
+    ByteArrayOutputStream sent = new ByteArrayOutputStream();
+    batch.writeTo(sent);
+
+    assertThat(batch.commands()).isEqualTo(2);
+    assertThat(sent.toString(StandardCharsets.US_ASCII))
+        .isEqualTo(
+            PlainClient.command("HSET", "h:7919", "f1", "x", "f2", "x")
+                + PlainClient.command("ECHO", "a 2"));
+  }
+
+  @Test
+  @Tag("server")
+  @Tag("long")
+  void everyWorkloadRunsWithoutAnErrorOnMillraceAndOnAPeer(@TempDir Path directory) {
+    Path chart = directory.resolve("chart.svg");
+
+    assertThat(run(SHORT + "--chart " + chart)).as("%s", progress).isZero();
+
+    assertThat(tables.toString())
+        .contains("| All | " + Catalog.workloads().size() + " |", "Applications: per second");
+    assertThat(chart).content().contains("HGETALL H100</title>", "0 &lt;H100");
+  }
+
+  @Test
+  @Tag("server")
+  @Tag("long")
+  void aRequestThatNoPeerKnowsFailsTheRun() {
+    assertThat(run(SHORT + "--contenders millrace,redis7 --only DELIFEQ"))
+        .isEqualTo(ExitCode.SOFTWARE);
+    assertThat(progress.toString()).contains("unknown command 'DELIFEQ'");
+    assertThat(tables.toString()).contains("Incomplete");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--only NOTHING, no row contains",
+    "--rounds 0, --rounds must be at least 1",
+    "--chart /missing/chart.svg, does not exist",
+    "--contenders millrace, at least two servers"
+  })
+  void senselessOptionsAreRefused(String arguments, String why) {
+    assertThat(run(arguments)).isEqualTo(ExitCode.USAGE);
+    assertThat(progress.toString()).contains(why);
+  }
+}

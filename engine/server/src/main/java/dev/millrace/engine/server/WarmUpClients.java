@@ -1,0 +1,146 @@
+package dev.millrace.engine.server;
+
+import dev.millrace.engine.client.RequestWriter;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/**
+ * The clients of the {@link WarmUp}. They send the most common commands alone, side by side and in
+ * pipelines, because compiled code is discarded when it meets a branch that it has not seen.
+ *
+ * <p>Owned by: one thread.
+ */
+final class WarmUpClients implements AutoCloseable {
+  private static final int CLIENTS = 32;
+  private static final int REQUESTS = 2048;
+  private static final int KEYS = 200;
+  private static final int PADDING_MAX = 50;
+  private static final int PIPELINE_MAX = 100;
+  private static final int VALUE_BYTES_MAX = 1500;
+
+  /** {@code #} is a number; {@code V} is a value. */
+  private static final List<String> USUAL = List.of("GET s:#", "GET s:#", "SET s:# V");
+
+  private static final List<String> OTHERS =
+      List.of(
+          "SET s:# V EX 100",
+          "DEL s:#",
+          "EXISTS s:#",
+          "EXPIRE s:# 100",
+          "TTL s:#",
+          "MGET s:# s:# s:#",
+          "INCR n:#",
+          "HSET h:# f #",
+          "HGET h:# f",
+          "HGETALL h:#",
+          "LPUSH l #",
+          "RPOP l",
+          "SADD t #",
+          "SISMEMBER t #",
+          "ZADD z # #",
+          "ZRANGE z 0 9",
+          "PING");
+
+  /** Ends a pipeline. */
+  private static final byte[] LAST = encode(List.of("ECHO", "~~~~~~"));
+
+  private static final long LAST_REPLY =
+      ByteBuffer.wrap("~~~~~~\r\n".getBytes(StandardCharsets.US_ASCII)).getLong();
+
+  private final SplittableRandom random = new SplittableRandom(1);
+  private final List<byte[]> requests = Stream.generate(this::drawRequest).limit(REQUESTS).toList();
+  private final List<SocketChannel> sockets = new ArrayList<>();
+  private final ByteBuffer buffer = ByteBuffer.allocateDirect(4 * PIPELINE_MAX * VALUE_BYTES_MAX);
+
+  private byte[] drawRequest() {
+    List<String> kinds = random.nextBoolean() ? USUAL : OTHERS;
+    List<String> words = new ArrayList<>();
+    for (String word : kinds.get(random.nextInt(kinds.size())).split(" ", -1)) {
+      words.add(
+          word.equals("V")
+              ? "v".repeat(1 + random.nextInt(random.nextBoolean() ? 100 : VALUE_BYTES_MAX))
+              : word.replace("#", drawNumber(word.contains(":"))));
+    }
+    return encode(words);
+  }
+
+  private String drawNumber(boolean isInKey) {
+    int number = random.nextInt(KEYS);
+    return (isInKey ? "0".repeat(number % PADDING_MAX) : "") + number;
+  }
+
+  private static byte[] encode(List<String> words) {
+    return RequestWriter.encode(StandardCharsets.US_ASCII, words);
+  }
+
+  void connect(Path socket) throws IOException {
+    while (sockets.size() < CLIENTS) {
+      sockets.add(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
+    }
+  }
+
+  /** About two hundred requests. */
+  void sendRound() throws IOException {
+    for (int i = 0; i < 3 * CLIENTS; i++) {
+      SocketChannel socket = sockets.get(i % CLIENTS);
+      send(socket, 1);
+      receive(socket);
+    }
+    List<SocketChannel> some = sockets.subList(0, 1 + random.nextInt(CLIENTS));
+    for (SocketChannel socket : some) {
+      send(socket, 1);
+    }
+    for (SocketChannel socket : some) {
+      receive(socket);
+    }
+    List<SocketChannel> pipelining = sockets.subList(0, random.nextInt(50) == 0 ? CLIENTS : 1);
+    for (SocketChannel socket : pipelining) {
+      send(socket, 2 + random.nextInt(PIPELINE_MAX - 2));
+    }
+    for (SocketChannel socket : pipelining) {
+      buffer.clear();
+      do {
+        receive(socket);
+      } while (buffer.position() < Long.BYTES
+          || buffer.getLong(buffer.position() - Long.BYTES) != LAST_REPLY);
+    }
+  }
+
+  private void send(SocketChannel socket, int count) throws IOException {
+    buffer.clear();
+    for (int i = 0; i < count; i++) {
+      buffer.put(requests.get(random.nextInt(REQUESTS)));
+    }
+    if (count > 1) {
+      buffer.put(LAST);
+    }
+    buffer.flip();
+    while (buffer.hasRemaining()) {
+      socket.write(buffer);
+    }
+    buffer.clear();
+  }
+
+  /** Appends to the buffer what has arrived, which is at least a part of a reply. */
+  private void receive(SocketChannel socket) throws IOException {
+    if (socket.read(buffer) <= 0) {
+      throw new EOFException("the warm-up's server has closed a connection");
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (SocketChannel socket : sockets) {
+      socket.close();
+    }
+  }
+}
