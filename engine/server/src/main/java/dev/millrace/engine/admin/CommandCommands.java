@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,8 +34,11 @@ public final class CommandCommands implements CommandGroup {
 
   private final CommandTable table;
 
-  /** By protocol version. Client libraries ask for it when they connect, and it never changes. */
-  private final Map<Integer, byte[]> allDetails = new HashMap<>();
+  /** A reply about one command, or about all if that is null. */
+  private record Details(int protocol, @Nullable Command command) {}
+
+  /** Client libraries ask for these when they connect, and they never change. */
+  private final Map<Details, byte[]> encoded = new HashMap<>();
 
   /** The commands, about everything in {@code table}. */
   public CommandCommands(CommandTable table) {
@@ -77,11 +81,12 @@ public final class CommandCommands implements CommandGroup {
   }
 
   private void all(Call call) {
-    ReplyWriter reply = call.reply();
+    details(call.reply(), null, out -> CommandReplies.details(out, table.shown()));
+  }
+
+  private void details(ReplyWriter reply, @Nullable Command command, Consumer<ReplyWriter> writer) {
     reply.raw(
-        allDetails.computeIfAbsent(
-            reply.protocol(),
-            _ -> reply.encode(out -> CommandReplies.details(out, table.shown()))));
+        encoded.computeIfAbsent(new Details(reply.protocol(), command), _ -> reply.encode(writer)));
   }
 
   private void info(Call call) {
@@ -95,7 +100,7 @@ public final class CommandCommands implements CommandGroup {
       if (command == null) {
         call.reply().nullBulk();
       } else {
-        CommandReplies.details(call.reply(), command);
+        details(call.reply(), command, out -> CommandReplies.details(out, command));
       }
     }
   }

@@ -87,7 +87,7 @@ public final class Transaction {
 
   /** Bytes held by the queue. */
   public long memoryBytes() {
-    return queue == null ? 0 : queue.heldBytes();
+    return queue == null ? 0 : queue.memoryBytes();
   }
 
   /** True when a queued command may add to the stream. */

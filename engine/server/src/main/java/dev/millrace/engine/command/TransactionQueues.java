@@ -12,10 +12,9 @@ import java.util.ArrayDeque;
 public final class TransactionQueues implements AutoCloseable {
   private static final int INITIAL_BYTES = 4096;
 
-  /**
-   * A cleared buffer keeps at most {@link RequestBuffer#INITIAL_BYTES}, so these take 10 MB at
-   * most.
-   */
+  /** The next transaction is charged for all of its buffer, so a large one is not reused. */
+  private static final int SPARE_BYTES_MAX = 64 * 1024;
+
   private static final int SPARES_MAX = 64;
 
   /** A buffer never shrinks its index of commands on the heap. */
@@ -33,7 +32,7 @@ public final class TransactionQueues implements AutoCloseable {
     if (isClosed
         || spares.size() == SPARES_MAX
         || queue.count() > COMMANDS_MAX
-        || queue.hasGrownIndex()) {
+        || queue.memoryBytes() > SPARE_BYTES_MAX) {
       queue.close();
     } else {
       queue.clear();

@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The process's file descriptors. Any thread. */
-final class Descriptors {
+public final class Descriptors {
   private static final Logger LOG = LoggerFactory.getLogger(Descriptors.class);
 
   private Descriptors() {}
@@ -16,7 +16,7 @@ final class Descriptors {
   /**
    * How many more descriptors this process may open; as good as unlimited where that is unknown.
    */
-  static long spare() {
+  public static long spare() {
     try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
       for (String line : Files.readAllLines(Path.of("/proc/self/limits"))) {
         if (line.startsWith("Max open files")) {

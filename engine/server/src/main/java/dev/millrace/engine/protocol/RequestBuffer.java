@@ -158,11 +158,6 @@ public class RequestBuffer implements AutoCloseable {
     return (capacity > INITIAL_BYTES ? capacity : filled) + 8L * index;
   }
 
-  /** Whether it has more arguments than {@link #clear} keeps room for. */
-  public final boolean hasGrownIndex() {
-    return argumentCapacity > INITIAL_ARGUMENTS;
-  }
-
   /** Memory that it takes while it is empty: the pages it has ever touched. */
   public final long restingBytes() {
     return Pages.roundUp(Math.min(filledMost, initial.bytes()))

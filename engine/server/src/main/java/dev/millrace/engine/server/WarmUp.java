@@ -5,6 +5,7 @@ import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.following.CurrentLink;
+import dev.millrace.engine.net.Descriptors;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.process.OwnProcess;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +47,14 @@ final class WarmUp {
 
   private static final int ROUNDS = 1500;
 
+  /** With fewer, the warm-up and its compiler take the cores from the two threads that load. */
+  private static final int CORES_BESIDE_A_LOAD = 4;
+
+  /** The warm-up needs about 80, and must leave the real server its reserve. */
+  private static final int SPARE_DESCRIPTORS_MIN = 512;
+
+  private static final long MINUTES_MAX = 5;
+
   private final Config config;
   private final CurrentLink link;
   private final CountDownLatch loaded = new CountDownLatch(1);
@@ -71,7 +81,8 @@ final class WarmUp {
 
   private void run() {
     try {
-      if (!loaded.await(SHORT_LOAD.toNanos(), TimeUnit.NANOSECONDS)
+      if (Runtime.getRuntime().availableProcessors() >= CORES_BESIDE_A_LOAD
+          && !loaded.await(SHORT_LOAD.toNanos(), TimeUnit.NANOSECONDS)
           && rehearse(() -> loaded.getCount() > 0)) {
         return;
       }
@@ -104,17 +115,28 @@ final class WarmUp {
         new FutureTask<>(
             () -> serveAside(FIRST_SERVERS_ROUNDS, goesOn) && serveAside(ROUNDS, goesOn));
     OwnProcess.silentThread("warm-up-load", rehearsal).start();
-    return rehearsal.get();
+    try {
+      return rehearsal.get(MINUTES_MAX, TimeUnit.MINUTES);
+    } catch (TimeoutException e) {
+      rehearsal.cancel(true);
+      throw new ExecutionException(e);
+    }
   }
 
   private boolean serveAside(int rounds, BooleanSupplier goesOn)
       throws IOException, InterruptedException, ConfigFileException {
+    if (Descriptors.spare() < SPARE_DESCRIPTORS_MIN) {
+      throw new IOException("too few file descriptors are left");
+    }
     // Only this user can reach the socket, and both are deleted once the clients are connected.
     Path directory = Files.createTempDirectory("millrace-warm-up-");
     Path socket = directory.resolve("socket");
+    directory.toFile().deleteOnExit();
+    socket.toFile().deleteOnExit();
     try {
       ServerParts parts = ServerParts.found();
-      Server aside = new Server(configure(parts, socket), parts, () -> {}, () -> {});
+      Server aside =
+          new Server(configure(parts, socket), parts, Thread.currentThread()::interrupt, () -> {});
       try (WarmUpClients clients = new WarmUpClients()) {
         aside.start();
         clients.connect(socket);
@@ -127,6 +149,7 @@ final class WarmUp {
         }
         return true;
       } finally {
+        boolean _ = Thread.interrupted();
         aside.stop();
       }
     } finally {

@@ -157,4 +157,18 @@ class OfferingTest {
     assertThat(loans).isZero();
     assertThat(offering.staysAwake()).isTrue();
   }
+
+  @Test
+  void nobodyShouldPollForADeepPipelineOrALargeValue() {
+    pollNanos = 200 * MICROS;
+    serve(REQUESTS, 100 * MICROS);
+
+    for (long[] commandsAndBytes : new long[][] {{128, 4000}, {1, 200_000}}) {
+      now += 250 * MICROS;
+      offering.offered((int) commandsAndBytes[0], commandsAndBytes[1], 100 * MICROS, now);
+      offering.handOver();
+
+      assertThat(offering.staysAwake()).isFalse();
+    }
+  }
 }

@@ -75,11 +75,12 @@ public final class InfoWriter {
    * A number with 1 to 6 digits after the point. {@code String.format} takes thirty times as long.
    */
   static String fixed(double value, int digits) {
-    if (!(value >= 0 && value < 1e12)) {
-      return String.format(Locale.ROOT, "%." + digits + "f", value);
-    }
     long unit = Math.powExact(10L, digits);
     long units = Math.round(value * unit);
+    boolean isNearTie = Math.abs(value * unit - (double) units) > 0.4999;
+    if (isNearTie || !(value >= 0 && units < 1L << 36)) {
+      return String.format(Locale.ROOT, "%." + digits + "f", value);
+    }
     return units / unit + "." + Long.toString(unit + units % unit).substring(1);
   }
 

@@ -1,0 +1,82 @@
+package dev.millrace.engine.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.LiveServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("server")
+@Timeout(300)
+class WarmUpTest {
+  @Test
+  void theClientsSendOnlyRequestsThatSucceed(@TempDir Path directory) throws IOException {
+    Path socket = directory.resolve("socket");
+    try (LiveServer server = LiveServer.start("--unixsocket", socket.toString());
+        WarmUpClients clients = new WarmUpClients()) {
+      clients.connect(socket);
+      for (int round = 0; round < 20; round++) {
+        clients.sendRound();
+      }
+
+      assertThat(server.infoNumber("stats", "total_commands_processed")).isGreaterThan(2000);
+      assertThat(server.infoNumber("stats", "total_error_replies")).isZero();
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void aReplicasWarmUpLeavesNoTrace() throws IOException {
+    try (LiveServer master =
+            LiveServer.start("--repl-ping-replica-period", "3600", "--repl-timeout", "7200");
+        LiveServer replica = LiveServer.start("--repl-timeout", "7200")) {
+      master.client().text("SET", "k", "v");
+      replica.client().text("REPLICAOF", "127.0.0.1", master.port());
+      await().until(() -> replica.client().text("INFO", "replication").contains("link_status:up"));
+      long connections = replica.infoNumber("stats", "total_connections_received");
+
+      await()
+          .atMost(Duration.ofMinutes(4))
+          .until(() -> replica.log().contains("warmed up for a promotion"));
+
+      assertThat(replica.client().text("INFO", "keyspace")).contains("keys=1,");
+      assertThat(replica.client().text("INFO", "commandstats")).doesNotContain("cmdstat_get");
+      assertThat(replica.infoNumber("stats", "total_connections_received")).isEqualTo(connections);
+      assertThat(replica.infoNumber("replication", "master_repl_offset"))
+          .isEqualTo(master.infoNumber("replication", "master_repl_offset"));
+      assertThat(replica.log())
+          .containsOnlyOnce("Ready to accept")
+          .doesNotContain("millrace-warm-up");
+      await()
+          .untilAsserted(() ->
+              assertThat(threadsOf(replica))
+                  .containsOnlyOnce("executor", "io-1", "journal")
+                  .noneMatch(name -> name.startsWith("warm-up")));
+      assertThat(master.log()).doesNotContain("warm");
+    }
+  }
+
+  private static List<String> threadsOf(LiveServer server) throws IOException {
+    List<String> names = new ArrayList<>();
+    try (Stream<Path> tasks = Files.list(Path.of("/proc/" + server.processId() + "/task"))) {
+      for (Path task : tasks.toList()) {
+        try {
+          names.add(Files.readString(task.resolve("comm")).strip());
+        } catch (IOException e) {
+          assertThat(task).as("a thread that has ended").doesNotExist();
+        }
+      }
+    }
+    return names;
+  }
+}
