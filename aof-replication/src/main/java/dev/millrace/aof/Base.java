@@ -1,7 +1,6 @@
 package dev.millrace.aof;
 
-import dev.millrace.aof.files.SegmentStore;
-import java.io.IOException;
+import dev.millrace.aof.files.FileStamp;
 import org.jspecify.annotations.Nullable;
 
 /** One base of an open log, with the checksum of its file. Threads: any. */
@@ -20,11 +19,14 @@ final class Base extends CheckedFile {
   }
 
   /** The same for a file that has just been written or is about to be loaded, which verifies it. */
-  static Base trusted(SegmentStore store, BaseInfo info, @Nullable Integer crc32c, long nowMillis)
-      throws IOException {
+  static Base trusted(
+      BaseInfo info, @Nullable Integer crc32c, @Nullable FileStamp stamp, long nowMillis) {
     Base base = new Base(info, crc32c);
-    base.stamp(store.stamp(base.fileName()));
-    base.verified(nowMillis);
+    base.stamp(stamp);
+    // Without a checksum it is read soon, to learn one while the file is still as it was loaded.
+    if (crc32c != null) {
+      base.verified(nowMillis);
+    }
     return base;
   }
 

@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.files.DiskFullException;
+import dev.millrace.aof.files.FileStamp;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.resync.BaseIdentity;
@@ -36,6 +37,7 @@ public final class BaseDraft implements WritableByteChannel {
   private volatile @Nullable SegmentFile file;
   private volatile long position;
   private volatile boolean over;
+  private volatile @Nullable FileStamp stamp;
 
   /**
    * Takes over the pin, also if it throws. Two drafts at one offset can be open at once, so each
@@ -168,6 +170,12 @@ public final class BaseDraft implements WritableByteChannel {
     open.sync();
     file = null;
     open.close();
+    stamp = log.store().stamp(temporaryName);
+  }
+
+  /** Of the finished file, before it has the name under which another program could change it. */
+  @Nullable FileStamp stamp() {
+    return stamp;
   }
 
   private SegmentFile openFile() throws IOException {

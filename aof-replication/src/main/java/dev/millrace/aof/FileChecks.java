@@ -237,7 +237,11 @@ public final class FileChecks {
     CheckedFile.Content content = done.content();
     String problem = done.problem();
     if (problem == null && content.crc32c() == null) {
-      problem = learnChecksum(file, content.bytes(), done.crc32c());
+      boolean hasChanged = file.stamp() != null && !Objects.equals(file.stamp(), done.stamp());
+      problem =
+          file instanceof Base && hasChanged
+              ? "was changed, and its checksum is not known"
+              : learnChecksum(file, content.bytes(), done.crc32c());
     }
     if (problem != null) {
       condemn(file, problem);

@@ -88,7 +88,7 @@ final class HeldBases {
             offset, draft.bytesWritten(), clockMillis.getAsLong(), draft.crc32c()));
     ledger.syncWhereThereIsRoom();
     BaseInfo info = LogFiles.baseInfo(store, name, draft.bytesWritten());
-    add(Base.trusted(store, info, draft.crc32c(), clockMillis.getAsLong()));
+    add(Base.trusted(info, draft.crc32c(), draft.stamp(), clockMillis.getAsLong()));
   }
 
   private void add(Base base) {

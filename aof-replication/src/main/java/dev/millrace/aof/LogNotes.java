@@ -16,8 +16,10 @@ import java.util.function.LongSupplier;
 public final class LogNotes {
   private final Ledger ledger;
   private final LongSupplier clockMillis;
+  private final long openedAtOffset;
 
-  LogNotes(Ledger ledger, LongSupplier clockMillis) {
+  LogNotes(Ledger ledger, LongSupplier clockMillis, long openedAtOffset) {
+    this.openedAtOffset = openedAtOffset;
     this.ledger = ledger;
     this.clockMillis = clockMillis;
   }
@@ -49,7 +51,10 @@ public final class LogNotes {
    * @throws IOException when it cannot be read
    */
   public List<OffsetTime> times() throws IOException {
-    return OffsetTime.of(ledger.records());
+    // The ledger returns what it held when it was opened, without a truncation that came since.
+    return OffsetTime.of(ledger.records()).stream()
+        .filter(time -> time.offset() <= openedAtOffset)
+        .toList();
   }
 
   /**

@@ -535,9 +535,10 @@ final class LogRecovery {
         BaseInfo info = LogFiles.baseInfo(store, name, file.size());
         LedgerRecord.BaseAdopted noted = state.base(name.offset());
         Integer crc32c = noted == null ? null : noted.crc32c();
-        // Without a checksum it is verified soon, to learn one while the file is still as loaded.
-        boolean isLoaded = name.equals(base) && crc32c != null;
-        kept.add(isLoaded ? Base.trusted(store, info, crc32c, now) : new Base(info, crc32c));
+        kept.add(
+            name.equals(base)
+                ? Base.trusted(info, crc32c, store.stamp(name.fileName()), now)
+                : new Base(info, crc32c));
       }
     }
     return List.copyOf(kept);

@@ -139,7 +139,7 @@ final class LogStart {
             false,
             List.of());
     Manifest manifest = new Manifest(new BaseName(base.offset()), 1, List.of()).plus(first);
-    Base file = Base.trusted(store, base, draft.crc32c(), clockMillis.getAsLong());
+    Base file = Base.trusted(base, draft.crc32c(), draft.stamp(), clockMillis.getAsLong());
     return new RecoveredLog(
         manifest, true, List.of(open), List.of(file), new CRC32C(), recovery, new LateSteps());
   }

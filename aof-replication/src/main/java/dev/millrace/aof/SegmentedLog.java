@@ -89,7 +89,7 @@ public final class SegmentedLog implements AutoCloseable {
     this.ledger = ledger;
 
     this.clockMillis = clockMillis;
-    this.notes = new LogNotes(ledger, clockMillis);
+    this.notes = new LogNotes(ledger, clockMillis, found.recovery().end());
     this.manifest = new ManifestFile(store, options.name(), found);
     this.bases = new HeldBases(store, ledger, clockMillis, manifest, found.bases());
     this.segments = new HeldSegments(store, ledger, clockMillis, bases, found.segments());

@@ -81,6 +81,40 @@ class FileChecksTest {
   }
 
   @Test
+  void aLoadedBaseThatChangesBeforeItsChecksumIsLearnedShouldBeRepaired() throws IOException {
+    MemoryStore disk = store.copy();
+    SegmentedLog started = LogFixture.open(disk, new MemoryLedger(List.of()), LogFixture.OPTIONS);
+    String base = new BaseName(started.bases().getFirst().offset()).fileName();
+    byte[] content = disk.get(base);
+    content[5] ^= 4;
+    disk.put(base, content);
+
+    new Scrub(started).step(Long.MAX_VALUE);
+
+    assertThat(started.checks().needsRepair()).isTrue();
+  }
+
+  @Test
+  void aBaseThatChangesWhileItIsAdoptedShouldBeRepaired() throws IOException {
+    fixture.writer.roll(0);
+    String base = new BaseName(stream.end()).fileName();
+    store.observer =
+        _ -> {
+          if (store.files().contains(base)) {
+            store.observer = _ -> {};
+            byte[] content = store.get(base);
+            content[5] ^= 4;
+            store.put(base, content);
+          }
+        };
+    RetentionTest.adoptBase(fixture, stream.end());
+
+    scrub.step(0);
+
+    assertThat(log.checks().needsRepair()).isTrue();
+  }
+
+  @Test
   void intactFilesShouldPassEvenIfTheyWereCopiedOverThemselves() throws IOException {
     store.put(fileOf(1), store.get(fileOf(1)));
     store.put(new BaseName(0).fileName(), new byte[10]);

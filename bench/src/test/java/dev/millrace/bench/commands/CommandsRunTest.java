@@ -108,7 +108,7 @@ class CommandsRunTest {
   @Tag("server")
   @Tag("long")
   void aRequestThatNoPeerKnowsFailsTheRun() {
-    assertThat(run(SHORT + "--contenders millrace,redis7 --only DELIFEQ"))
+    assertThat(run(SHORT + "--contenders millrace,redis8 --only DELIFEQ"))
         .isEqualTo(ExitCode.SOFTWARE);
     assertThat(progress.toString()).contains("unknown command 'DELIFEQ'");
     assertThat(tables.toString()).contains("Incomplete");
