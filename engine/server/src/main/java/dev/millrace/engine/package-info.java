@@ -14,6 +14,8 @@
  *   <li>{@code aof-compression}: compresses older segments, while there are any.
  *   <li>{@code log-start}, {@code background}: rare file work, such as starting an AOF or CONFIG
  *       REWRITE. A second {@code background} thread saves the positions of replicas.
+ *   <li>{@code warm-up}, {@code warm-up-load}: run a second, empty server for a few seconds, with
+ *       threads of its own.
  *   <li>{@code lua-start}: creates the Lua state at the first script, or after two seconds.
  *   <li>{@code prepared-pages}: maps memory before the allocator needs it (decision 0012).
  *   <li>{@code accept-*}: accepts the clients of one listening socket.

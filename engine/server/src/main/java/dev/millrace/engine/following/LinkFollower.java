@@ -60,9 +60,12 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   @Override
   public MasterLink.Position position(MasterLink from) throws InterruptedException {
     return executor.call(() -> {
-      queue.applyAll();
-      position.adaptDelay();
-      queue.restart();
+      // The thread of a closed link may still get here, on a master or beside the next link.
+      if (link.is(from)) {
+        queue.applyAll();
+        position.adaptDelay();
+        queue.restart();
+      }
       return from.asksForFailover()
           ? stream.wantedOfReplica()
           : stream.wanted(settings.replSyncLess.value());

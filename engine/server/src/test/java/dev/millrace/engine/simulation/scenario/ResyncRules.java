@@ -151,7 +151,10 @@ final class ResyncRules {
 
   private boolean isGraceOver(Member master, Member replica, long offset) {
     Sighting last = sightings.get(replica);
-    if (last == null || !last.master().equals(master)) {
+    // After a full sync of the master, the offset of the sighting is of another stream.
+    if (last == null
+        || !last.master().equals(master)
+        || master.events.since(last.nanos(), FULL_SYNC)) {
       return true;
     }
     Settings settings = master.settings;

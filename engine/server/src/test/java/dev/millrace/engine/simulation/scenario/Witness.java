@@ -205,7 +205,7 @@ final class Witness {
     }
   }
 
-  /** On a healthy disk, time alone makes a write safe. */
+  /** On a healthy disk, time alone makes a write safe, unless the AOF is being replaced. */
   private void raiseByAge(Member master, Threat threat, long windowNanos) {
     if (!master.events.within(
             Duration.ofSeconds(3),
@@ -214,6 +214,7 @@ final class Witness {
             BRIEFLY_HUNG_DISK,
             TIGHT_DISK,
             RECONFIGURATION)
+        && !master.events.isOngoing(Event.UNSETTLED)
         && !master.events.since(master.startedNanos(), FAILING_DISK)) {
       raise(threat, loggedBefore(world.nanos() - windowNanos));
     }
