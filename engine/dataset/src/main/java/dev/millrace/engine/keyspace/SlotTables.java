@@ -212,6 +212,17 @@ final class SlotTables extends EntryTables {
     return nextSlot == SlotHashing.SLOTS ? 0 : nextSlot;
   }
 
+  @Override
+  void forEach(EntryVisitor visitor) {
+    for (int slot = counts.withKeys(0);
+        slot < SlotHashing.SLOTS;
+        slot = counts.withKeys(slot + 1)) {
+      if (!copies.get(slot)) {
+        takeUp(state(states, slot)).forEach(visitor);
+      }
+    }
+  }
+
   /** Visits the entries of one slot under a cursor, as {@link Dict#scan} does. */
   long scan(int slot, long cursor, EntryVisitor visitor) {
     return counts.of(slot) == 0 ? 0 : takeUp(state(states, slot)).scan(cursor, visitor);
