@@ -9,7 +9,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -75,12 +74,7 @@ final class Catalog {
     Template template = new Template(line, resolveNames(line, clients.port()));
     List<Batch> batches =
         IntStream.range(0, BATCHES).mapToObj(i -> template.batch(i * depth, depth)).toList();
-    Iterator<Batch> inTurn = Stream.iterate(0, i -> (i + 1) % BATCHES).map(batches::get).iterator();
-    Wire wire = clients.connect();
-    return () -> {
-      wire.exchange(inTurn.next());
-      return depth;
-    };
+    return clients.connect().inTurn(batches, depth);
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.LineupOptions;
 import dev.millrace.bench.comparison.Progress;
+import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.ClusterNodes;
@@ -78,10 +79,7 @@ public final class CommandsRun implements Callable<Integer> {
         Catalog.workloads().stream().filter(each -> only.matcher(each.title()).find()).toList();
     require(!selected.isEmpty(), "--only: no row contains '" + only + "'");
     require(rounds >= 1, "--rounds must be at least 1");
-    require(
-        chart == null || Files.isDirectory(chart.toAbsolutePath().resolveSibling(".")),
-        "--chart: the directory of " + chart + " does not exist");
-    Lineup lineup = lineup();
+    Lineup lineup = checkedLineup();
     Results results = new Results(Lineup.titles(lineup.all()));
     int status = ExitCode.OK;
     try {
@@ -101,8 +99,9 @@ public final class CommandsRun implements Callable<Integer> {
     return status;
   }
 
-  private Lineup lineup() throws IOException {
+  private Lineup checkedLineup() throws IOException {
     try {
+      Reports.requireDirectoryOf("--chart", chart);
       Lineup lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::say);
       require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
       return lineup;

@@ -5,13 +5,11 @@ import dev.millrace.bench.commands.Workload.Opener;
 import dev.millrace.bench.commands.Workload.Step;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** The workloads that need several connections, or that wait for each reply. */
 final class Shapes {
@@ -177,7 +175,7 @@ final class Shapes {
   private static Step evictions(Clients clients) throws IOException {
     configure(clients, "maxmemory-policy", "allkeys-lru", "noeviction");
     Wire writer = configure(clients, "maxmemory", "20mb", "0");
-    // Three times as many keys as fit, in a cycle, so that each write finds its key evicted.
+    // 50 MB of keys in a cycle, so that nearly every write finds its key evicted.
     List<Batch> batches =
         IntStream.range(0, 500)
             .mapToObj(i -> Batch.of("SET c" + i + ":{k} " + "x".repeat(1000), WRITES))
@@ -185,12 +183,7 @@ final class Shapes {
     for (Batch batch : batches) {
       writer.exchange(batch);
     }
-    Iterator<Batch> inTurn =
-        Stream.iterate(0, i -> (i + 1) % batches.size()).map(batches::get).iterator();
-    return () -> {
-      writer.exchange(inTurn.next());
-      return WRITES;
-    };
+    return writer.inTurn(batches, WRITES);
   }
 
   private static Wire configure(Clients clients, String directive, String value, String afterwards)

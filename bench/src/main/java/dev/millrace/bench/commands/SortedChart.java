@@ -2,6 +2,7 @@ package dev.millrace.bench.commands;
 
 import static dev.millrace.bench.comparison.Markdown.format;
 
+import dev.millrace.bench.comparison.Reports;
 import java.util.List;
 import java.util.Map;
 
@@ -52,7 +53,7 @@ final class SortedChart {
               ratio > 1 ? "#c07a3a" : "#2f8f5b",
               0.9 * width,
               ratio,
-              ratios.get(i).getKey().replace("&", "&amp;").replace("<", "&lt;")));
+              Reports.escaped(ratios.get(i).getKey())));
     }
     return svg.append("</svg>\n").toString();
   }

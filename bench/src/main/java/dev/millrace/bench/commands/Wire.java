@@ -7,6 +7,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A connection that counts its replies, and fails at an error reply.
@@ -66,5 +69,15 @@ final class Wire implements Closeable {
   @Override
   public void close() throws IOException {
     socket.close();
+  }
+
+  /** A step that exchanges the next of these batches, in a cycle; each is so many requests. */
+  Workload.Step inTurn(List<Batch> batches, int requests) {
+    Iterator<Batch> cycle =
+        Stream.iterate(0, i -> (i + 1) % batches.size()).map(batches::get).iterator();
+    return () -> {
+      exchange(cycle.next());
+      return requests;
+    };
   }
 }

@@ -5,6 +5,7 @@ import static dev.millrace.bench.comparison.Markdown.format;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Figure;
 import dev.millrace.bench.comparison.Lineup;
+import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.LoadGenerator;
@@ -76,7 +77,7 @@ final class Curve extends LatencyCommand {
     require(rounds >= 1, "--rounds must be at least 1");
     require(seconds >= 0.01, "--seconds must be at least 0.01");
     require(keys >= 1, "--keys must be at least 1");
-    requireDirectoryOf("--chart", chart);
+    Reports.requireDirectoryOf("--chart", chart);
     levels = loads.stream().map(Level::parse).toList();
   }
 

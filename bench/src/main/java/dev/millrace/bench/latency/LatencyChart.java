@@ -3,6 +3,7 @@ package dev.millrace.bench.latency;
 import static dev.millrace.bench.comparison.Markdown.format;
 
 import dev.millrace.bench.comparison.Figure;
+import dev.millrace.bench.comparison.Reports;
 import java.math.BigDecimal;
 import java.util.Comparator;
 import java.util.DoubleSummaryStatistics;
@@ -174,7 +175,7 @@ final class LatencyChart {
     svg.append(
         format(
             "<text x=\"%d\" y=\"%d\" font-size=\"14\" font-weight=\"bold\" fill=\"%s\">%s</text>\n",
-            x, y, color, escaped(text)));
+            x, y, color, Reports.escaped(text)));
   }
 
   private void text(double x, double y, String anchor, String text) {
@@ -182,11 +183,7 @@ final class LatencyChart {
       svg.append(
           format(
               "<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"%s\">%s</text>\n",
-              x, y, anchor, escaped(text)));
+              x, y, anchor, Reports.escaped(text)));
     }
-  }
-
-  private static String escaped(String text) {
-    return text.replace("&", "&amp;").replace("<", "&lt;");
   }
 }

@@ -6,6 +6,7 @@ import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.LineupOptions;
 import dev.millrace.bench.comparison.MachineOptions;
 import dev.millrace.bench.comparison.Progress;
+import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.KeyDraw;
@@ -122,7 +123,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
   public Integer call() throws IOException, InterruptedException {
     try {
       require(quotaCores == null || quotaCores >= 0.01, "--cpu-quota must be at least 0.01");
-      requireDirectoryOf("--out", out);
+      Reports.requireDirectoryOf("--out", out);
       readOptions();
       lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::say);
     } catch (IllegalArgumentException e) {
@@ -149,13 +150,6 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
     if (!condition) {
       throw new IllegalArgumentException(message);
     }
-  }
-
-  /** A mistyped path would otherwise be noticed only after the run. */
-  static void requireDirectoryOf(String option, @Nullable Path file) {
-    require(
-        file == null || Files.isDirectory(file.toAbsolutePath().resolveSibling(".")),
-        option + ": the directory of " + file + " does not exist");
   }
 
   static long nanos(double seconds) {

@@ -3,6 +3,7 @@ package dev.millrace.bench.sidebyside;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Figure;
 import dev.millrace.bench.comparison.Quartiles;
+import dev.millrace.bench.comparison.Reports;
 import java.util.List;
 import java.util.Locale;
 
@@ -118,6 +119,6 @@ final class RatioChart {
             y,
             GRAY,
             anchor,
-            text.replace("&", "&amp;").replace("<", "&lt;")));
+            Reports.escaped(text)));
   }
 }

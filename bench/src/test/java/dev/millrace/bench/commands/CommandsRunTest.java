@@ -4,21 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.PlainClient;
-import dev.millrace.engine.client.BlockingClient;
-import dev.millrace.engine.client.Endpoint;
-import dev.millrace.engine.client.Reply;
-import dev.millrace.engine.client.ReplyLimits;
-import dev.millrace.engine.client.Transport;
 import dev.millrace.engine.testing.LiveServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -46,10 +40,12 @@ class CommandsRunTest {
 
   @Test
   @Tag("server")
-  void everyCommandHasAWorkloadOrAReason() throws Exception {
+  void everyCommandHasAWorkloadOrAReason() {
     List<String> offered;
     try (LiveServer server = LiveServer.start()) {
-      offered = commandsOf(server.port());
+      offered =
+          ((List<?>) Objects.requireNonNull(server.client().call("COMMAND", "LIST")))
+              .stream().map(name -> new String((byte[]) name, StandardCharsets.US_ASCII)).toList();
     }
     Set<String> measured =
         Catalog.workloads().stream()
@@ -64,18 +60,6 @@ class CommandsRunTest {
             Catalog.unmeasured().stream().noneMatch(excused -> excused.matcher(name).matches()))
         .as("commands that are in neither workloads.txt, Shapes nor unmeasured.txt")
         .isEmpty();
-  }
-
-  private static List<String> commandsOf(int port) throws IOException {
-    Endpoint endpoint =
-        new Endpoint(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
-    try (BlockingClient client =
-        BlockingClient.connect(endpoint, Transport.plain(1 << 16), "Millrace", ReplyLimits.LARGE)) {
-      client.requests().command(StandardCharsets.US_ASCII, List.of("COMMAND", "LIST"));
-      client.requests().flush();
-      return ((Reply.Items) client.replies().read())
-          .all().stream().map(name -> ((Reply.Text) name).text()).toList();
-    }
   }
 
   @Test

@@ -63,10 +63,8 @@ public final class RegisterUnion {
   }
 
   private static void unpack(long dense, long[] to) {
-    // Two bytes early, where the header is, so that the last word is not read past its end.
-    long at = dense + HEADER_BYTES - 2;
-    for (int i = 0; i < WORDS; i++, at += WORD_BYTES) {
-      to[i] = Memory.getLong(at) >>> 16;
+    for (int i = 0; i < WORDS; i++) {
+      to[i] = HyperLogLog.eightRegisters(dense, 8 * i);
     }
   }
 

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Transaction {
-
   private boolean open;
   private boolean aborted;
   private boolean queuesWrite;

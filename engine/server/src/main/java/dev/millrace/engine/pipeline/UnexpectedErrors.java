@@ -4,7 +4,6 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
-import java.util.Locale;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,7 +52,7 @@ public final class UnexpectedErrors {
   static String nameOf(Request request) {
     Command command = (Command) request.command();
     if (command != null && command.isContainer() && request.argc() > 1) {
-      command = command.subcommands().get(request.text(1).toLowerCase(Locale.ROOT));
+      command = command.subcommand(request);
     }
     return command == null ? "<unknown>" : command.fullName();
   }

@@ -35,10 +35,9 @@ public final class Unsupported {
       return unknown(request.text(0, NAME_BYTES_MAX)) + hint(request);
     }
     if (command.isContainer() && request.argc() > 1) {
-      String child = request.text(1, NAME_BYTES_MAX);
-      command = command.subcommands().get(child.toLowerCase(Locale.ROOT));
+      command = command.subcommand(request);
       if (command == null) {
-        return unknown(request.text(0, NAME_BYTES_MAX) + " " + child);
+        return unknown(request.text(0, NAME_BYTES_MAX) + " " + request.text(1, NAME_BYTES_MAX));
       }
     }
     return command.accepts(request.argc()) || !(queued || matters(command))

@@ -50,7 +50,10 @@ final class WarmUp {
   /** With fewer, the warm-up and its compiler take the cores from the two threads that load. */
   private static final int CORES_BESIDE_A_LOAD = 4;
 
-  /** The warm-up needs about 80, and must leave the real server its reserve. */
+  /**
+   * The warm-up needs two for each client and a few more, and must leave the real server its
+   * reserve.
+   */
   private static final int SPARE_DESCRIPTORS_MIN = 512;
 
   private static final long MINUTES_MAX = 5;

@@ -9,7 +9,6 @@ import java.util.Locale;
  * <p>Owned by: executor thread.
  */
 public final class InfoWriter {
-
   private final StringBuilder text = new StringBuilder();
 
   void clear() {
@@ -72,7 +71,8 @@ public final class InfoWriter {
   }
 
   /**
-   * A number with 1 to 6 digits after the point. {@code String.format} takes thirty times as long.
+   * A number with 1 to 6 digits after the point. Only rare cases need the slow {@code
+   * String.format}.
    */
   static String fixed(double value, int digits) {
     long unit = Math.powExact(10L, digits);

@@ -7,7 +7,6 @@ import dev.millrace.engine.memory.Memory;
  * Stateless; any thread.
  */
 final class Bits {
-
   private Bits() {}
 
   /** How many bits are set in a range of bytes. */
@@ -15,12 +14,14 @@ final class Bits {
     long count = 0;
     long at = address;
     long end = address + bytes;
-    for (; end - at >= 4 * Long.BYTES; at += 4 * Long.BYTES) {
+    for (; end - at >= 32; at += 32) {
       count +=
-          (Long.bitCount(Memory.getLong(at)) + Long.bitCount(Memory.getLong(at + 8)))
-              + (Long.bitCount(Memory.getLong(at + 16)) + Long.bitCount(Memory.getLong(at + 24)));
+          Long.bitCount(Memory.getLong(at))
+              + Long.bitCount(Memory.getLong(at + 8))
+              + Long.bitCount(Memory.getLong(at + 16))
+              + Long.bitCount(Memory.getLong(at + 24));
     }
-    for (; end - at >= Long.BYTES; at += Long.BYTES) {
+    for (; end - at >= 8; at += 8) {
       count += Long.bitCount(Memory.getLong(at));
     }
     for (; at < end; at++) {

@@ -318,11 +318,9 @@ final class ScriptCalls implements AutoCloseable {
     if (command == null) {
       throw LuaError.table("ERR Invalid command passed to redis.acl_check_cmd()");
     }
-    if (command.isContainer() && request.argc() > 1) {
-      Command child = command.subcommand(request);
-      command = child == null ? command : child;
-    }
-    boolean allowed = Objects.requireNonNull(runner).mayRun(current().caller, request, command);
+
+    boolean allowed =
+        Objects.requireNonNull(runner).mayRun(current().caller, request, command.called(request));
     LuaApi.pushBoolean(lua, allowed ? 1 : 0);
     return 1;
   }

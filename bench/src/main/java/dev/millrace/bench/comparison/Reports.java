@@ -1,0 +1,22 @@
+package dev.millrace.bench.comparison;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/** What the runs need for the files that they write. */
+public final class Reports {
+  private Reports() {}
+
+  /** A mistyped path would otherwise be noticed only after the run. */
+  public static void requireDirectoryOf(String option, @Nullable Path file) {
+    if (file != null && !Files.isDirectory(file.toAbsolutePath().resolveSibling("."))) {
+      throw new IllegalArgumentException(option + ": the directory of " + file + " does not exist");
+    }
+  }
+
+  /** Text as the content of an SVG element. */
+  public static String escaped(String text) {
+    return text.replace("&", "&amp;").replace("<", "&lt;");
+  }
+}
