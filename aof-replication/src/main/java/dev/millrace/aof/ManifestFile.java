@@ -76,8 +76,9 @@ final class ManifestFile {
       throw e;
     }
     if (!listed) {
-      listed = true;
+      // If this fails, the AOF still awaits its first base, so that another one is written.
       store.delete(LogFiles.REPLICAS_ONLY);
+      listed = true;
     }
   }
 

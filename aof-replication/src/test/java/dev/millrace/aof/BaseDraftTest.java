@@ -69,4 +69,33 @@ class BaseDraftTest {
         LogFixture.open(fixture.store.copy(), fixture.ledger.reopened(), LogFixture.OPTIONS);
     assertThat(restarted.bases()).hasSize(1);
   }
+
+  @Test
+  void anAofShouldStillAwaitItsFirstBaseIfItsMarkerCannotBeDeleted() throws IOException {
+    MemoryStore store = new MemoryStore();
+    SegmentedLog log =
+        LogStart.forReplicas(
+            LogFixture.OPTIONS,
+            store,
+            new MemoryLedger(List.of()).source(),
+            new RespScanner(),
+            () -> 0,
+            0,
+            LogFixture.fresh().log.history());
+    store.observer =
+        operation -> {
+          if (operation.equals("delete " + LogFiles.REPLICAS_ONLY)) {
+            throw new IOException("Input/output error");
+          }
+        };
+    try (BaseDraft draft = log.newBase(0, 0)) {
+      assertThatIOException().isThrownBy(draft::adopt);
+    }
+    assertThat(log.isRecoverable()).isFalse();
+
+    store.observer = operation -> {};
+    log.newBase(0, 0).adopt();
+    assertThat(log.isRecoverable()).isTrue();
+    assertThat(store.files()).doesNotContain(LogFiles.REPLICAS_ONLY);
+  }
 }
