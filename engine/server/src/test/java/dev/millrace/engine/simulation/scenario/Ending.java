@@ -30,6 +30,8 @@ record Ending(World world, Deployment deployment, Draw draw) {
         member.kill();
       }
       if (member.settings.isDelayed()) {
+        // A crash during a promotion leaves the limit that was set for it.
+        member.call("MILLRACE", "APPLY", "RESUME");
         member.settings.set(Settings.DELAY, "0");
         operator.apply(member, Settings.DELAY);
       }

@@ -55,6 +55,7 @@ final class Watcher {
 
   private String noPromise = "";
   private boolean isOnNewVolume = true;
+  private boolean hadManifestAtLastEnd = true;
   private long attachedNanos;
 
   Watcher(World world, Deployment deployment, Checks checks, Member member, DiskAges ages) {
@@ -65,7 +66,10 @@ final class Watcher {
     this.member = member;
     this.ages = ages;
     member.onServer(insight -> new Run(insight).attach());
-    member.onEnd(this::ended);
+    member.onEnd(end -> {
+      ended(end);
+      hadManifestAtLastEnd = AofFiles.of(member).hasManifest();
+    });
   }
 
   private String when() {
@@ -118,7 +122,7 @@ final class Watcher {
     Check check = isClean ? Check.STOCK_AFTER_CLEAN_STOP : Check.STOCK_AFTER_CRASH;
     AofFiles files = AofFiles.of(member);
     if (!files.hasManifest()
-        && member.events.since(member.startedNanos(), REMOVAL)
+        && member.events.since(hadManifestAtLastEnd ? member.startedNanos() : 0, REMOVAL)
         && member.events.within(Duration.ofSeconds(1), TIGHT_DISK, FAILING_DISK)) {
       tally.excused(check, "a removed manifest could not be written again");
       return;
