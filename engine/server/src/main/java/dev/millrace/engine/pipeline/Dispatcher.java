@@ -251,7 +251,7 @@ public final class Dispatcher implements AutoCloseable {
     boolean queued = client.transaction().isOpen();
     applying = client;
     unsupported = null;
-    dispatch(client, request, nowMillis, 0);
+    dispatch(client, request, nowMillis, environment.nanoTime());
     applying = null;
     if (client.reply().errors() == errorsBefore) {
       return null;

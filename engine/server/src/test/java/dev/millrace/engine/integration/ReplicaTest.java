@@ -61,6 +61,20 @@ class ReplicaTest {
   }
 
   @Test
+  void shouldNotTakeTheCommandsOfItsMasterForSlowOnes() {
+    try (RealRedis master = RealRedis.start(DEBUG);
+        InProcessServer replica = InProcessServer.start()) {
+      replica.client().text("CONFIG", "SET", "slowlog-log-slower-than", 20_000_000);
+      replica.follow(master.port());
+      Followers.awaitEqual(master, replica);
+      master.client().text("SET", "k", "v");
+      Followers.awaitEqual(master, replica);
+
+      assertThat(replica.client().call("SLOWLOG", "LEN")).isEqualTo(0L);
+    }
+  }
+
+  @Test
   void shouldSignInAtItsMasterWithAPasswordOfAnyBytes() {
     byte[] password = {'a', 0, 'b', (byte) 0xff};
     try (LiveServer replica = LiveServer.start();
