@@ -86,6 +86,11 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>io.lettuce</groupId>
+          <artifactId>lettuce-core</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>redis.clients</groupId>
           <artifactId>jedis</artifactId>
           <scope>test</scope>

@@ -45,7 +45,7 @@ class PluginArchitectureTest {
       plugin(
           "consensus",
           "aof backlog admin command config following keyspace net persistence pipeline protocol"
-              + " pubsub replication");
+              + " pubsub replication value");
 
   @ArchTest
   static final ArchRule CLUSTER =

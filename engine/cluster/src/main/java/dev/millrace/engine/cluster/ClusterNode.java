@@ -212,7 +212,7 @@ final class ClusterNode implements Membership, AutoCloseable {
 
   @Override
   public ShardRole shardRole() {
-    return new ElectedRole(cluster, config);
+    return new ElectedRole(cluster, config, redirects.readAsReplica());
   }
 
   @Override

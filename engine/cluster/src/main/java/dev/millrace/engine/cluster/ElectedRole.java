@@ -3,11 +3,19 @@ package dev.millrace.engine.cluster;
 import dev.millrace.engine.cluster.state.Changes.Failover;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;
+import dev.millrace.engine.cluster.state.SlotTable;
+import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.part.ShardRole;
+import io.netty.util.NetUtil;
+import java.util.BitSet;
 import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,11 +31,18 @@ final class ElectedRole implements ShardRole {
   /** About ten seconds. */
   private static final int CALLS_BEFORE_WARNING = 100;
 
+  private static final int CALLS_BETWEEN_WARNINGS = 6000;
+  private static final Pattern ALONE = Pattern.compile("\\w+,[^,]*,\\d{1,5},\\d{1,5}");
+  private static final Pattern SLOT = Pattern.compile("\\d{1,5}");
+
   private final Cluster cluster;
   private final Config config;
+  private final BitSet slotsRead;
   private long callsWithoutLeader;
+  private long callsWithStranger;
 
-  ElectedRole(Cluster cluster, Config config) {
+  ElectedRole(Cluster cluster, Config config, BitSet slotsRead) {
+    this.slotsRead = slotsRead;
     this.cluster = cluster;
     this.config = config;
   }
@@ -60,13 +75,83 @@ final class ElectedRole implements ShardRole {
         return;
       }
     }
-    if (self.isMaster() && ++callsWithoutLeader == CALLS_BEFORE_WARNING) {
+    // The leader invites a node that is alone, as soon as it is in a cluster itself.
+    if (self.isMaster() && !isAlone() && ++callsWithoutLeader == CALLS_BEFORE_WARNING) {
       LOG.warn(
           "The cluster does not know this node as a replica of its leader {}: run CLUSTER MEET for"
               + " the two. If this node's directory is a copy, first stop it and delete {}",
           leader.text(),
           config.cluster.configFile.value());
     }
+  }
+
+  /** Its ID; and its address only if it is alone, because a MEET would merge two clusters. */
+  @Override
+  public String describe() {
+    Node self = cluster.nodes().self();
+    Address at = self.address();
+    return isAlone() ? self.id() + "," + at.ip() + "," + at.port() + "," + at.busPort() : self.id();
+  }
+
+  private boolean isAlone() {
+    return cluster.nodes().all().size() == 1;
+  }
+
+  @Override
+  public void invite(String follower, List<String> hosts) {
+    String[] parts = follower.split(",", -1);
+    // redis-cli --cluster create takes only nodes that know no others.
+    boolean isInCluster = cluster.nodes().self().hasSlots() || !isAlone();
+    if (!isInCluster || cluster.nodes().find(parts[0]) != null) {
+      return;
+    }
+    if (ALONE.matcher(follower).matches()) {
+      Stream.concat(Stream.of(parts[1]), hosts.stream())
+          .map(NetUtil::createByteArrayFromIpAddressString)
+          .filter(Objects::nonNull)
+          .findFirst()
+          .ifPresent(ip -> meet(NetUtil.bytesToIpAddress(ip), parts));
+    }
+    if (++callsWithStranger % CALLS_BETWEEN_WARNINGS == CALLS_BEFORE_WARNING) {
+      LOG.warn(
+          "The follower at {} (node {}) has not joined the cluster, so it cannot replace this leader."
+              + " Check that its cluster bus port is reachable, or run CLUSTER MEET for it",
+          hosts.getFirst(),
+          parts[0]);
+    }
+  }
+
+  private void meet(String ip, String[] parts) {
+    try {
+      cluster.changes().meet(ip, Long.parseLong(parts[2]), Long.parseLong(parts[3]), ip);
+    } catch (CommandError invalid) {
+      LOG.debug("Cannot meet the follower {}: {}", parts[0], invalid.getMessage());
+    }
+  }
+
+  @Override
+  public boolean isReplica(String follower) {
+    Node self = cluster.nodes().self();
+    Node node = cluster.nodes().find(follower.split(",", -1)[0]);
+    return !self.hasSlots() || (node != null && self.equals(node.master()));
+  }
+
+  @Override
+  public String takeSlotsRead() {
+    String slots = slotsRead.stream().mapToObj(Integer::toString).collect(Collectors.joining(","));
+    slotsRead.clear();
+    return slots;
+  }
+
+  @Override
+  public boolean owns(String slots) {
+    for (String word : slots.split(",", -1)) {
+      int slot = SLOT.matcher(word).matches() ? Integer.parseInt(word) : SlotTable.SLOTS;
+      if (slot >= SlotTable.SLOTS || !cluster.nodes().self().equals(cluster.slots().owner(slot))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private Stream<ReplicaOf> addressesOf(Node node) {

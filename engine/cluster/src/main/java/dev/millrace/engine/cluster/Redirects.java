@@ -14,6 +14,7 @@ import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.pipeline.SlotCheck;
 import dev.millrace.engine.protocol.Request;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Objects;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,7 @@ final class Redirects implements SlotCheck {
   private final Endpoints endpoints;
   private final KeySlots keys = new KeySlots();
   private final SlotTable slots;
+  private final BitSet readAsReplica = new BitSet();
 
   /** By its number, whether a command has one key and nothing that a node refuses. */
   private @Nullable Boolean[] simple = new @Nullable Boolean[COMMANDS];
@@ -170,9 +172,21 @@ final class Redirects implements SlotCheck {
         return keys.differ() && keys.absent() > 0 ? TRYAGAIN : null;
       }
     }
-    return owner == self || mayReadHere(client, owner, forListeners || publishesInExec())
-        ? null
-        : moved(slot, owner, client);
+    if (owner == self) {
+      return null;
+    }
+    if (!mayReadHere(client, owner, forListeners || publishesInExec())) {
+      return moved(slot, owner, client);
+    }
+    if (!forListeners) {
+      readAsReplica.set(slot);
+    }
+    return null;
+  }
+
+  /** The master's slots that clients have read here; the caller clears them. */
+  BitSet readAsReplica() {
+    return readAsReplica;
   }
 
   /** Since Redis 7.4 a replica also runs a transaction that publishes to a shard channel. */

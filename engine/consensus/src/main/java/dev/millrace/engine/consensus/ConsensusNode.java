@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoWriter;
+import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandFlag;
@@ -11,6 +12,7 @@ import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.member.Member;
 import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.NodeIdentity;
+import dev.millrace.engine.consensus.member.Profile;
 import dev.millrace.engine.consensus.member.Verdict;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.following.link.MasterConnection;
@@ -22,6 +24,7 @@ import dev.millrace.engine.replication.Consensus;
 import dev.millrace.engine.replication.Replica;
 import java.io.IOException;
 import java.util.Locale;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +46,9 @@ final class ConsensusNode
   private final BackgroundThread files;
   private final NodeIdentityFile file;
   private final ServerHost host;
-  private @Nullable ShardRole shard;
+  private final LeaderClients clients;
+  private final BusyWatch busy;
+  private final ReplicaAbilities abilities;
   private @Nullable Member member;
   private long ticks;
   private long againAtTick = -1;
@@ -54,7 +59,23 @@ final class ConsensusNode
     voters = new VoterLine(server, new VoterCheck(server, this::groupId));
     files = new BackgroundThread(server.executor());
     file = new NodeIdentityFile(config.persistence.logDirectory());
-    host = new ServerHost(server, voters::localHost, file, files, this::advance);
+    clients =
+        new LeaderClients(
+            server.clients(),
+            server.clock(),
+            config.consensus.timeout.value(),
+            config.cluster.enabled.value());
+    abilities = new ReplicaAbilities(() -> ReplicaAbilities.of(server));
+    host =
+        new ServerHost(
+            server, voters::localHost, file, files, clients, abilities::own, this::advance);
+    busy =
+        new BusyWatch(
+            server.progress(),
+            config.server.busyReplyThreshold::value,
+            (address, notice) -> host.send(address, notice, _ -> {}),
+            host.nanos());
+    SentinelDirectives.watch(config, LOG::warn);
     server.replication().consensus(this);
     server.replication().commit().synchronizeBy(this);
     server.executor().execute(this::begin);
@@ -82,6 +103,7 @@ final class ConsensusNode
 
   private void begin(NodeIdentity identity) {
     host.identify(identity);
+    busy.start(host::nanos);
     member =
         new Member(
             config.consensus.group.value(),
@@ -113,15 +135,32 @@ final class ConsensusNode
     if (present == null) {
       return;
     }
+    long now = host.nanos();
+    long busyNanos = busy.busyNanos(now);
+    if (busyNanos > 0) {
+      present.peers().wasBusy(busyNanos);
+    }
     present.tick();
+    busy.ticked(now, present.peers().busyNotices());
+    abilities.update(present.peers().awaited());
+    clients.update(named(present.group()), present.isServing() || present.hearsLeader());
     // Publishes it also while no reply waits, so that stock replicas get the leader's pings.
     long _ = server.replication().commit().refresh();
     Group group = present.group();
-    if (shard != null && group != null && present.state() == Member.State.LEADING) {
-      shard.lead(group.members().values());
-    } else if (shard != null && present.state() == Member.State.FOLLOWING) {
-      shard.follow(server.role().master());
+    if (group != null && present.state() == Member.State.LEADING) {
+      host.leadShard(group);
+    } else if (present.state() == Member.State.FOLLOWING) {
+      host.followInShard();
     }
+  }
+
+  private LeaderClients.Named named(@Nullable Group group) {
+    if (group == null) {
+      return LeaderClients.Named.UNKNOWN;
+    }
+    return group.leader().node().equals(nodeName())
+        ? LeaderClients.Named.THIS_NODE
+        : LeaderClients.Named.ANOTHER;
   }
 
   /** Whether another node leads, or may. */
@@ -130,7 +169,7 @@ final class ConsensusNode
   }
 
   void joinShard(ShardRole role) {
-    shard = role;
+    host.joinShard(role);
   }
 
   @Override
@@ -151,13 +190,79 @@ final class ConsensusNode
   public String receive(Replica from, String text) {
     Message message = Message.of(text);
     if (message == null) {
-      throw new CommandError("ERR invalid consensus message");
+      throw new CommandError(PeerLine.INVALID_MESSAGE);
     }
-    Verdict verdict = member == null ? Verdict.NOT_LEADER : member.receive(message);
+    Member present = member;
+    if (present == null) {
+      return Verdict.NOT_LEADER.name();
+    }
+    Verdict verdict = present.peers().receive(message);
     if (verdict == Verdict.OK && message instanceof Message.Hello hello) {
       host.greetedBy(from, hello);
+      if (hello.profile().abilities().isEmpty()) {
+        learnRelease(present, hello);
+      }
+    } else if (verdict == Verdict.OK
+        && message instanceof Message.Reads reads
+        && present.peers().mustCommitFirst(reads)) {
+      // The reply gate then holds the verdict until the commit, and under the lease.
+      from.client().sawData(true);
     }
     return verdict.name();
+  }
+
+  /** Finds out what a follower can apply whose greeting does not say. */
+  private void learnRelease(Member present, Message.Hello hello) {
+    Profile unknown = hello.profile();
+    host.peers()
+        .askVersion(
+            hello.address(),
+            version -> {
+              // It may have been upgraded meanwhile.
+              if (present.peers().profiles().of(hello.node()).equals(unknown)) {
+                present
+                    .peers()
+                    .profiles()
+                    .put(
+                        hello.node(),
+                        new Profile(unknown.priority(), "", EarlierReleases.abilitiesOf(version)));
+              }
+            });
+  }
+
+  @Override
+  public void acknowledged() {
+    if (member != null) {
+      member.peers().acknowledged();
+    }
+  }
+
+  @Override
+  public CommitOffset.Reads reads() {
+    return member == null ? CommitOffset.Reads.UNCHECKED : member.reads();
+  }
+
+  ReplicaAbilities abilities() {
+    return abilities;
+  }
+
+  /** Throws unless this client's messages reach those that it means: PUBLISH runs on any node. */
+  void requireAudience(Client client) {
+    Member present = member;
+    if (present == null || present.isServing() || config.cluster.enabled.value()) {
+      return;
+    }
+    if (client.connection() != null && clients.mayBeMisled(client)) {
+      client.closeAfterReply();
+      throw new CommandError(Objects.requireNonNull(present.refusal(true, 0, false)));
+    }
+  }
+
+  @Override
+  public void refused(Client client) {
+    if (member != null && !member.isServing() && clients.mayBeMisled(client)) {
+      client.closeAfterReply();
+    }
   }
 
   @Override
@@ -210,16 +315,23 @@ final class ConsensusNode
 
   @Override
   public @Nullable String refusal(Command command, Asked asked) {
-    if (!command.touchesData() || command.has(CommandFlag.PUBSUB)) {
+    Member present = member;
+    if (!command.touchesData()) {
       return null;
     }
-    Member present = member;
-    return present == null
-        ? "LOADING This node is loading its consensus group membership."
-        : present.refusal(
-            command.isWrite(),
-            config.replication.minReplicasToWrite.intValue(),
-            config.consensus.staleReads.value());
+    if (command.has(CommandFlag.PUBSUB)) {
+      // A leader holds the reply until the message is committed, which it may not be able to do.
+      return present != null && present.leads() ? present.refusal(false, 0, false) : null;
+    }
+    if (present == null) {
+      return "LOADING This node is loading its consensus group membership.";
+    }
+    String refusal =
+        present.refusal(
+            command.isWrite(), host.copiesWanted(), config.consensus.staleReads.value());
+    return refusal != null || abilities.areComplete()
+        ? refusal
+        : abilities.refusal(command.fullName());
   }
 
   /** Its section of INFO. */
@@ -241,6 +353,8 @@ final class ConsensusNode
 
   @Override
   public void close() {
+    busy.close();
+    host.closeReadLine();
     voters.close();
     files.close();
   }

@@ -1,6 +1,8 @@
 package dev.millrace.engine.consensus;
 
 import dev.millrace.engine.admin.info.InfoSection;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.config.Config;
@@ -72,14 +74,46 @@ public final class ConsensusPart implements ServerPart {
         handler.run(call);
       };
     }
+    if (command.equals("publish") || command.equals("spublish")) {
+      return call -> {
+        node().requireAudience(call.client());
+        handler.run(call);
+      };
+    }
     return command.equals("millrace|consensus")
         ? new ConsensusCommand(this::node, () -> Objects.requireNonNull(server).clients())
-        : handler;
+        : applicable(command, handler);
+  }
+
+  /** The gatekeeper is not asked after a script's first write, nor about a payload or an import. */
+  private CommandHandler applicable(String command, CommandHandler handler) {
+    if (EarlierReleases.OLDEST.contains(command) && !command.startsWith("restore")) {
+      return handler;
+    }
+    return call -> {
+      if (node != null && !node.abilities().areComplete()) {
+        node.abilities().require(command, call);
+      }
+      handler.run(call);
+    };
   }
 
   @Override
   public List<Gatekeeper> gatekeepers() {
-    return isOn ? List.of((command, asked) -> node().refusal(command, asked)) : List.of();
+    return isOn ? List.of(new Guard()) : List.of();
+  }
+
+  /** Is needed before the node exists. */
+  private final class Guard implements Gatekeeper {
+    @Override
+    public @Nullable String refusal(Command command, Asked asked) {
+      return node().refusal(command, asked);
+    }
+
+    @Override
+    public void refused(Client client) {
+      node().refused(client);
+    }
   }
 
   @Override

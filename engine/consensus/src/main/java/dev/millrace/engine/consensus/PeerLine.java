@@ -8,6 +8,8 @@ import dev.millrace.engine.part.PartContext;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +22,15 @@ final class PeerLine {
   private static final int INFO_BYTES_MAX = 64 << 10;
   private static final String UNKNOWN_OPTION = "-ERR Unrecognized REPLCONF option";
 
+  private static final Pattern VERSION = Pattern.compile("millrace_version:(\\S+)");
+
+  /** The reply to a message of a later release. */
+  static final String INVALID_MESSAGE = "ERR invalid consensus message";
+
+  private interface Errand<T> {
+    T run(VoterConnection to) throws IOException;
+  }
+
   private final PartContext server;
 
   PeerLine(PartContext server) {
@@ -28,27 +39,47 @@ final class PeerLine {
 
   /** Sends a message; {@code then} is called on the executor thread. */
   void send(String address, Message message, Consumer<Verdict> then) {
+    visit(address, to -> ask(to, message), Verdict.UNREACHABLE, then);
+  }
+
+  /** Asks a node for its version, which is empty if it does not tell. */
+  void askVersion(String address, Consumer<String> then) {
+    visit(address, PeerLine::version, "", then);
+  }
+
+  private static String version(VoterConnection to) throws IOException {
+    String info = to.askForText(INFO_BYTES_MAX, "INFO", "server");
+    Matcher version = VERSION.matcher(info == null ? "" : info);
+    return version.find() ? version.group(1) : "";
+  }
+
+  private <T> void visit(String address, Errand<T> errand, T unreachable, Consumer<T> then) {
     Thread.ofPlatform()
         .daemon()
         .name("to-node")
         .start(() -> {
-          Verdict verdict = deliver(address, message);
-          server.executor().execute(() -> then.accept(verdict));
+          T result = run(address, errand, unreachable);
+          server.executor().execute(() -> then.accept(result));
         });
   }
 
-  private Verdict deliver(String address, Message message) {
+  private <T> T run(String address, Errand<T> errand, T unreachable) {
     ReplicaOf node = ReplicaOf.parse(address);
     if (node == null) {
-      return Verdict.UNREACHABLE;
+      return unreachable;
     }
     try (VoterConnection to = VoterConnection.to(node, server)) {
-      String reply = to.askForLine(command(message));
-      return reply.startsWith(UNKNOWN_OPTION) ? Verdict.UNSUPPORTED : Verdict.of(reply);
+      return errand.run(to);
     } catch (IOException e) {
       LOG.debug("Cannot send a message to node {}: {}", address, e.toString());
-      return Verdict.UNREACHABLE;
+      return unreachable;
     }
+  }
+
+  static Verdict ask(VoterConnection to, Message message) throws IOException {
+    String reply = to.askForLine(command(message));
+    boolean isUnknown = reply.startsWith(UNKNOWN_OPTION) || reply.equals("-" + INVALID_MESSAGE);
+    return isUnknown ? Verdict.UNSUPPORTED : Verdict.of(reply);
   }
 
   private static String[] command(Message message) {

@@ -4,20 +4,23 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.member.Follower;
 import dev.millrace.engine.consensus.member.Host;
 import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.NodeIdentity;
+import dev.millrace.engine.consensus.member.Profile;
 import dev.millrace.engine.consensus.member.Verdict;
 import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.part.ShardRole;
 import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.Replica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -35,8 +38,7 @@ final class ServerHost implements Host {
   private static final String UNCOMMITTED =
       "UNCOMMITTED Leadership lost or unconfirmed; the command may or may not have been committed.";
 
-  private static final Executor SOON =
-      CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS, Runnable::run);
+  private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final PartContext server;
   private final Supplier<String> localHost;
@@ -45,12 +47,18 @@ final class ServerHost implements Host {
   private final long startNanos = System.nanoTime();
   private final PeerLine peers;
   private final Runnable tick;
+  private final LeaderClients clients;
+  private final Supplier<Set<String>> abilities;
 
   /** How each follower opened its link; an entry goes with its connection. */
   private final Map<Replica, Message.Hello> greetings = new WeakHashMap<>();
 
   private long heardByEarlierLinks;
   private boolean isTickDue;
+  private @Nullable ShardRole shard;
+
+  // Also closed by the thread that stops the server.
+  private volatile @Nullable ReadLine readLine;
 
   // Written by the executor, read by the link's thread.
   private volatile String name = "";
@@ -68,7 +76,11 @@ final class ServerHost implements Host {
       Supplier<String> localHost,
       NodeIdentityFile file,
       OffExecutor files,
+      LeaderClients clients,
+      Supplier<Set<String>> abilities,
       Runnable tick) {
+    this.clients = clients;
+    this.abilities = abilities;
     this.server = server;
     this.localHost = localHost;
     this.file = file;
@@ -106,11 +118,121 @@ final class ServerHost implements Host {
     greetings.put(replica, greeting);
   }
 
+  PeerLine peers() {
+    return peers;
+  }
+
+  void joinShard(ShardRole role) {
+    shard = role;
+  }
+
+  /** In a cluster, gives this leader the shard's slots, and introduces its new followers. */
+  void leadShard(Group group) {
+    ShardRole role = shard;
+    if (role == null) {
+      return;
+    }
+    role.lead(group.members().values());
+    for (Replica replica : server.replication().replicas().attached()) {
+      String node = clusterNode(greetings.get(replica));
+      ReplicaOf socket = ReplicaOf.parse(replica.remoteAddress());
+      if (!node.isEmpty() && socket != null) {
+        role.invite(node, List.of(replica.address(), socket.host()));
+      }
+    }
+  }
+
+  /** In a cluster, makes this follower a replica of its leader. */
+  void followInShard() {
+    if (shard != null) {
+      shard.follow(server.role().master());
+    }
+  }
+
+  /** Empty for a follower of a release that does not tell. */
+  private static String clusterNode(Message.@Nullable Hello greeting) {
+    return greeting == null ? "" : greeting.profile().clusterNode();
+  }
+
+  @Override
+  public boolean isInShard(Follower follower) {
+    String node = clusterNode(follower.hello());
+    return shard == null || node.isEmpty() || shard.isReplica(node);
+  }
+
+  @Override
+  public String takeSlotsRead() {
+    return shard == null ? "" : shard.takeSlotsRead();
+  }
+
+  @Override
+  public boolean ownsSlots(String slots) {
+    return slots.isEmpty() || (shard != null && shard.owns(slots));
+  }
+
+  @Override
+  public Profile profile() {
+    return new Profile(
+        server.config().replication.replicaPriority.intValue(),
+        shard == null ? "" : shard.describe(),
+        abilities.get());
+  }
+
+  @Override
+  public boolean servesFollowerReads() {
+    return server.config().consensus.followerReads.value();
+  }
+
+  @Override
+  public boolean isLinkUp() {
+    return server.role().isLinkUp();
+  }
+
+  @Override
+  public void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then) {
+    ReadLine line = readLine;
+    if (line == null || !line.address().equals(address)) {
+      closeReadLine();
+      line = new ReadLine(server, address);
+      readLine = line;
+    }
+    line.ask(reads, then);
+  }
+
+  void closeReadLine() {
+    ReadLine line = readLine;
+    readLine = null;
+    if (line != null) {
+      line.close();
+    }
+  }
+
+  @Override
+  public void giveUpReads(String error) {
+    closeReadLine();
+    server.replies().giveUp(error);
+  }
+
+  @Override
+  public void disconnectClients() {
+    clients.disconnectAll();
+  }
+
+  @Override
+  public void after(long nanos, Runnable task) {
+    if (nanos == 0) {
+      server.executor().execute(task);
+    } else {
+      CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, server.executor())
+          .execute(task);
+    }
+  }
+
   @Override
   public void tickSoon() {
     if (!isTickDue) {
       isTickDue = true;
-      SOON.execute(() -> server.executor().execute(this::tickNow));
+      after(SOON_NANOS, this::tickNow);
     }
   }
 
@@ -208,6 +330,7 @@ final class ServerHost implements Host {
   @Override
   public void await() {
     hello = null;
+    closeReadLine();
     follow(ReplicaOf.AWAITED);
   }
 

@@ -8,6 +8,8 @@ import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.replication.ReplicationCounters;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A connection to a voter or another node, with the same password and TLS as to a master.
@@ -69,6 +71,16 @@ public final class VoterConnection implements AutoCloseable {
       throw new IOException(reply.substring(1));
     }
     return List.of(reply);
+  }
+
+  /** From now on a reply is awaited until {@link #close}, or for a day. */
+  void waitUntilClosed() {
+    patienceSeconds = (int) TimeUnit.DAYS.toSeconds(1);
+  }
+
+  /** Sends a command whose reply is a text; null for any other reply. */
+  @Nullable String askForText(int bytesMax, String... words) throws IOException {
+    return connection.askForText(bytesMax, words);
   }
 
   /** Sends a command whose reply is one line. */

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LiveGroup implements AutoCloseable {
   private static final long UNLIMITED = 1L << 40;
+  private static final String SOURCE_OF_NODES = "127.0.0.9";
   private static final int CLIENT_MILLIS = 1_500;
 
   private final VoterProcess voter;
@@ -39,6 +40,7 @@ final class LiveGroup implements AutoCloseable {
       toVoter.add(link);
       List<String> options = new ArrayList<>(List.of("--consensus-timeout", "500"));
       options.addAll(List.of("--consensus-voters", VoterProcess.address(link.port())));
+      options.addAll(List.of("--bind-source-addr", SOURCE_OF_NODES));
       options.addAll(List.of(more));
       LiveServer node = LiveServer.start(options.toArray(String[]::new));
       nodes.add(node);
@@ -96,6 +98,17 @@ final class LiveGroup implements AutoCloseable {
     }
   }
 
+  boolean leads(int number) {
+    Map<String, String> state = state(number);
+    return state != null && "leading".equals(state.get("state"));
+  }
+
+  boolean isInSync(int number) {
+    try (RespClient client = RespClient.connect(nodes.get(number).port())) {
+      return client.text("INFO", "consensus").contains("consensus_in_sync:1");
+    }
+  }
+
   /** A client that waits for no answer longer than a second and a half. */
   static RespClient impatient(int port) throws IOException {
     Socket socket = new Socket();
@@ -134,7 +147,7 @@ final class LiveGroup implements AutoCloseable {
   /** No other node reaches this one any more, nor does it reach the voter; its clients do. */
   void cutOff(int number) {
     for (List<SlowLink> links : List.of(toNodes, toVoter)) {
-      links.get(number).fallSilent();
+      links.get(number).fallSilentFor(SOURCE_OF_NODES);
     }
   }
 

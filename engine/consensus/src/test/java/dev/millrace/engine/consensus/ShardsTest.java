@@ -83,10 +83,6 @@ class ShardsTest {
                   .outputOfSuccess())
           .contains("All 16384 slots covered");
       RespClient any = nodes.get(leaders[0]).connect();
-      for (LiveServer node : nodes) {
-        String bus = node.client().text("CONFIG", "GET", "cluster-port").replaceAll("\\D", "");
-        any.text("CLUSTER", "MEET", "127.0.0.1", node.port(), bus);
-      }
       await()
           .atMost(Duration.ofSeconds(30))
           .untilAsserted(
@@ -117,7 +113,8 @@ class ShardsTest {
 
   @Test
   @Tag("long")
-  void aNodeElectedBeforeItWasMetShouldTakeTheSlotsAndNoFollowerShouldBeEmptied() throws Exception {
+  void aNewFollowerShouldJoinTheClusterByItselfBeforeItIsElectableAndNoFollowerShouldBeEmptied()
+      throws Exception {
     int port = ServerProcess.freePort();
     try (VoterProcess voter = new VoterProcess(port, VoterProcess.address(port))) {
       startNode(nodes, voter, "shard0");
@@ -125,14 +122,22 @@ class ShardsTest {
       eventually(() -> state(0), "leading");
       first.text("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
       eventually(() -> first.call("SET", "k", "v"), "OK");
-      startNode(nodes, voter, "shard0");
-      RespClient second = nodes.get(1).client();
-      eventually(() -> second.call("MILLRACE", "CONSENSUS", "TAKEOVER"), "OK");
 
-      String bus = second.text("CONFIG", "GET", "cluster-port").replaceAll("\\D", "");
-      RespClient former = nodes.getFirst().connect();
-      former.text("CLUSTER", "MEET", "127.0.0.1", nodes.get(1).port(), bus);
+      startNode(nodes, voter, "shard0");
+      RespClient second = nodes.get(1).connect();
+      eventually(() -> second.call("INFO", "consensus"), "consensus_in_sync:1");
+      assertThat(second.text("CLUSTER", "NODES")).contains("myself,slave");
+      second.text("CONFIG", "SET", "consensus-follower-reads", "yes");
+      assertThat(second.wire("GET", "k")).contains("MOVED");
+      second.text("READONLY");
+      eventually(() -> second.call("GET", "k"), "v");
+      first.text("CLUSTER", "DELSLOTS", second.text("CLUSTER", "KEYSLOT", "other"));
+      assertThat(second.wire("GET", "other")).contains("no longer owns a slot");
+
+      first.text("CLUSTER", "ADDSLOTS", first.text("CLUSTER", "KEYSLOT", "other"));
+      eventually(() -> nodes.get(1).connect().call("MILLRACE", "CONSENSUS", "TAKEOVER"), "OK");
       eventually(() -> nodes.get(1).connect().call("GET", "k"), "v");
+      RespClient former = nodes.getFirst().connect();
       eventually(() -> former.call("CLUSTER", "NODES"), "myself,slave");
 
       assertThat(String.valueOf(former.call("CLUSTER", "RESET"))).contains("stop it");

@@ -26,11 +26,12 @@ final class VoterProcess implements AutoCloseable {
     return "127.0.0.1:" + port;
   }
 
-  private ServerProcess started() throws IOException, InterruptedException {
+  private ServerProcess started(String... more) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(LiveServer.program());
     command.addAll(List.of("--port", Integer.toString(port), "--bind", "127.0.0.1"));
     command.addAll(List.of("--dir", directory.toString(), "--consensus-voters"));
     command.addAll(List.of(voters.split(" ")));
+    command.addAll(List.of(more));
     command.add("--voter");
     ServerProcess begun =
         new ServerProcess(
@@ -67,8 +68,8 @@ final class VoterProcess implements AutoCloseable {
     ServerProcess.delete(directory.resolve("votes"));
   }
 
-  void restart() throws IOException, InterruptedException {
-    process = started();
+  void restart(String... more) throws IOException, InterruptedException {
+    process = started(more);
   }
 
   @Override

@@ -1,6 +1,8 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.memory.Memory;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The RDB form of a Redis module's value: type byte 7, a 64-bit ID, fields, and an end marker. The
@@ -16,6 +18,7 @@ public final class ModuleRdb {
   private static final int LETTER_BITS = 6;
   private static final int VERSION_BITS = 10;
 
+  private static final byte LONG_LENGTH = (byte) 0x81;
   private static final int END = 0;
   private static final int UNSIGNED = 2;
   private static final int DOUBLE = 4;
@@ -43,6 +46,20 @@ public final class ModuleRdb {
       name.append(NAME_LETTERS.charAt((int) (id >>> shift) & (1 << LETTER_BITS) - 1));
     }
     return name.toString();
+  }
+
+  /** The name of the type in a payload of DUMP; null if that is no module's value. */
+  public static @Nullable String nameIn(long payload, long bytes) {
+    if (bytes < 2 + Long.BYTES
+        || Memory.getByte(payload) != TYPE
+        || Memory.getByte(payload + 1) != LONG_LENGTH) {
+      return null;
+    }
+    long id = 0;
+    for (int i = 0; i < Long.BYTES; i++) {
+      id = id << Byte.SIZE | Byte.toUnsignedLong(Memory.getByte(payload + 2 + i));
+    }
+    return name(id);
   }
 
   static String describe(long id) {

@@ -25,12 +25,16 @@ public final class ConsensusSettings {
   /** Whether a node that does not lead answers reads. */
   public final BooleanDirective staleReads;
 
+  /** Whether a follower serves linearizable reads; on a voter, whether it lists the followers. */
+  public final BooleanDirective followerReads;
+
   ConsensusSettings(Declarations declare) {
     voters =
         declare.value("consensus-voters", new Addresses(), List.of(), IMMUTABLE, MANY_ARGUMENTS);
     group = declare.text("consensus-group", "main", ConsensusSettings::groupName, IMMUTABLE);
     timeout = declare.integer("consensus-timeout", 1000, TIMEOUT_MIN, TIMEOUT_MAX, IMMUTABLE);
     staleReads = declare.bool("consensus-stale-reads", false);
+    followerReads = declare.bool("consensus-follower-reads", false);
   }
 
   /** Whether voters say who leads. */

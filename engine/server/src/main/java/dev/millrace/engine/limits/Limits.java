@@ -89,7 +89,8 @@ public final class Limits {
         new WriteGuard(
             storage.keeper()::obstacleToWrites,
             storage::lastSaveForbidsWrites,
-            minReplicas::refusal,
+            // With voters the in-sync replicas count, also while they connect to a new leader.
+            config.consensus.isOn() ? _ -> null : minReplicas::refusal,
             dataset.clock);
     fitness =
         new WriteFitness(writes::refusalForDisk, storage::diskStatus, memory::wouldRefuseAsMaster);

@@ -5,6 +5,7 @@ import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
 import java.util.List;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,9 @@ public interface OwnCommands {
 
   /** Makes a cluster node answer these requests itself, whatever the slot of their key. */
   void answerLocally(BiPredicate<Request, Command> requests);
+
+  /** The full names of all commands that may change the dataset. */
+  Set<String> writeCommands();
 
   /** What finds commands by their names. Any thread. */
   CommandLookup lookup();

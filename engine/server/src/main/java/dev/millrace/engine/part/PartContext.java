@@ -12,6 +12,7 @@ import dev.millrace.engine.pubsub.PubSub;
 import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.Role;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -31,6 +32,7 @@ import java.util.function.Supplier;
  * @param replication the replication stream, its AOF and the replicas
  * @param replies what waits to be told to clients
  * @param clock the executor's
+ * @param progress changes whenever the executor goes on to another command; for any thread
  * @param datasets makes a dataset of a part's own, for the thread that asks
  */
 public record PartContext(
@@ -48,6 +50,7 @@ public record PartContext(
     Replication replication,
     ReplyGate replies,
     Clock clock,
+    LongSupplier progress,
     Supplier<OwnDataset> datasets) {
   /**
    * What is spoken between the nodes of a cluster.

@@ -2,6 +2,7 @@ package dev.millrace.engine.part;
 
 import dev.millrace.engine.config.ReplicaOf;
 import java.util.Collection;
+import java.util.List;
 
 /**
  * What consensus asks of the cluster: a shard's elected leader is the master of its slots, and the
@@ -20,4 +21,23 @@ public interface ShardRole {
 
   /** This node follows the leader that serves replicas at this address. */
   void follow(ReplicaOf leader);
+
+  /** This node as one word, for its leader's {@link #invite} and {@link #isReplica}. */
+  String describe();
+
+  /**
+   * Introduces a follower to this leader's cluster, if it knows no other node.
+   *
+   * @param hosts names or addresses of its machine, the best first
+   */
+  void invite(String follower, List<String> hosts);
+
+  /** Whether the cluster would let a follower take this leader's slots, or there are none. */
+  boolean isReplica(String follower);
+
+  /** The slots that clients have read on this replica since the last call, as one word. */
+  String takeSlotsRead();
+
+  /** Whether this node owns all slots in a result of {@link #takeSlotsRead}. */
+  boolean owns(String slots);
 }

@@ -20,6 +20,33 @@ public final class CommitOffset {
 
     /** A leader's commit offset; {@link #NOTHING} unless it can confirm that it leads. */
     long committed();
+
+    /** What confirms this node's reads while it does not lead. */
+    default Reads reads() {
+      return Reads.UNCHECKED;
+    }
+  }
+
+  /** Confirms a follower's reads, in the order of their tickets. */
+  public interface Reads {
+    /** Needs no confirmation. */
+    long NO_TICKET = 0;
+
+    /** Lets every read leave at once, however stale it is. */
+    Reads UNCHECKED = _ -> NO_TICKET;
+
+    /** The ticket of a reply that shows the dataset at {@code offset} or earlier. */
+    long ticketFor(long offset);
+
+    /** Replies up to this ticket may leave. */
+    default long confirmedTicket() {
+      return NO_TICKET;
+    }
+
+    /** The offset up to which that confirmation has proved the stream committed. */
+    default long confirmedOffset() {
+      return 0;
+    }
   }
 
   private volatile @Nullable Source source;
@@ -73,7 +100,7 @@ public final class CommitOffset {
     return isSynchronous() ? Math.min(end, published) : end;
   }
 
-  /** Whether a reply may show the dataset at this offset. A follower's are stale by contract. */
+  /** Whether a reply may show the dataset at this offset. A follower's have a ticket instead. */
   boolean allowsReply(long offset) {
     return offset <= refresh() || !leads();
   }
@@ -81,6 +108,12 @@ public final class CommitOffset {
   /** Up to where held replies and messages may leave now. Only if {@link #isSynchronous}. */
   long releasable() {
     long committed = refresh();
-    return leads() ? committed : published;
+    return leads() ? committed : Math.max(published, reads().confirmedOffset());
+  }
+
+  /** What confirms reads here; a leader needs nothing but its commit offset. */
+  Reads reads() {
+    Source node = source;
+    return node == null || node.leads() ? Reads.UNCHECKED : node.reads();
   }
 }

@@ -97,6 +97,9 @@ public final class Dispatcher implements AutoCloseable {
    */
   public long dispatch(Client client, Request request, long nowMillis, long startNanos) {
     call.current(client);
+    if (busy == null) {
+      statistics.unitBegun();
+    }
     long replyMark = client.reply().bytesPending();
     long endNanos = startNanos;
     try {
@@ -463,6 +466,10 @@ public final class Dispatcher implements AutoCloseable {
     for (Gatekeeper gatekeeper : gatekeepers) {
       String refusal = gatekeeper.refusal(command, asked);
       if (refusal != null) {
+        Client client = call.current();
+        if (client != null) {
+          gatekeeper.refused(client);
+        }
         return refusal;
       }
     }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.pipeline;
 
+import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import org.jspecify.annotations.Nullable;
 
@@ -33,4 +34,7 @@ public interface Gatekeeper {
    *     one of each kind ({@link Command#isRefusedLike})
    */
   @Nullable String refusal(Command command, Asked asked);
+
+  /** This gatekeeper has just refused a command of that client, or of its script. */
+  default void refused(Client client) {}
 }

@@ -3,6 +3,7 @@ package dev.millrace.engine.pipeline;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.RequestBatch;
+import dev.millrace.engine.pipeline.CommitOffset.Reads;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
@@ -13,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Sends replies, and holds each back until the stream that stood before it is safe: written to the
  * AOF with {@code aof-write-before-reply}, fsynced with {@code appendfsync always}, or committed by
  * several nodes. In the last two cases reads are held too, because they may have seen a write that
- * is not safe. Commands that see no data, such as PING and INFO, never wait for the disk.
+ * is not safe. Commands that see no data, such as PING and INFO, never wait for the disk. A
+ * follower's linearizable reads wait for its leader's confirmation.
  *
  * <p>One fsync covers whatever was appended while the one before was under way (group commit); the
  * journal wakes the executor after each, and the executor lets go of what it covers.
@@ -33,6 +35,7 @@ public final class ReplyGate {
 
   private static final class Held {
     long offset;
+    long ticket;
     long bytes;
     @Nullable Client client;
     @Nullable ReplyBuffer first;
@@ -42,8 +45,10 @@ public final class ReplyGate {
     /** Set in an entry without a reply, which only holds back those behind it. */
     @Nullable BooleanSupplier isPending;
 
-    boolean mayLeave(long safeOffset) {
-      return offset <= safeOffset && (isPending == null || !isPending.getAsBoolean());
+    boolean mayLeave(long safeOffset, long confirmedTicket) {
+      return offset <= safeOffset
+          && ticket <= confirmedTicket
+          && (isPending == null || !isPending.getAsBoolean());
     }
   }
 
@@ -88,6 +93,7 @@ public final class ReplyGate {
     if (entry == null || entry.isPending == null || !client.equals(entry.client)) {
       entry = spare.isEmpty() ? new Held() : spare.pop();
       entry.offset = Long.MIN_VALUE;
+      entry.ticket = Reads.NO_TICKET;
       entry.bytes = 0;
       entry.closeAfter = false;
       entry.client = client;
@@ -113,12 +119,16 @@ public final class ReplyGate {
     if (connection == null) {
       return;
     }
-    if (mayLeave(client, sawData, offset) && !(gotMessage && holdsMessage(offset))) {
+    long ticket = sawData ? commit.reads().ticketFor(offset) : Reads.NO_TICKET;
+    if (ticket == Reads.NO_TICKET
+        && mayLeave(client, sawData, offset)
+        && !(gotMessage && holdsMessage(offset))) {
       client.reply().flush(completes, client.isClosing());
       return;
     }
     Held entry = spare.isEmpty() ? new Held() : spare.pop();
     entry.offset = offset;
+    entry.ticket = ticket;
     entry.client = client;
     entry.first = client.reply().take();
     entry.bytes = entry.first == null ? 0 : entry.first.chainMemoryBytes();
@@ -156,7 +166,10 @@ public final class ReplyGate {
       return;
     }
     long safe = safeOffset();
-    for (Held entry = held.peek(); entry != null && entry.mayLeave(safe); entry = held.peek()) {
+    long ticket = commit.reads().confirmedTicket();
+    for (Held entry = held.peek();
+        entry != null && entry.mayLeave(safe, ticket);
+        entry = held.peek()) {
       held.poll();
       Connection connection = connectionOf(entry);
       connection.held(-entry.bytes);

@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Counters of the whole server, as INFO STATS and ERRORSTATS tell them.
@@ -17,6 +18,7 @@ public final class Statistics {
 
   private final AtomicInteger migrateSockets = new AtomicInteger();
   private final RoundStatistics rounds = new RoundStatistics();
+  private final AtomicLong units = new AtomicLong();
   private long commands;
   private long queryBufferDisconnections;
   private long connections;
@@ -25,6 +27,16 @@ public final class Statistics {
   private long errorReplies;
   private long unexpectedErrorReplies;
   private final Map<String, Long> errorsByCode = new TreeMap<>();
+
+  /** A command of a client or a master begins, and not in the midst of a script. */
+  void unitBegun() {
+    units.setOpaque(units.getPlain() + 1);
+  }
+
+  /** Changes whenever the executor goes on to another command. Any thread. */
+  public long progress() {
+    return units.getOpaque();
+  }
 
   /** A command begins. */
   public void commandStarted() {

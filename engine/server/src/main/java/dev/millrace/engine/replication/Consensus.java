@@ -31,6 +31,9 @@ public interface Consensus {
     throw new CommandError("ERR this server does not run with consensus-voters");
   }
 
+  /** A replica has sent {@code REPLCONF ACK}. */
+  default void acknowledged() {}
+
   /** A shutdown begins: a leader hands over, and a follower leaves the in-sync replicas. */
   default void leave() {}
 

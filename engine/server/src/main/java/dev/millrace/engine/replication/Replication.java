@@ -339,6 +339,7 @@ public final class Replication implements Periodic {
     }
     reached(replica, offset);
     waits.answer();
+    consensus.acknowledged();
   }
 
   /** The clients that wait until their writes are safe. */

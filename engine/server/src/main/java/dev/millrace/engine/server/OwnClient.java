@@ -24,8 +24,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -183,5 +186,15 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   @Override
   public CommandLookup lookup() {
     return commands;
+  }
+
+  @Override
+  public Set<String> writeCommands() {
+    return commands.all().stream()
+        .flatMap(
+            command -> Stream.concat(Stream.of(command), command.subcommands().values().stream()))
+        .filter(Command::isWrite)
+        .map(Command::fullName)
+        .collect(Collectors.toUnmodifiableSet());
   }
 }

@@ -104,6 +104,7 @@ record Subsystems(
         master.replication(),
         storage.replyGate(),
         core.clock(),
+        core.statistics()::progress,
         () -> new DatasetOfPart(config));
   }
 

@@ -75,6 +75,7 @@ class ConfigAgainstRedisTest {
           "consensus-group",
           "consensus-timeout",
           "consensus-stale-reads",
+          "consensus-follower-reads",
           "redis-version",
           "set-max-listpack-entries",
           "set-max-listpack-value",

@@ -33,6 +33,7 @@ public final class SlowLink implements AutoCloseable {
   private volatile long bytesPerSecond;
   private volatile long endsAt = Long.MAX_VALUE;
   private volatile boolean silent;
+  private volatile String silentFor = "";
   private final ByteArrayOutputStream record = new ByteArrayOutputStream();
   private volatile boolean recording;
 
@@ -94,6 +95,7 @@ public final class SlowLink implements AutoCloseable {
   /** Carries new connections again. */
   public void mend() {
     silent = false;
+    silentFor = "";
     endsAt = Long.MAX_VALUE;
   }
 
@@ -105,6 +107,15 @@ public final class SlowLink implements AutoCloseable {
   public void fallSilent() {
     silent = true;
     endsAt = 0;
+  }
+
+  /** As {@link #fallSilent}, for the connections that come from this IP address only. */
+  public void fallSilentFor(String source) {
+    silentFor = source;
+  }
+
+  private boolean isSilentFor(Socket socket) {
+    return socket.getInetAddress().getHostAddress().equals(silentFor);
   }
 
   private boolean hasFailed() {
@@ -130,7 +141,7 @@ public final class SlowLink implements AutoCloseable {
     while (!listener.isClosed()) {
       try {
         Socket client = listener.accept();
-        if (hasFailed()) {
+        if (hasFailed() || isSilentFor(client)) {
           end(client);
           continue;
         }
@@ -171,7 +182,7 @@ public final class SlowLink implements AutoCloseable {
         if (n < 0) {
           break;
         }
-        if (silent) {
+        if (silent || isSilentFor(limited ? to : from)) {
           // What was on its way is lost with the connection, which stays open on both sides.
           continue;
         }

@@ -11,6 +11,7 @@ final class Candidacy {
   private final Affiliation self;
   private final Host host;
   private final RollCall rollCall;
+  private final Profiles profiles;
   private final long turnNanos;
 
   /** Until then a leader may hold a lease from this node. */
@@ -20,6 +21,7 @@ final class Candidacy {
   private boolean isHurried;
   private boolean isAskingTwin;
   private long askedTwinInEpoch;
+  private long calledInEpoch;
 
   /** A candidacy that waits {@code turnNanos} for each better candidate. */
   Candidacy(
@@ -27,12 +29,14 @@ final class Candidacy {
       Affiliation self,
       Host host,
       RollCall rollCall,
+      Profiles profiles,
       long turnNanos,
       long mayLeadFrom) {
     this.name = name;
     this.self = self;
     this.host = host;
     this.rollCall = rollCall;
+    this.profiles = profiles;
     this.turnNanos = turnNanos;
     this.mayLeadFrom = mayLeadFrom;
   }
@@ -91,7 +95,24 @@ final class Candidacy {
     boolean isCalled =
         known.candidates().containsKey(self.node())
             && known.reported(self.node()) == Group.UNREPORTED;
-    return isCalled && known.has(self.node()) && host.mayBePromoted() ? stand(known) : null;
+    if (!isCalled || !known.has(self.node()) || !host.mayBePromoted()) {
+      return null;
+    }
+    calledInEpoch = known.epoch();
+    return stand(known);
+  }
+
+  /**
+   * Whether {@code replica-priority} lets this node stand. With 0 it still resumes its own
+   * leadership, and stands if a roll call has found that no other member has as much.
+   */
+  boolean isWanted(Group known) {
+    return host.profile().isElectable()
+        || known.leader().node().equals(self.node())
+        || (calledInEpoch == known.epoch()
+            && known.candidates().entrySet().stream()
+                .filter(other -> !other.getKey().equals(self.node()))
+                .allMatch(other -> other.getValue() < rollCall.offset(known)));
   }
 
   /** What a candidate proposes now; null while it waits. */
@@ -106,18 +127,31 @@ final class Candidacy {
     if (!rollCall.isOver(known)) {
       return rollCall.next(known, now);
     }
-    return isHurried || now >= mayLeadFrom + betterCandidates(known) * turnNanos
+    return isHurried || now >= mayLeadFrom + turnsOfOthers(known) * turnNanos
         ? new Proposal.Lead(name, known.id(), known.epoch() + 1, self.asLeader(), false)
         : null;
   }
 
-  private long betterCandidates(Group known) {
+  private long turnsOfOthers(Group known) {
+    return known.members().keySet().stream()
+        .filter(other -> !other.equals(self.node()))
+        .mapToLong(other -> turnsOf(other, known))
+        .sum();
+  }
+
+  /** By priority, then by offset, then by name. */
+  private long turnsOf(String other, Group known) {
+    Long theirs = known.candidates().get(other);
+    int byRank = Long.compare(profiles.of(other).rank(), host.profile().rank());
+    if (byRank != 0) {
+      // A preferred follower may notice the loss of the leader later than this one.
+      boolean mayStand = theirs != null || !other.equals(known.leader().node());
+      return byRank < 0 && mayStand ? 2 : 0;
+    }
     long offset = rollCall.offset(known);
-    return known.candidates().entrySet().stream()
-        .filter(other -> known.has(other.getKey()))
-        .filter(other ->
-            other.getValue() > offset
-                || (other.getValue() == offset && other.getKey().compareTo(self.node()) < 0))
-        .count();
+    boolean isBetter =
+        theirs != null
+            && (theirs > offset || (theirs == offset && other.compareTo(self.node()) < 0));
+    return isBetter ? 1 : 0;
   }
 }

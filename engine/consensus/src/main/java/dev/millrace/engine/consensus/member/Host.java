@@ -11,6 +11,9 @@ public interface Host {
   /** Calls {@link Member#tick} within a few milliseconds, besides the regular calls. */
   void tickSoon();
 
+  /** Runs a task between two rounds, after that time. */
+  void after(long nanos, Runnable task);
+
   /** Where its replication stream ends. */
   long end();
 
@@ -38,6 +41,12 @@ public interface Host {
   /** {@code min-replicas-to-write}. */
   int copiesWanted();
 
+  /** {@code consensus-follower-reads}. */
+  boolean servesFollowerReads();
+
+  /** What other nodes should know about this one. */
+  Profile profile();
+
   /** Where clients and other nodes reach it. */
   String address();
 
@@ -56,6 +65,9 @@ public interface Host {
   /** How long the leader has been silent; -1 while it is not connected. */
   long silence();
 
+  /** Whether its dataset is a prefix of the followed leader's stream, which is flowing. */
+  boolean isLinkUp();
+
   /** Becomes a master. */
   void lead();
 
@@ -65,11 +77,29 @@ public interface Host {
   /** The nodes that follow its stream, the newest connection last. */
   List<Follower> followers();
 
+  /** Whether a follower could serve this leader's slots; always true outside a cluster. */
+  boolean isInShard(Follower follower);
+
+  /** The slots that clients have read on this follower since the last call, as one word. */
+  String takeSlotsRead();
+
+  /** Whether this leader owns these slots of {@link #takeSlotsRead}. */
+  boolean ownsSlots(String slots);
+
+  /** As {@link #send}, by a connection that stays open. It may wait until {@link #giveUpReads}. */
+  void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then);
+
+  /** Fails the held replies with this error, and abandons the open {@link #confirmReads}. */
+  void giveUpReads(String error);
+
   /** Sends a message to another node; {@code then} is called later, on this thread. */
   void send(String address, Message message, Consumer<Verdict> then);
 
   /** Sends the held replies that are committed, and fails the others with UNCOMMITTED. */
   void giveUpReplies();
+
+  /** Closes the connections of clients, so that they ask the voters for the leader again. */
+  void disconnectClients();
 
   /** A node name that was never used. */
   String newName();

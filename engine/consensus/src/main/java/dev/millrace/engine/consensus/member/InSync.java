@@ -6,7 +6,10 @@ import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.pipeline.CommitOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * fsynced a mark grants a lease from the time of that mark, of the length it announced. Without the
  * lease of every member another node may lead by now, and a read here may be stale. A follower
  * whose disk stalls renews no lease, and is dismissed like one that is down.
+ *
+ * <p>A follower that is only slow ({@link FollowerPace}) or busy is dismissed if it is dispensable:
+ * a majority of the nodes and {@code min-replicas-to-write} remain.
  */
 class InSync {
   /** Nothing may be acknowledged. */
@@ -27,9 +33,19 @@ class InSync {
   private static final int MARKS = 8;
   private static final int MARKS_PER_LEASE = 4;
 
+  /** Why a follower is dismissed. */
+  private enum Fault {
+    NONE,
+    LEAVING,
+    SILENT,
+    BUSY,
+    SLOW
+  }
+
   /** One that is waited for. */
   private static final class Peer {
     final String node;
+    String address;
 
     /** When its last lease began, or when the leader began to wait for it. */
     long since;
@@ -41,15 +57,30 @@ class InSync {
 
     boolean isMember;
 
-    Peer(String node, long since) {
+    /** Every acknowledged write that it had not fsynced lies before this offset. */
+    long floor;
+
+    /** When it last said that it runs a long command. */
+    long busyAt = Long.MIN_VALUE / 2;
+
+    /** The reason for the last proposal to dismiss it. */
+    Fault fault = Fault.NONE;
+
+    Peer(String node, String address, long since) {
       this.node = node;
+      this.address = address;
       this.since = since;
     }
   }
 
   private final Host host;
   private final long timeout;
+  private final Profiles profiles;
+  private final FollowerPace pace = new FollowerPace();
   private final List<Peer> peers = new ArrayList<>();
+
+  /** The most nodes that the group has had at a time in this epoch, with this one. */
+  private int nodes;
 
   // When followers were asked how far they are, and up to where the stream went with that.
   private final long[] markOffsets = new long[MARKS];
@@ -65,14 +96,17 @@ class InSync {
   private long committed;
 
   /** Those of a group that this node leads from now on. */
-  InSync(Host host, long timeout, Group group) {
+  InSync(Host host, long timeout, Group group, Profiles profiles) {
+    this.profiles = profiles;
+    nodes = group.members().size();
     this.host = host;
     this.timeout = timeout;
     beginning = host.end();
-    for (String node : group.members().keySet()) {
-      if (!node.equals(group.leader().node())) {
-        Peer inherited = new Peer(node, host.nanos());
+    for (Map.Entry<String, String> member : group.members().entrySet()) {
+      if (!member.getKey().equals(group.leader().node())) {
+        Peer inherited = new Peer(member.getKey(), member.getValue(), host.nanos());
         inherited.isMember = true;
+        host.note("Keeping in-sync replica " + inherited.address + " from the previous epoch");
         peers.add(inherited);
       }
     }
@@ -146,18 +180,94 @@ class InSync {
     return -1;
   }
 
+  /** Whether the followers' pace is to be probed, which is useless unless one can be spared. */
+  boolean isTimeToProbe(List<Follower> followers, long now) {
+    return followers.size() > needed() && pace.isProbeDue(now);
+  }
+
+  /** A request for an ACK was put into the stream, which ends at {@code offset} with it. */
+  void probed(List<Follower> followers, long offset, long now) {
+    pace.probe(followers, this::isMember, needed(), offset, now);
+  }
+
+  void acknowledged(long now) {
+    pace.acknowledged(now);
+  }
+
+  private boolean isMember(String node) {
+    Peer peer = find(node);
+    return peer != null && peer.isMember;
+  }
+
+  /** How many followers must remain when one is dismissed that still works. */
+  private int needed() {
+    return Math.max(Math.max(1, nodes / 2), host.copiesWanted());
+  }
+
+  /** Whether enough other members work, and one of them is electable if that node is. */
+  private boolean isDispensable(String node, long now) {
+    List<Peer> others =
+        peers.stream()
+            .filter(peer -> peer.isMember && !peer.node.equals(node))
+            .filter(peer -> !isSilent(peer, now) && !leaving.contains(peer.follower))
+            .toList();
+    return others.size() >= needed()
+        && (!profiles.of(node).isElectable()
+            || others.stream().anyMatch(peer -> profiles.of(peer.node).isElectable()));
+  }
+
+  /** That follower runs a long command. */
+  void excuse(String node, long now) {
+    Peer peer = find(node);
+    if (peer != null) {
+      peer.busyAt = now;
+    }
+  }
+
+  /** This node was busy for so long, and has neither asked nor listened. */
+  void wasBusy(long nanos, long now) {
+    for (Peer peer : peers) {
+      peer.since = Math.min(now, peer.since + nanos);
+      peer.busyAt = Math.min(now, peer.busyAt + nanos);
+    }
+  }
+
+  /** Whether that follower had every acknowledged write when it ran its reads. */
+  boolean hadAllAt(Message.Reads reads) {
+    Peer peer = find(reads.node());
+    return peer != null
+        && incarnation(peer.follower) == reads.incarnation()
+        && reads.from() >= peer.floor;
+  }
+
+  private static long incarnation(@Nullable Follower follower) {
+    Message.Hello hello = follower == null ? null : follower.hello();
+    return hello == null ? -1 : hello.incarnation();
+  }
+
+  /** The profiles of the nodes that are waited for, by their addresses. */
+  Map<String, Profile> awaited() {
+    Map<String, Profile> byAddress = new TreeMap<>();
+    peers.forEach(peer -> byAddress.put(peer.address, profiles.of(peer.node)));
+    return byAddress;
+  }
+
   /** Begins to wait for the followers that have caught up. */
   void look(List<Follower> followers, long now) {
     for (Follower follower : followers) {
       Peer peer = find(follower.node());
       if (peer != null) {
-        peer.follower = follower;
-      } else if (holdsLease(follower, now) && !leaving.contains(follower)) {
-        Peer caughtUp = new Peer(follower.node(), now);
-        caughtUp.follower = follower;
+        connect(peer, follower);
+      } else if (mayJoin(follower, now)) {
+        Peer caughtUp = new Peer(follower.node(), follower.address(), now);
+        connect(caughtUp, follower);
         peers.add(caughtUp);
       }
     }
+    Stream<String> known =
+        Stream.concat(
+            peers.stream().map(peer -> peer.node), followers.stream().map(Follower::node));
+    nodes = Math.max(nodes, 1 + (int) known.distinct().count());
     for (Peer peer : peers) {
       Follower follower = peer.follower;
       if (follower != null) {
@@ -166,6 +276,22 @@ class InSync {
     }
     peers.removeIf(peer -> !peer.isMember && peer.proposedAt == 0 && isLost(peer, now));
     leaving.retainAll(followers);
+  }
+
+  private boolean mayJoin(Follower follower, long now) {
+    return holdsLease(follower, now)
+        && !leaving.contains(follower)
+        && host.isInShard(follower)
+        && !(pace.isBarred(follower.node(), now) && isDispensable(follower.node(), now));
+  }
+
+  private void connect(Peer peer, Follower follower) {
+    // After a restart it may be on an older copy of its disk.
+    if (peer.follower == null || incarnation(peer.follower) != incarnation(follower)) {
+      peer.floor = Math.max(committed, beginning);
+    }
+    peer.follower = follower;
+    peer.address = follower.address();
   }
 
   /** Has a node dismissed that is about to stop; false if it is not connected. */
@@ -178,20 +304,30 @@ class InSync {
     return follower != null;
   }
 
-  /** The member of that name, or with null the furthest one, if it could lead at once. */
+  /** The member of that name, or with null the best electable one, if it could lead at once. */
   @Nullable Follower successor(@Nullable String node, long now) {
     Follower best = null;
     for (Peer peer : peers) {
       Follower follower = peer.follower;
       if (follower != null
           && peer.isMember
-          && (node == null || node.equals(peer.node))
+          && (node == null ? profiles.of(peer.node).isElectable() : node.equals(peer.node))
           && !isLost(peer, now)
-          && (best == null || follower.durable() > best.durable())) {
+          && (best == null || isBetter(follower, best))) {
         best = follower;
       }
     }
     return best;
+  }
+
+  private boolean isBetter(Follower one, Follower other) {
+    int byRank = Long.compare(profiles.of(one.node()).rank(), profiles.of(other.node()).rank());
+    return byRank < 0 || (byRank == 0 && one.durable() > other.durable());
+  }
+
+  /** Whether a member could be elected if this node resigned. */
+  boolean hasElectableMember() {
+    return peers.stream().anyMatch(peer -> peer.isMember && profiles.of(peer.node).isElectable());
   }
 
   /** Whether a node is waited for that is to be dismissed. */
@@ -209,7 +345,26 @@ class InSync {
   }
 
   private boolean isLost(Peer peer, long now) {
-    return silence(peer, now) >= lease(peer.follower) || leaving.contains(peer.follower);
+    return fault(peer, now) != Fault.NONE;
+  }
+
+  private Fault fault(Peer peer, long now) {
+    if (leaving.contains(peer.follower)) {
+      return Fault.LEAVING;
+    }
+    boolean isSilent = isSilent(peer, now);
+    if (isSilent && now - peer.busyAt >= lease(peer.follower)) {
+      return Fault.SILENT;
+    }
+    boolean holdsUpWrites = isSilent || (peer.isMember && pace.isSlow(peer.node));
+    if (!holdsUpWrites || !isDispensable(peer.node, now)) {
+      return Fault.NONE;
+    }
+    return isSilent ? Fault.BUSY : Fault.SLOW;
+  }
+
+  private boolean isSilent(Peer peer, long now) {
+    return silence(peer, now) >= lease(peer.follower);
   }
 
   private long silence(Peer peer, long now) {
@@ -221,6 +376,7 @@ class InSync {
   @Nullable Proposal proposal(String name, Group group, Leader self, long now) {
     for (Peer peer : peers) {
       if (isLost(peer, now)) {
+        peer.fault = fault(peer, now);
         return new Proposal.Dismiss(name, group.id(), group.version(), self, peer.node);
       }
     }
@@ -243,15 +399,49 @@ class InSync {
   /** The voters have reported the members. */
   void learn(Group group) {
     for (Peer peer : peers) {
+      boolean wasMember = peer.isMember;
       peer.isMember = group.has(peer.node);
+      if (peer.isMember && !wasMember) {
+        pace.admitted(peer.node);
+        host.note(change("Admitted", peer, "it has caught up", group));
+      } else if (wasMember && !peer.isMember) {
+        dismissed(peer, group);
+      }
     }
     // What was proposed with an earlier version is never granted any more.
     peers.removeIf(
         peer -> !peer.isMember && peer.proposedAt != 0 && peer.proposedAt < group.version());
   }
 
+  private void dismissed(Peer peer, Group group) {
+    String reason =
+        switch (peer.fault) {
+          case LEAVING -> "it is shutting down";
+          case BUSY -> "it runs a long command";
+          case SLOW -> pace.describe(peer.node);
+          case NONE, SILENT ->
+              "it has confirmed no fsync for "
+                  + TimeUnit.NANOSECONDS.toMillis(lease(peer.follower))
+                  + " ms; it is down or unreachable, or its disk is full or stalled";
+        };
+    if (peer.fault == Fault.SLOW) {
+      pace.dismissed(peer.node, host.nanos());
+    }
+    if (peer.fault == Fault.LEAVING) {
+      host.note(change("Dismissed", peer, reason, group));
+    } else {
+      host.warn(change("Dismissed", peer, reason, group));
+    }
+  }
+
+  private static String change(String what, Peer peer, String reason, Group group) {
+    return "%s in-sync replica %s: %s. In-sync replicas now: %d"
+        .formatted(what, peer.address, reason, group.members().size() - 1);
+  }
+
   /** Whether a lost node could not be dismissed for a whole timeout. */
   boolean isQuorumLost(long now) {
-    return peers.stream().anyMatch(peer -> silence(peer, now) >= 2 * timeout);
+    return peers.stream()
+        .anyMatch(peer -> Math.min(silence(peer, now), now - peer.busyAt) >= 2 * timeout);
   }
 }

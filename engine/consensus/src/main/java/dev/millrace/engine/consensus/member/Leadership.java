@@ -78,6 +78,10 @@ final class Leadership {
     return inSync.copies();
   }
 
+  InSync inSync() {
+    return inSync;
+  }
+
   Committed committed() {
     return new Committed(group.epoch(), committed);
   }
@@ -97,9 +101,7 @@ final class Leadership {
     if (host.end() != seenEnd) {
       lastWrite = host.end();
     }
-    if (inSync.isTimeToAsk(followers, now)) {
-      inSync.asked(host.askFollowers(), now);
-    }
+    askFollowers(followers, now);
     seenEnd = host.end();
     inSync.look(followers, now);
     long offset = inSync.committed(now);
@@ -109,14 +111,30 @@ final class Leadership {
     }
     boolean isQuorumLost = inSync.isQuorumLost(now);
     if (isQuorumLost && !quorumLost) {
-      host.warn("Cannot reach the in-sync replicas or the voters");
+      host.warn("Cannot reach the in-sync replicas or the voters; disconnecting clients");
       host.giveUpReplies();
+      host.disconnectClients();
     }
     quorumLost = isQuorumLost;
     advanceHandover(now);
     boolean isStarting = offset == InSync.NOTHING || copies() < host.copiesWanted();
     if (handover != null || (isStarting && now - since < timeout)) {
       host.tickSoon();
+    }
+  }
+
+  private void askFollowers(List<Follower> followers, long now) {
+    boolean renewsLeases = inSync.isTimeToAsk(followers, now);
+    boolean probes = inSync.isTimeToProbe(followers, now);
+    if (!renewsLeases && !probes) {
+      return;
+    }
+    long offset = host.askFollowers();
+    if (renewsLeases) {
+      inSync.asked(offset, now);
+    }
+    if (probes) {
+      inSync.probed(followers, offset, now);
     }
   }
 
@@ -179,6 +197,14 @@ final class Leadership {
       case Message.Hello hello -> greet(hello);
       case Message.Join join ->
           host.contains(join.replicationId(), join.offset()) ? Verdict.OK : Verdict.UNRELATED;
+      case Message.Reads reads ->
+          !inSync.hadAllAt(reads)
+              ? Verdict.NOT_IN_SYNC
+              : host.ownsSlots(reads.slots()) ? Verdict.OK : Verdict.SLOT_MOVED;
+      case Message.Notice notice when notice.kind() == Message.Kind.BUSY -> {
+        inSync.excuse(notice.node(), host.nanos());
+        yield Verdict.OK;
+      }
       case Message.Notice notice -> {
         host.tickSoon();
         boolean isDone =
@@ -212,7 +238,7 @@ final class Leadership {
     return lacksWrites ? Verdict.LACKS_WRITES : Verdict.OK;
   }
 
-  /** The in-sync replica of that name, or with null the one that is furthest; null for none. */
+  /** The in-sync replica of that name, or with null the best electable one; null for none. */
   @Nullable Follower successor(@Nullable String node) {
     return inSync.successor(node, host.nanos());
   }

@@ -67,6 +67,9 @@ public class Member implements CommitOffset.Source {
   private final DiskWatch disk;
   private final RollCall rollCall;
   private final Candidacy candidacy;
+  private final LeaderWatch watch;
+  private final FollowerReads reads;
+  private final Peers peers;
 
   private State state = State.SEARCHING;
   private @Nullable Group group;
@@ -74,16 +77,7 @@ public class Member implements CommitOffset.Source {
   private @Nullable Takeover takeover;
   private @Nullable Departure departure;
 
-  /** Since when the leader cannot be reached; -1 while it can. */
-  private long lostSince = -1;
-
-  private String followed = "";
-  private long followedEpoch;
   private long resignedEpoch;
-
-  // What other nodes have announced, for the next tick.
-  private long releasedEpoch;
-  private long announcedEpoch;
 
   /**
    * A node that was just started.
@@ -102,8 +96,14 @@ public class Member implements CommitOffset.Source {
     // It may have granted a lease just before the restart, under another consensus-timeout.
     long longest = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMillis, identity.leaseMillis()));
     rollCall = new RollCall(name, self, host, timeout);
+
+    watch = new LeaderWatch(self, host, timeout);
+    // The leader may have to dismiss another follower before it can commit.
+    reads = new FollowerReads(self, host, 2 * timeout, this::groupIfReadable);
+    peers = new Peers(this, self, host, watch);
+    long mayLeadFrom = host.nanos() + promise(longest);
     candidacy =
-        new Candidacy(name, self, host, rollCall, timeout / LOOKS, host.nanos() + promise(longest));
+        new Candidacy(name, self, host, rollCall, peers.profiles(), timeout / LOOKS, mayLeadFrom);
   }
 
   private static long promise(long lease) {
@@ -117,6 +117,7 @@ public class Member implements CommitOffset.Source {
   /** Every change of state passes through here, and the server log gets its reason. */
   private void enter(State next, String reason) {
     state = next;
+    reads.leaderChanged();
     host.note(reason);
   }
 
@@ -140,16 +141,52 @@ public class Member implements CommitOffset.Source {
     return leadership == null ? CommitOffset.NOTHING : leadership.committedOffset();
   }
 
+  @Override
+  public FollowerReads reads() {
+    return reads;
+  }
+
+  private @Nullable Group groupIfReadable() {
+    Group known = group;
+    boolean isLinked = state == State.FOLLOWING && host.isLinkUp();
+    return isLinked && known != null && isMemberOf(known) ? known : null;
+  }
+
+  /** What this node and the others tell each other. */
+  public final Peers peers() {
+    return peers;
+  }
+
+  /** Null unless this node leads. */
+  @Nullable Leadership leadership() {
+    return leadership;
+  }
+
+  /** Whether this node leads, and neither hands over nor doubts it. */
+  public final boolean isServing() {
+    return leadership != null && leadership.refusal(false, 0) == null;
+  }
+
+  /** Whether this node follows a leader that it hears from. */
+  public final boolean hearsLeader() {
+    return state == State.FOLLOWING && host.silence() >= 0 && !watch.isLost();
+  }
+
   /** Why a command on the dataset is refused now, or null. */
   public @Nullable String refusal(boolean isWrite, int copiesWanted, boolean staleReads) {
     if (leadership != null) {
       return leadership.refusal(isWrite, copiesWanted);
     }
+    if (!isWrite && host.servesFollowerReads()) {
+      return reads.admit();
+    }
     if (!isWrite && staleReads) {
       return null;
     }
     return state == State.FOLLOWING
-        ? "READONLY This node is a follower; send the command to the leader at " + followed + "."
+        ? "READONLY This node is a follower; send the command to the leader at "
+            + watch.address()
+            + "."
         : NO_LEADER;
   }
 
@@ -158,11 +195,10 @@ public class Member implements CommitOffset.Source {
    */
   public boolean isInSync() {
     if (leadership != null) {
-      return departure == null && leadership.refusal(false, 0) == null;
+      return departure == null && isServing();
     }
     Group known = group;
-    boolean hearsLeader = state == State.FOLLOWING && host.silence() >= 0 && lostSince < 0;
-    return hearsLeader && known != null && mayLead(known) && !needsRollCall(known);
+    return hearsLeader() && known != null && mayLead(known) && !needsRollCall(known);
   }
 
   /** Makes this node the leader, or reports why not. */
@@ -192,30 +228,8 @@ public class Member implements CommitOffset.Source {
     if (departure != null) {
       departure = null;
       // The leader admits it again only on a new connection.
-      followed = "";
+      watch.forgetLink();
     }
-  }
-
-  /** Decides on a message from another node. */
-  public final Verdict receive(Message message) {
-    Group known = group;
-    if (known == null || !known.id().equals(message.groupId())) {
-      return Verdict.NOT_LEADER;
-    }
-    if (message instanceof Message.Hello hello && hello.node().equals(self.node())) {
-      return isElected(known) ? Verdict.DUPLICATE : Verdict.NOT_LEADER;
-    }
-    Message.Kind kind = message instanceof Message.Notice notice ? notice.kind() : null;
-    if (kind == Message.Kind.ELECTED) {
-      announcedEpoch = message.epoch();
-    } else if (kind == Message.Kind.RESIGNED) {
-      releasedEpoch = message.epoch();
-    } else {
-      boolean isCurrent = message.epoch() == known.epoch();
-      return leadership != null && isCurrent ? leadership.receive(message) : Verdict.NOT_LEADER;
-    }
-    host.tickSoon();
-    return Verdict.OK;
   }
 
   /** The node at the leader's address has refused {@code hello}. */
@@ -241,6 +255,7 @@ public class Member implements CommitOffset.Source {
   public final void tick() {
     long now = host.nanos();
     disk.check(now);
+    reads.tick(now);
     long leaseMillis = TimeUnit.NANOSECONDS.toMillis(timeout);
     if (self.identity().leaseMillis() > leaseMillis && now >= candidacy.mayLeadFrom()) {
       self.become(self.identity().withLease(leaseMillis));
@@ -252,8 +267,8 @@ public class Member implements CommitOffset.Source {
       departure.tick(now);
     }
     Group known = group;
-    if (known != null && known.epoch() == releasedEpoch && standAtOnce(releasedEpoch)) {
-      releasedEpoch = 0;
+    if (known != null && peers.hasResigned(known) && standAtOnce(known.epoch())) {
+      peers.forgetResignation();
       candidacy.released(now);
       rollCall.confirm();
     }
@@ -271,8 +286,8 @@ public class Member implements CommitOffset.Source {
 
   private void ask(long now) {
     Group known = group;
-    if (known != null && announcedEpoch > known.epoch()) {
-      announcedEpoch = 0;
+    if (known != null && peers.knowsLaterLeader(known)) {
+      peers.forgetLaterLeader();
       askQuorum(_ -> {});
       return;
     }
@@ -288,12 +303,12 @@ public class Member implements CommitOffset.Source {
     if (leadership != null) {
       return leadership.proposal(now);
     }
-    if (isElected(known) || !mayLead(known)) {
+    if (isElected(known) || !mayStand(known)) {
       return isElected(known) ? null : candidacy.answerRollCall(known);
     }
     if (state != State.STANDING) {
       // So that all know which member has the most before one of them may lead.
-      return lostSince >= 0 ? candidacy.stand(known) : null;
+      return watch.isLost() ? candidacy.stand(known) : null;
     }
     boolean isUnanswered = now - Math.max(requests.lastReply(), candidacy.since()) >= 2 * timeout;
     if (isUnanswered && !known.leader().node().equals(self.node())) {
@@ -347,17 +362,18 @@ public class Member implements CommitOffset.Source {
         || told.version() >= known.version()
         || !told.id().equals(known.id())) {
       learn(told, known == null ? "" : known.leader().address());
-      boolean isProgress = lostSince >= 0 || state == State.STANDING;
-      if (announcedEpoch > told.epoch() || (isProgress && !told.equals(known))) {
+      boolean isProgress = watch.isLost() || state == State.STANDING;
+      if (peers.knowsLaterLeader(told) || (isProgress && !told.equals(known))) {
         host.tickSoon();
       }
     }
   }
 
-  /** Creates the group if it has never existed. A node that has keys goes first. */
+  /** Creates the group if it has never existed. Keys go first, and priority 0 goes last. */
   private void bootstrapGroup(@Nullable Answer answer) {
     boolean isNew = answer != null && answer.group() == null && self.identity().group().isEmpty();
-    if (isNew && (host.hasKeys() || host.nanos() >= candidacy.mayLeadFrom())) {
+    long turn = candidacy.mayLeadFrom() + (host.profile().isElectable() ? 0 : 2 * timeout);
+    if (isNew && (host.hasKeys() || host.nanos() >= turn)) {
       requests.propose(new Proposal.Lead(name, self.groupId(), 1, self.asLeader(), false), _ -> {});
     }
   }
@@ -419,6 +435,10 @@ public class Member implements CommitOffset.Source {
     return isFit && departure == null && isMemberOf(told) && hasCommitted(told);
   }
 
+  private boolean mayStand(Group told) {
+    return mayLead(told) && (candidacy.isWanted(told) || (takeover != null && !takeover.isOver()));
+  }
+
   boolean hasCommitted(Group told) {
     return host.end() >= told.committed();
   }
@@ -433,7 +453,7 @@ public class Member implements CommitOffset.Source {
 
     leadership = new Leadership(name, host, timeout, elected, newInSync(host, timeout, elected));
     enter(State.LEADING, "This node is the leader for epoch " + elected.epoch());
-    lostSince = -1;
+    watch.reset();
     host.tickSoon();
     Set<String> others = new TreeSet<>(elected.members().values());
     others.add(formerLeader);
@@ -442,7 +462,7 @@ public class Member implements CommitOffset.Source {
   }
 
   InSync newInSync(Host of, long lease, Group led) {
-    return new InSync(of, lease, led);
+    return new InSync(of, lease, led, peers.profiles());
   }
 
   void tell(String address, Message.Kind kind, Group about, Consumer<Verdict> then) {
@@ -497,11 +517,12 @@ public class Member implements CommitOffset.Source {
   private void stepDown(Leadership ended, String reason) {
     host.giveUpReplies();
     host.await();
+    host.disconnectClients();
     self.become(self.identity().with(ended.committed()));
     resignedEpoch = ended.committed().epoch();
     leadership = null;
     enter(State.SEARCHING, reason);
-    lostSince = -1;
+    watch.reset();
   }
 
   private void join(Group told) {
@@ -515,62 +536,39 @@ public class Member implements CommitOffset.Source {
     if (leader.node().equals(self.node())) {
       // This node before a restart or a resignation, unless its directory was copied.
       cutLink("This node was the last leader, and is now a candidate");
-      candidacy.ruleOutTwin(told, hello(told), this::refused);
+      candidacy.ruleOutTwin(told, watch.hello(told), this::refused);
       return;
     }
-    boolean isCandidate = state == State.STANDING && told.epoch() <= followedEpoch && mayLead(told);
-    boolean isFollowing =
-        state == State.FOLLOWING
-            && told.epoch() == followedEpoch
-            && leader.address().equals(followed);
+    boolean isCandidate =
+        state == State.STANDING && told.epoch() <= watch.epoch() && mayStand(told);
+    boolean isFollowing = state == State.FOLLOWING && watch.follows(told);
     if (!isCandidate && !isFollowing && departure == null) {
       follow(told);
     }
   }
 
-  private Message.Hello hello(Group told) {
-    NodeIdentity identity = self.identity();
-    return new Message.Hello(
-        told.id(),
-        told.epoch(),
-        told.leader().node(),
-        identity.node(),
-        identity.incarnation(),
-        host.address(),
-        TimeUnit.NANOSECONDS.toMillis(timeout),
-        identity.committed());
-  }
-
   private void follow(Group told) {
-    followed = told.leader().address();
-    followedEpoch = told.epoch();
-    lostSince = -1;
-    enter(State.FOLLOWING, "Following " + followed + ", the leader for epoch " + told.epoch());
-    host.follow(followed, hello(told));
+    enter(
+        State.FOLLOWING,
+        "Following " + told.leader().address() + ", the leader for epoch " + told.epoch());
+    watch.follow(told);
   }
 
   /** Checks whether the leader is still there. */
   private void watch(long now) {
-    long silence = host.silence();
-    Group known = group;
-    if (silence >= 0 && silence < timeout) {
-      lostSince = -1;
-      if (known != null) {
-        rollCall.askLeader(known);
-      }
-      return;
-    }
-    if (lostSince < 0) {
-      lostSince = now;
+    if (watch.check(now)) {
       lookSoon();
     }
-    // Without voters it would desert a leader that waits for it.
-    boolean answered = requests.lastReply() > lostSince;
-    boolean isOver =
-        silence >= 0
-            || (now - lostSince >= timeout / 2 && now >= host.lastHeard() + promise(timeout));
-    if (known != null && mayLead(known) && answered && isOver) {
-      cutLink("Lost contact with leader " + followed + ": this node is now a candidate");
+    Group known = group;
+    if (known == null) {
+      return;
+    }
+    if (!watch.isLost()) {
+      rollCall.askLeader(known);
+      watch.introduce(known);
+    } else if (mayStand(known)
+        && watch.hasWaitedEnough(now, requests.lastReply(), host.lastHeard() + promise(timeout))) {
+      cutLink("Lost contact with leader " + watch.address() + ": this node is now a candidate");
     }
   }
 
@@ -579,7 +577,7 @@ public class Member implements CommitOffset.Source {
     Follower ready = present.readySuccessor();
     if (ready != null) {
       resign(present, ready, "Handing over to " + ready.address());
-    } else if (hasBadDisk() && present.copies() > 0) {
+    } else if (hasBadDisk() && present.inSync().hasElectableMember()) {
       host.warn("The disk of this leader takes no writes");
       resign(
           present,

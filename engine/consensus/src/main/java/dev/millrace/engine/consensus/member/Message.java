@@ -21,6 +21,7 @@ public sealed interface Message {
    * @param leader the name of the node that it expects
    * @param leaseMillis for how long it will not replace the leader after hearing from it
    * @param committed the most that it knows to have been acknowledged
+   * @param profile also for the other followers, to which this message is sent alone
    */
   record Hello(
       String groupId,
@@ -30,7 +31,8 @@ public sealed interface Message {
       long incarnation,
       String address,
       long leaseMillis,
-      Committed committed)
+      Committed committed,
+      Profile profile)
       implements Message {
     @Override
     public String text() {
@@ -44,7 +46,8 @@ public sealed interface Message {
           address,
           leaseMillis,
           committed.epoch(),
-          committed.offset());
+          committed.offset(),
+          profile.text());
     }
   }
 
@@ -56,7 +59,36 @@ public sealed interface Message {
     }
   }
 
-  /** A step of a planned change, from the node of that name. */
+  /**
+   * A follower asks its leader to confirm reads that it has run: see {@link FollowerReads}.
+   *
+   * @param from no read ran before this offset
+   * @param to no read ran after this offset
+   * @param slots in a cluster, those that were read, as one word
+   */
+  record Reads(
+      String groupId, long epoch, String node, long incarnation, long from, long to, String slots)
+      implements Message {
+    @Override
+    public String text() {
+      return "reads "
+          + groupId
+          + ' '
+          + epoch
+          + ' '
+          + node
+          + ' '
+          + incarnation
+          + ' '
+          + from
+          + ' '
+          + to
+          + ' '
+          + slots;
+    }
+  }
+
+  /** A short message from the node of that name. */
   record Notice(Kind kind, String groupId, long epoch, String node) implements Message {
     @Override
     public String text() {
@@ -75,7 +107,9 @@ public sealed interface Message {
     /** To the successor: the sender never serves this epoch again, so its lease is void. */
     RESIGNED,
     /** From a new leader: ask the voters now. */
-    ELECTED
+    ELECTED,
+    /** Between a leader and a follower: the sender is silent because it runs a long command. */
+    BUSY
   }
 
   private static String line(Object... words) {
@@ -97,7 +131,17 @@ public sealed interface Message {
                 Long.parseLong(words[5]),
                 words[6],
                 Long.parseLong(words[7]),
-                new Committed(Long.parseLong(words[8]), Long.parseLong(words[9])));
+                new Committed(Long.parseLong(words[8]), Long.parseLong(words[9])),
+                Profile.of(words, 10));
+        case "reads" ->
+            new Reads(
+                words[1],
+                epoch,
+                words[3],
+                Long.parseLong(words[4]),
+                Long.parseLong(words[5]),
+                Long.parseLong(words[6]),
+                words[7]);
         case "join" -> new Join(words[1], epoch, words[3], Long.parseLong(words[4]));
         default -> new Notice(Kind.valueOf(words[0]), words[1], epoch, words[3]);
       };

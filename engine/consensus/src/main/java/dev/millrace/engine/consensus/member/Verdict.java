@@ -8,6 +8,8 @@ public enum Verdict {
   LACKS_WRITES("it lacks writes that this node has acknowledged"),
   UNRELATED("its replication stream does not contain this node's data"),
   DECLINED("the successor is not in sync, or another handover is under way"),
+  NOT_IN_SYNC("it does not count this node as an in-sync replica"),
+  SLOT_MOVED("it no longer owns a slot that was read"),
   UNSUPPORTED("it is of a release that does not know this message"),
   /** There was no reply, or none that this version understands. */
   UNREACHABLE("it does not reply");

@@ -47,8 +47,8 @@ final class RegisterMachine extends BaseStateMachine {
 
   /** Is notified of what the voter must act on. */
   interface Listener {
-    /** A group has a new leader; both addresses are {@code host:port}. */
-    void switched(String group, String before, String now);
+    /** A group has another leader or other members. */
+    void changed(String name, Group before, Group now);
 
     /** The Raft log cannot be written. Ratis does not recover from that. */
     void failed(String reason);
@@ -188,8 +188,10 @@ final class RegisterMachine extends BaseStateMachine {
     Group before = register.find(proposal.group());
     Answer answer = register.decide(proposal);
     Group now = answer.group();
-    if (before != null && now != null && now.epoch() != before.epoch()) {
-      listener.switched(proposal.group(), before.leader().address(), now.leader().address());
+    if (before != null
+        && now != null
+        && (now.epoch() != before.epoch() || !now.members().equals(before.members()))) {
+      listener.changed(proposal.group(), before, now);
     }
     return answer;
   }

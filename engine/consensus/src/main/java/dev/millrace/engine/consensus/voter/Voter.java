@@ -4,6 +4,7 @@ import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.pubsub.PubSub;
@@ -102,29 +103,21 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
     }
   }
 
-  /** Clients that know the leader by a Sentinel hear of a new one on its channel. */
   @Override
-  public void switched(String group, String before, String now) {
+  public void changed(String name, Group before, Group now) {
     PartContext around = server;
-    ReplicaOf from = ReplicaOf.parse(before);
-    ReplicaOf to = ReplicaOf.parse(now);
-    if (around != null && from != null && to != null && !from.equals(to)) {
-      List<String> words =
-          List.of(
-              group,
-              from.host(),
-              Integer.toString(from.port()),
-              to.host(),
-              Integer.toString(to.port()));
-      around.executor().execute(() -> tell(around.channels(), String.join(" ", words)));
+    if (around != null) {
+      boolean listsFollowers = around.config().consensus.followerReads.value();
+      List<SentinelEvent> events = SentinelEvent.between(name, before, now, listsFollowers);
+      around.executor().execute(() -> events.forEach(event -> tell(around.channels(), event)));
     }
   }
 
-  private static void tell(PubSub channels, String text) {
+  private static void tell(PubSub channels, SentinelEvent event) {
     try (Frame channel = new Frame();
         Frame message = new Frame()) {
-      channel.beginPart().raw("+switch-master");
-      message.beginPart().raw(text);
+      channel.beginPart().raw(event.channel());
+      message.beginPart().raw(event.text());
       channels.publish(
           channel.address(), (int) channel.bytes(), message.address(), message.bytes());
     }

@@ -148,15 +148,15 @@ final class VoterCommands implements CommandGroup {
                 one(
                     "replicas",
                     3,
-                    "Returns an empty list, because only leaders serve clients.",
-                    this::nobody,
+                    "Lists the in-sync replicas, if consensus-follower-reads is set.",
+                    this::replicas,
                     text("name")))
             .subcommand(
                 one(
                     "slaves",
                     3,
-                    "Returns an empty list, because only leaders serve clients.",
-                    this::nobody,
+                    "Lists the in-sync replicas, if consensus-follower-reads is set.",
+                    this::replicas,
                     text("name")))
             .subcommand(
                 one("sentinels", 3, "Lists the other voters.", this::sentinels, text("name"))));
@@ -369,9 +369,38 @@ final class VoterCommands implements CommandGroup {
     }
   }
 
-  private void nobody(Call call) {
-    Group _ = group(call);
-    call.reply().array(0);
+  /** Some clients read from any replica that is listed, so none is unless they serve reads. */
+  private void replicas(Call call) {
+    Group group = group(call);
+    ReplicaOf leader = ReplicaOf.parse(group.leader().address());
+    if (leader == null || !server.get().config().consensus.followerReads.value()) {
+      call.reply().array(0);
+      return;
+    }
+    List<ReplicaOf> followers = SentinelEvent.followers(group);
+    call.reply().array(followers.size());
+    for (ReplicaOf follower : followers) {
+      fields(
+          call.reply(),
+          "name",
+          follower.text(),
+          "ip",
+          follower.host(),
+          "port",
+          Integer.toString(follower.port()),
+          "runid",
+          follower.text(),
+          "flags",
+          "slave",
+          "role-reported",
+          "slave",
+          "master-link-status",
+          "ok",
+          "master-host",
+          leader.host(),
+          "master-port",
+          Integer.toString(leader.port()));
+    }
   }
 
   private void sentinels(Call call) {

@@ -20,7 +20,7 @@ class InSyncTest {
   private final Register register = new Register();
   private Group group =
       Objects.requireNonNull(propose(new Proposal.Lead("g", "id", 1, SELF, false)));
-  private final InSync inSync = new InSync(host, TIMEOUT, group);
+  private final InSync inSync = new InSync(host, TIMEOUT, group, new Profiles());
 
   private Group propose(Proposal proposal) {
     Answer answer = register.decide(proposal);
@@ -103,7 +103,7 @@ class InSyncTest {
   @Test
   void shouldAdmitNoFollowerThatLacksWhatAnEarlierLeaderMayHaveCommitted() {
     host.end = 50;
-    InSync ofNewLeader = new InSync(host, TIMEOUT, group);
+    InSync ofNewLeader = new InSync(host, TIMEOUT, group, new Profiles());
     b.applied = 50;
     b.durable = 49;
     assertThat(ofNewLeader.hasAll(b)).isFalse();

@@ -50,6 +50,8 @@ class MemberSimulationTest {
   private static void simulateSituations(long firstSeed, long endSeed) {
     for (long seed = firstSeed; seed < endSeed; seed++) {
       requireOneServer(new Situations(new Simulation(seed, Rules.ALL)).cutLeadersOff());
+      requireOneServer(new LeaderChanges(new Simulation(seed, Rules.ALL)).needSlowFollower());
+      requireOneServer(new LeaderChanges(new Simulation(seed, Rules.ALL)).rankFollowers());
       for (Rules needed : Rules.values()) {
         requireOneServer(needed.run(seed, Rules.ALL));
       }

@@ -66,7 +66,15 @@ class MemberTest {
 
   private Message.Hello hello(String node, String address, long incarnation, Committed committed) {
     return new Message.Hello(
-        group().id(), group().epoch(), "self", node, incarnation, address, 1_000, committed);
+        group().id(),
+        group().epoch(),
+        "self",
+        node,
+        incarnation,
+        address,
+        1_000,
+        committed,
+        Profile.UNKNOWN);
   }
 
   private Group propose(Proposal proposal) {
@@ -318,20 +326,21 @@ class MemberTest {
     Member member = node("");
     ticks(member, 15);
     Message.Hello first = hello("b", "b:1", 1, new Committed(1, 50));
-    assertThat(member.receive(first)).isEqualTo(Verdict.OK);
+    assertThat(member.peers().receive(first)).isEqualTo(Verdict.OK);
     Said b = new Said("b", "b:1");
     b.hello = first;
     host.followers.add(b);
-    assertThat(member.receive(hello("b", "b:1", 2, Committed.NOTHING))).isEqualTo(Verdict.OK);
-    assertThat(member.receive(hello("b", "c:1", 2, Committed.NOTHING)))
+    assertThat(member.peers().receive(hello("b", "b:1", 2, Committed.NOTHING)))
+        .isEqualTo(Verdict.OK);
+    assertThat(member.peers().receive(hello("b", "c:1", 2, Committed.NOTHING)))
         .isEqualTo(Verdict.DUPLICATE);
-    assertThat(member.receive(hello("c", "c:1", 1, new Committed(1, 51))))
+    assertThat(member.peers().receive(hello("c", "c:1", 1, new Committed(1, 51))))
         .isEqualTo(Verdict.LACKS_WRITES);
-    assertThat(member.receive(new Message.Join("other", 1, "history", 1)))
+    assertThat(member.peers().receive(new Message.Join("other", 1, "history", 1)))
         .isEqualTo(Verdict.NOT_LEADER);
-    assertThat(member.receive(new Message.Join(group().id(), 2, "history", 1)))
+    assertThat(member.peers().receive(new Message.Join(group().id(), 2, "history", 1)))
         .isEqualTo(Verdict.NOT_LEADER);
-    assertThat(member.receive(new Message.Join(group().id(), 1, "history", 51)))
+    assertThat(member.peers().receive(new Message.Join(group().id(), 1, "history", 51)))
         .isEqualTo(Verdict.UNRELATED);
   }
 

@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -32,7 +33,12 @@ enum Rules {
   A_LEASE_HAS_THE_FOLLOWERS_LENGTH(run -> new Situations(run).mixTimeouts()),
   A_LEASE_NEEDS_AN_FSYNC(run -> new Situations(run).stallDisk(1)),
   A_LEADER_WITH_A_STALLED_DISK_RESIGNS(run -> new Situations(run).stallDisk(0)),
-  A_PLANNED_STOP_HANDS_OVER(run -> new Situations(run).restartInTurn());
+  A_PLANNED_STOP_HANDS_OVER(run -> new Situations(run).restartInTurn()),
+  A_FOLLOWERS_READ_WAITS(run -> new LeaderChanges(run).readOnFollowers()),
+  A_FOLLOWERS_READ_WAITS_FOR_THE_COMMIT(run -> new LeaderChanges(run).readOnFollowers()),
+  ONLY_AN_AWAITED_FOLLOWER_READS(run -> new LeaderChanges(run).readOnDismissedFollower()),
+  A_SLOW_FOLLOWER_IS_DISMISSED(run -> new LeaderChanges(run).slowFollowerDown()),
+  A_BUSY_NODE_IS_EXCUSED(run -> new LeaderChanges(run).runLongCommands());
 
   @SuppressWarnings("ImmutableEnumChecker") // The lambdas above have no state.
   private final Function<Simulation, Simulation> situation;
@@ -99,7 +105,7 @@ enum Rules {
 
       @Override
       InSync newInSync(Host of, long timeout, Group led) {
-        return inSync(of, timeout, led);
+        return inSync(of, timeout, led, peers().profiles());
       }
     };
   }
@@ -112,9 +118,19 @@ enum Rules {
     return this == ALL || this == A_BYPASSED_NODE_KEEPS_ITS_WRITES;
   }
 
-  private InSync inSync(Host host, long timeout, Group led) {
+  private InSync inSync(Host host, long timeout, Group led, Profiles profiles) {
     long beginning = host.end();
-    return new InSync(host, timeout, led) {
+    return new InSync(host, timeout, led, profiles) {
+      @Override
+      boolean hadAllAt(Message.Reads reads) {
+        return Rules.this == ONLY_AN_AWAITED_FOLLOWER_READS || super.hadAllAt(reads);
+      }
+
+      @Override
+      boolean isTimeToProbe(List<Follower> followers, long now) {
+        return Rules.this != A_SLOW_FOLLOWER_IS_DISMISSED && super.isTimeToProbe(followers, now);
+      }
+
       @Override
       long committed(long now) {
         return switch (Rules.this) {

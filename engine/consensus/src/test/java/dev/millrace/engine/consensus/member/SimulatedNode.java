@@ -2,11 +2,12 @@ package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.pipeline.CommitOffset;
 import dev.millrace.engine.pipeline.GatedReplies;
-import dev.millrace.engine.simulation.Timeline;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A server with a stream, a disk that fsyncs it in its own time, and links to other nodes. Replies
  * pass through the real reply gate, and ACKs are timed, built and accounted for by the real code.
  */
-final class SimulatedNode implements Host {
+final class SimulatedNode extends SimulatedProcess implements PlainHost {
   /** Acknowledges nothing. */
   private static final CommitOffset.Source DOWN =
       new CommitOffset.Source() {
@@ -33,25 +34,21 @@ final class SimulatedNode implements Host {
   static final long MILLI = 1_000_000;
   private static final long TICK = 100 * MILLI;
 
-  /** A write, or a question to followers; no other has its number. */
-  private record Entry(long number, @Nullable String key, @Nullable String value) {}
-
   /** What a snapshot of its volume holds. */
-  static final class Disk {
-    private final NodeIdentity identity;
-    private final List<Entry> log;
-
-    private Disk(NodeIdentity identity, List<Entry> log) {
-      this.identity = identity;
-      this.log = List.copyOf(log);
-    }
-  }
+  record Disk(NodeIdentity identity, List<Entry> log) {}
 
   long timeoutMillis = Simulation.TIMEOUT_MILLIS;
+  int priority = Profile.UNKNOWN.priority();
+
+  /** What each fsync takes in addition. */
+  long fsyncNanos;
+
+  /** The link delivers nothing more, and the voters do not reply; all else works. */
+  boolean isStreamStuck;
 
   private final int number;
   private final Simulation world;
-  private final Timeline time;
+
   private final SplittableRandom random;
 
   // On its disk.
@@ -61,9 +58,7 @@ final class SimulatedNode implements Host {
 
   // In its memory, and gone with its process.
   private @Nullable Member member;
-  private long incarnations;
-  private long startedAt;
-  private double clockRate = 1;
+
   private final List<SimulatedLink> attached = new ArrayList<>();
   private GatedReplies replies = new GatedReplies(DOWN);
   private Message.@Nullable Hello hello;
@@ -75,15 +70,16 @@ final class SimulatedNode implements Host {
   private long heard;
   private boolean heardOnLink;
   private long told;
-  private long pausedUntil;
+
   private long slowDiskUntil;
   private boolean knowsOfDisk;
   private int disks;
 
   SimulatedNode(int number, Simulation world, SplittableRandom random) {
+    super(world.time);
     this.number = number;
     this.world = world;
-    this.time = world.time;
+
     this.random = random;
     identity = new NodeIdentity(newName(), 0, "", 0);
   }
@@ -98,8 +94,7 @@ final class SimulatedNode implements Host {
 
   void start() {
     identity = identity.startedAgain(random.nextLong(1, 1_000_000), timeoutMillis);
-    startedAt = time.nanos();
-    clockRate = 0.97 + random.nextDouble() * 0.06;
+    beginIncarnation(0.97 + random.nextDouble() * 0.06);
     forced = log.size();
     told = 0;
     heard = 0;
@@ -107,24 +102,14 @@ final class SimulatedNode implements Host {
     Member begun = world.rules.member(timeoutMillis, identity, this, world.voters.from(this));
     member = begun;
     replies = new GatedReplies(begun);
-    incarnations++;
     every(TICK, begun::tick);
     every(5 * MILLI, this::pump);
-  }
-
-  private void every(long nanos, Runnable work) {
-    Consumer<@Nullable Void> again =
-        inThisIncarnation(_ -> {
-          work.run();
-          every(nanos, work);
-        });
-    time.afterNanos(nanos, () -> again.accept(null));
   }
 
   /** The process ends, and with it what was not forced to the disk. */
   void kill() {
     member = null;
-    incarnations++;
+    endIncarnation();
     log = new ArrayList<>(log.subList(0, forced));
     // Its clients time out.
     replies = new GatedReplies(DOWN);
@@ -132,7 +117,6 @@ final class SimulatedNode implements Host {
     attached.clear();
     cut();
     isMaster = false;
-    pausedUntil = 0;
   }
 
   /** The disk is another one, without anything on it. */
@@ -144,7 +128,7 @@ final class SimulatedNode implements Host {
   }
 
   Disk snapshot() {
-    return new Disk(identity, log.subList(0, forced));
+    return new Disk(identity, List.copyOf(log.subList(0, forced)));
   }
 
   boolean hasAllOf(Disk disk) {
@@ -189,8 +173,21 @@ final class SimulatedNode implements Host {
     }
   }
 
-  void pause(long nanos) {
-    pausedUntil = time.nanos() + nanos;
+  /** A pause during which the other nodes are told that this one is busy. */
+  void runLongCommand(long nanos) {
+    Member busy = member;
+    if (busy == null || isPaused()) {
+      return;
+    }
+
+    for (long at = 150 * MILLI;
+        at < nanos && world.rules != Rules.A_BUSY_NODE_IS_EXCUSED;
+        at += TICK) {
+      time.afterNanos(
+          at, () -> busy.peers().busyNotices().forEach((to, notice) -> send(to, notice, _ -> {})));
+    }
+    pause(nanos);
+    time.afterNanos(nanos - 1, () -> busy.peers().wasBusy(nanos));
   }
 
   /** The disk takes nothing for a while, which the server may know or not. */
@@ -219,26 +216,12 @@ final class SimulatedNode implements Host {
   }
 
   boolean isCutOffFromVoters() {
-    return !world.reaches(number, Simulation.VOTERS);
+    return isStreamStuck || !world.reaches(number, Simulation.VOTERS);
   }
 
-  /** Something that is for this incarnation of the process, and waits while that is paused. */
-  <T> Consumer<@Nullable T> inThisIncarnation(Consumer<@Nullable T> work) {
-    long alive = incarnations;
-    return new Consumer<>() {
-      @Override
-      public void accept(@Nullable T value) {
-        if (incarnations != alive) {
-          return;
-        }
-        if (time.nanos() < pausedUntil) {
-          time.afterNanos(pausedUntil - time.nanos(), () -> accept(value));
-          return;
-        }
-        work.accept(value);
-        replies.release(end());
-      }
-    };
+  @Override
+  void roundEnded() {
+    replies.release(leads() || !world.followerReads ? end() : 0);
   }
 
   // What clients ask it.
@@ -262,8 +245,9 @@ final class SimulatedNode implements Host {
     if (value != null) {
       log.add(new Entry(world.nextNumber(), key, value));
     }
-    String read = value == null ? valueOf(key) : null;
+    String read = value == null ? Entry.valueOf(key, log) : null;
     int end = log.size();
+    boolean isOnFollower = !leads();
     replies.reply(
         end,
         known -> {
@@ -271,6 +255,7 @@ final class SimulatedNode implements Host {
             long copies = world.nodes().stream().filter(node -> node.forced >= end).count();
             world.require(copies > world.copiesWanted, "an acknowledged write has its copies");
           }
+          world.followerReadsServed += known && isOnFollower ? 1 : 0;
           answer.told(known, read);
         });
     return null;
@@ -279,15 +264,6 @@ final class SimulatedNode implements Host {
   /** Told how a command has ended. */
   interface Answered {
     void told(boolean known, @Nullable String read);
-  }
-
-  private @Nullable String valueOf(String key) {
-    for (Entry entry : log.reversed()) {
-      if (key.equals(entry.key())) {
-        return entry.value();
-      }
-    }
-    return null;
   }
 
   // The stream, from node to node.
@@ -300,7 +276,7 @@ final class SimulatedNode implements Host {
             forced = Math.max(forced, (int) Math.min(size, log.size()));
             advance();
           });
-      time.afterNanos(random.nextLong(3 * MILLI), () -> done.accept(null));
+      time.afterNanos(fsyncNanos + random.nextLong(3 * MILLI), () -> done.accept(null));
     }
     attached.removeIf(one -> one.closed);
     for (SimulatedLink one : attached) {
@@ -313,7 +289,7 @@ final class SimulatedNode implements Host {
   }
 
   private void send(SimulatedLink to) {
-    if (!world.reaches(number, to.from.number)) {
+    if (to.from.isStreamStuck || !world.reaches(number, to.from.number)) {
       return;
     }
     int from = (int) to.sent;
@@ -366,7 +342,17 @@ final class SimulatedNode implements Host {
     }
     told = time.nanos();
     List<String> ack = by.sender.ack();
-    deliver(by, () -> to.inThisIncarnation(_ -> by.receiver.receive(ack)).accept(null));
+    deliver(
+        by,
+        () ->
+            to.inThisIncarnation(
+                    _ -> {
+                      by.receiver.receive(ack);
+                      Optional.ofNullable(to.member)
+                          .map(Member::peers)
+                          .ifPresent(Peers::acknowledged);
+                    })
+                .accept(null));
   }
 
   private void reconnect() {
@@ -379,7 +365,7 @@ final class SimulatedNode implements Host {
     }
     isFirstAttempt = false;
     link = null;
-    if (!to.isMaster || !world.reaches(number, to.number) || time.nanos() < to.pausedUntil) {
+    if (!to.isMaster || !world.reaches(number, to.number) || to.isPaused()) {
       return;
     }
     Message.Hello greeting = Objects.requireNonNull(hello);
@@ -389,12 +375,7 @@ final class SimulatedNode implements Host {
       return;
     }
     // Back to where the two streams part, and on from there.
-    int common = 0;
-    while (common < log.size()
-        && common < to.log.size()
-        && log.get(common).equals(to.log.get(common))) {
-      common++;
-    }
+    int common = Entry.commonPrefix(log, to.log);
     log = new ArrayList<>(log.subList(0, common));
     forced = Math.min(forced, common);
     told = time.nanos();
@@ -407,7 +388,7 @@ final class SimulatedNode implements Host {
 
   private Verdict answer(Message message) {
     Message received = Objects.requireNonNull(Message.of(message.text()));
-    Verdict verdict = member == null ? Verdict.UNREACHABLE : member.receive(received);
+    Verdict verdict = member == null ? Verdict.UNREACHABLE : member.peers().receive(received);
     boolean isHidden = world.rules == Rules.A_CLONE_TAKES_ANOTHER_NAME;
     return verdict == Verdict.DUPLICATE && isHidden ? Verdict.NOT_LEADER : verdict;
   }
@@ -426,15 +407,6 @@ final class SimulatedNode implements Host {
   }
 
   // What the member asks of its server.
-
-  @Override
-  public long nanos() {
-    return (long) ((time.nanos() - startedAt) * clockRate);
-  }
-
-  private long byOwnClock(long at) {
-    return at == 0 ? 0 : (long) ((at - startedAt) * clockRate);
-  }
 
   @Override
   public long end() {
@@ -490,9 +462,7 @@ final class SimulatedNode implements Host {
   @Override
   public long silence() {
     SimulatedLink present = link;
-    return present == null || present.closed || !heardOnLink
-        ? -1
-        : (long) ((time.nanos() - heard) * clockRate);
+    return present == null || present.closed || !heardOnLink ? -1 : nanos() - byOwnClock(heard);
   }
 
   @Override
@@ -523,12 +493,12 @@ final class SimulatedNode implements Host {
   public void tickSoon() {
     if (!isTickDue) {
       isTickDue = true;
-      Consumer<@Nullable Void> tick =
-          inThisIncarnation(_ -> {
+      after(
+          3 * MILLI,
+          () -> {
             isTickDue = false;
             Objects.requireNonNull(member).tick();
           });
-      time.afterNanos(3 * MILLI, () -> tick.accept(null));
     }
   }
 
@@ -569,15 +539,48 @@ final class SimulatedNode implements Host {
     }
   }
 
-  /** The first of two replies counts, and only for the incarnation that has asked. */
-  <T> Consumer<@Nullable T> once(Consumer<@Nullable T> then) {
-    boolean[] answered = {false};
-    return inThisIncarnation(answer -> {
-      if (!answered[0]) {
-        answered[0] = true;
-        then.accept(answer);
-      }
-    });
+  @Override
+  public void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then) {
+    SimulatedNode to = world.node(address);
+    if (world.rules == Rules.A_FOLLOWERS_READ_WAITS) {
+      after(0, () -> then.accept(Verdict.OK));
+    } else if (world.reaches(number, to.number)) {
+      Consumer<@Nullable Verdict> reply =
+          once(verdict -> then.accept(Objects.requireNonNull(verdict)));
+      to.after(
+          MILLI,
+          () -> to.confirm(reads, verdict -> time.afterNanos(MILLI, () -> reply.accept(verdict))));
+    }
+  }
+
+  private void confirm(Message.Reads reads, Consumer<Verdict> then) {
+    Verdict verdict = answer(reads);
+    boolean waits = world.rules != Rules.A_FOLLOWERS_READ_WAITS_FOR_THE_COMMIT;
+    if (waits && member != null && verdict == Verdict.OK && member.peers().mustCommitFirst(reads)) {
+      replies.reply(log.size(), known -> then.accept(known ? verdict : Verdict.UNREACHABLE));
+    } else {
+      then.accept(verdict);
+    }
+  }
+
+  @Override
+  public void giveUpReads(String error) {
+    replies.giveUp();
+  }
+
+  @Override
+  public boolean servesFollowerReads() {
+    return world.followerReads;
+  }
+
+  @Override
+  public boolean isLinkUp() {
+    return link != null && !link.closed;
+  }
+
+  @Override
+  public Profile profile() {
+    return new Profile(priority, "", Set.of());
   }
 
   @Override

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,11 @@ final class Simulation {
 
   /** A node at which clients only read, so that no held write delays a stale read; -1 for none. */
   int onlyReadAt = -1;
+
+  /** {@code consensus-follower-reads}. */
+  boolean followerReads;
+
+  int followerReadsServed;
 
   private final SplittableRandom random;
   private final List<SimulatedNode> nodes = new ArrayList<>();
@@ -61,12 +67,14 @@ final class Simulation {
 
   /** Runs a number of failures, and then a time without any. */
   Simulation run(int failures) {
+    followerReads = random.nextBoolean();
     begin();
     for (int i = 0; i < failures; i++) {
       fail();
       time.passNanos(random.nextLong(2_500 * MILLI));
     }
     apart = List.of();
+    nodes.forEach(node -> node.fsyncNanos = 0);
     restartAll();
     time.passNanos(12_000 * MILLI);
     if (nodes.stream().noneMatch(SimulatedNode::leads)) {
@@ -84,6 +92,21 @@ final class Simulation {
 
   void addClient(int target) {
     ask(target);
+  }
+
+  /** A client that reads once. */
+  void addReader(int target) {
+    send(target, null, _ -> {});
+  }
+
+  boolean isMember(SimulatedNode node) {
+    Group group = voters.register.find("main");
+    return group != null && group.has(node.name());
+  }
+
+  /** How many lines of the story contain this text. */
+  long count(String text) {
+    return notes.stream().filter(line -> line.contains(text)).count();
   }
 
   /** Clients send nothing from now on. */
@@ -163,7 +186,7 @@ final class Simulation {
 
   private void fail() {
     SimulatedNode node = nodes.get(random.nextInt(NODES));
-    switch (random.nextInt(10)) {
+    switch (random.nextInt(13)) {
       case 0, 1, 2 -> {
         boolean losesDisk = random.nextInt(4) == 0 && isSpare(node);
         note("killed " + node.name() + (losesDisk ? ", whose disk is lost" : ""));
@@ -196,6 +219,15 @@ final class Simulation {
         time.afterNanos(random.nextLong(4_000 * MILLI), () -> apart = List.of());
       }
       case 7 -> node.takeOver();
+      case 9, 10 -> {
+        note("slow fsyncs of " + node.name());
+        node.fsyncNanos = random.nextLong(30 * MILLI, 300 * MILLI);
+        time.afterNanos(random.nextLong(12_000 * MILLI), () -> node.fsyncNanos = 0);
+      }
+      case 11 -> {
+        note("long command on " + node.name());
+        node.runLongCommand(random.nextLong(200 * MILLI, 2_500 * MILLI));
+      }
       case 8 -> {
         note("stopped " + node.name());
         node.stop();
@@ -234,12 +266,27 @@ final class Simulation {
 
   /** A client asks one node, and then another, or the same again, without an end. */
   private void ask(int target) {
-    SimulatedNode node = nodes.get(target);
-    String key = "k" + random.nextInt(KEYS);
-    long invoked = time.nanos();
     written++;
     String value = random.nextInt(5) < 2 && target != onlyReadAt ? "v" + written : null;
-    OneAnswer answer = new OneAnswer(key, value, invoked, target);
+    send(
+        target,
+        value,
+        outcome ->
+            again(
+                outcome == Outcome.KNOWN && onlyReadAt < 0 ? target : random.nextInt(NODES),
+                outcome == Outcome.REFUSED ? 20 : thinkMillis));
+  }
+
+  private enum Outcome {
+    KNOWN,
+    UNKNOWN,
+    REFUSED
+  }
+
+  private void send(int target, @Nullable String value, Consumer<Outcome> then) {
+    SimulatedNode node = nodes.get(target);
+    String key = "k" + random.nextInt(KEYS);
+    OneAnswer answer = new OneAnswer(key, value, time.nanos(), then);
     time.afterNanos(
         MILLI / 2,
         () ->
@@ -264,14 +311,14 @@ final class Simulation {
     private final String key;
     private final @Nullable String value;
     private final long invoked;
-    private final int target;
+    private final Consumer<Outcome> then;
     private boolean over;
 
-    OneAnswer(String key, @Nullable String value, long invoked, int target) {
+    OneAnswer(String key, @Nullable String value, long invoked, Consumer<Outcome> then) {
       this.key = key;
       this.value = value;
       this.invoked = invoked;
-      this.target = target;
+      this.then = then;
       time.afterNanos(2_000 * MILLI, () -> told(false, null));
     }
 
@@ -279,7 +326,7 @@ final class Simulation {
     void refused() {
       if (!over) {
         over = true;
-        again(random.nextInt(NODES), 20);
+        then.accept(Outcome.REFUSED);
       }
     }
 
@@ -300,7 +347,7 @@ final class Simulation {
         lastAcknowledged = time.nanos();
       }
       answeredInCalm += known && calm ? 1 : 0;
-      again(known && onlyReadAt < 0 ? target : random.nextInt(NODES), thinkMillis);
+      then.accept(known ? Outcome.KNOWN : Outcome.UNKNOWN);
     }
   }
 

@@ -190,6 +190,10 @@ final class Situations {
 
   private SimulatedNode startAloneOnRecentSnapshot() {
     world.begin();
+    // Only another in-sync replica can recognise so recent a snapshot.
+    for (int i = 0; i < 100 && world.nodes().stream().filter(world::isMember).count() < 2; i++) {
+      world.pass(100);
+    }
     SimulatedNode restored = node(world.anyOf(NODES));
     SimulatedNode.Disk snapshot = restored.snapshot();
     world.pass(20 + world.anyOf(200));

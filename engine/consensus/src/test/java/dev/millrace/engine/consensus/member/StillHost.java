@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** A server in which nothing happens but what a test says. */
-class StillHost implements Host {
+class StillHost implements PlainHost {
   long nanos;
   long end;
   long durable;
@@ -145,5 +145,35 @@ class StillHost implements Host {
   @Override
   public void note(String text) {
     notes.add(text);
+  }
+
+  @Override
+  public void after(long delayNanos, Runnable task) {
+    throw new AssertionError("no follower serves reads here");
+  }
+
+  @Override
+  public boolean servesFollowerReads() {
+    return false;
+  }
+
+  @Override
+  public Profile profile() {
+    return Profile.UNKNOWN;
+  }
+
+  @Override
+  public boolean isLinkUp() {
+    return silence >= 0;
+  }
+
+  @Override
+  public void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then) {
+    then.accept(verdict);
+  }
+
+  @Override
+  public void giveUpReads(String error) {
+    notes.add(error);
   }
 }

@@ -1,0 +1,102 @@
+package dev.millrace.engine.consensus;
+
+import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.consensus.member.Message;
+import dev.millrace.engine.consensus.member.Verdict;
+import dev.millrace.engine.part.PartContext;
+import java.io.IOException;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The connection by which a follower has its reads confirmed by one leader. Its user has one
+ * request open at a time, and closes it to give that up.
+ *
+ * <p>Owned by: the thread {@code consensus-reads}; {@link #ask} and {@link #close} are for any.
+ */
+final class ReadLine implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ReadLine.class);
+
+  private record Question(Message message, Consumer<Verdict> then) {}
+
+  private final PartContext server;
+  private final String address;
+  private final BlockingQueue<Question> questions = new LinkedBlockingQueue<>();
+  private final Thread thread;
+  private volatile boolean isClosed;
+  private volatile @Nullable VoterConnection connection;
+
+  /** Connects with the first request. */
+  ReadLine(PartContext server, String address) {
+    this.server = server;
+    this.address = address;
+    thread = Thread.ofPlatform().daemon().name("consensus-reads").start(this::run);
+  }
+
+  String address() {
+    return address;
+  }
+
+  /** Sends a request; {@code then} is called on the executor thread. */
+  void ask(Message message, Consumer<Verdict> then) {
+    questions.add(new Question(message, then));
+  }
+
+  private void run() {
+    try {
+      while (!isClosed) {
+        Question question = questions.take();
+        boolean wasOpen = connection != null;
+        Verdict first = deliver(question.message);
+        // The leader may have closed an idle connection.
+        Verdict verdict =
+            first == Verdict.UNREACHABLE && wasOpen ? deliver(question.message) : first;
+        server.executor().execute(() -> question.then.accept(verdict));
+      }
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
+    } finally {
+      disconnect();
+    }
+  }
+
+  private Verdict deliver(Message message) {
+    ReplicaOf leader = ReplicaOf.parse(address);
+    try {
+      VoterConnection open = connection;
+      if (open == null && leader != null && !isClosed) {
+        open = VoterConnection.to(leader, server);
+        open.waitUntilClosed();
+        connection = open;
+      }
+      return open == null || isClosed ? Verdict.UNREACHABLE : PeerLine.ask(open, message);
+    } catch (IOException e) {
+      LOG.debug("Cannot have reads confirmed by {}: {}", address, e.toString());
+      disconnect();
+      return Verdict.UNREACHABLE;
+    }
+  }
+
+  private void disconnect() {
+    VoterConnection open = connection;
+    connection = null;
+    if (open != null) {
+      try {
+        open.close();
+      } catch (IOException e) {
+        LOG.debug("Closing the connection for reads to {}: {}", address, e.toString());
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
+    thread.interrupt();
+    disconnect();
+  }
+}

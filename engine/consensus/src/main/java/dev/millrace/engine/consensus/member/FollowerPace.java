@@ -1,0 +1,152 @@
+package dev.millrace.engine.consensus.member;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Finds followers that stay much slower than those that a commit needs.
+ *
+ * <p>A probe is a request for an ACK. A follower is late for it if it needs more than three times
+ * as long as the slowest of the needed members, plus 20 ms. One that is late for most of the recent
+ * probes is slow. After its dismissal it must keep up for a whole window, and wait for a time that
+ * doubles with each dismissal, because it may only be fast while there are no writes.
+ */
+final class FollowerPace {
+  private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final int LATE_FACTOR = 3;
+  private static final long LATE_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final int WINDOW_MASK = 0xFFFF;
+  private static final int SLOW_FROM = 12;
+  private static final int FAST_UP_TO = 1;
+  private static final long PENALTY_MIN_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long PENALTY_MAX_NANOS = TimeUnit.MINUTES.toNanos(5);
+  private static final long UNCONFIRMED = Long.MAX_VALUE;
+
+  private static final class History {
+    /** One bit for each of the last 16 probes, set if it was late. */
+    int late;
+
+    long delayNanos;
+    long penaltyNanos;
+    long barredUntil;
+    boolean isDismissed;
+  }
+
+  private static final class Probe {
+    final Follower follower;
+    final boolean isMember;
+    long delayNanos = UNCONFIRMED;
+
+    Probe(Follower follower, boolean isMember) {
+      this.follower = follower;
+      this.isMember = isMember;
+    }
+  }
+
+  private final Map<String, History> histories = new HashMap<>();
+  private final List<Probe> probes = new ArrayList<>();
+  private long offset;
+  private long begun;
+
+  /** What the needed members took for the last probe. */
+  private long usualNanos;
+
+  boolean isProbeDue(long now) {
+    return now - begun >= Math.max(PERIOD_NANOS, (LATE_FACTOR + 1) * usualNanos);
+  }
+
+  /**
+   * Judges the last probe, and begins one that ends at {@code end}.
+   *
+   * @param needed how many followers must remain members
+   */
+  void probe(List<Follower> followers, Predicate<String> isMember, int needed, long end, long now) {
+    judge(needed, now);
+    probes.clear();
+    followers.forEach(each -> probes.add(new Probe(each, isMember.test(each.node()))));
+    offset = end;
+    begun = now;
+    histories
+        .entrySet()
+        .removeIf(each ->
+            now - each.getValue().barredUntil > 2 * PENALTY_MAX_NANOS
+                && followers.stream().noneMatch(one -> one.node().equals(each.getKey())));
+  }
+
+  /** A follower has sent an ACK. */
+  void acknowledged(long now) {
+    for (int i = 0; i < probes.size(); i++) {
+      Probe probe = probes.get(i);
+      if (probe.delayNanos == UNCONFIRMED
+          && Math.min(probe.follower.applied(), probe.follower.durable()) >= offset) {
+        probe.delayNanos = now - begun;
+      }
+    }
+  }
+
+  private void judge(int needed, long now) {
+    long usual =
+        probes.stream()
+            .filter(probe -> probe.isMember)
+            .mapToLong(probe -> probe.delayNanos)
+            .sorted()
+            .skip(needed - 1L)
+            .findFirst()
+            .orElse(UNCONFIRMED);
+    if (usual == UNCONFIRMED) {
+      usualNanos = Math.min(now - begun, PERIOD_NANOS);
+      return;
+    }
+    usualNanos = usual;
+    for (Probe probe : probes) {
+      History history = histories.computeIfAbsent(probe.follower.node(), _ -> new History());
+      long delay = Math.min(probe.delayNanos, now - begun);
+      boolean isLate = delay > LATE_FACTOR * usual + LATE_MARGIN_NANOS;
+      history.late = (history.late << 1 | (isLate ? 1 : 0)) & WINDOW_MASK;
+      history.delayNanos = isLate ? delay : history.delayNanos;
+    }
+  }
+
+  boolean isSlow(String node) {
+    History history = histories.get(node);
+    return history != null && Integer.bitCount(history.late) >= SLOW_FROM;
+  }
+
+  /** Describes a slow follower for the server log. */
+  String describe(String node) {
+    History history = histories.getOrDefault(node, new History());
+    return "it stays much slower than the others (%d ms against %d ms for an acknowledgement)"
+        .formatted(
+            TimeUnit.NANOSECONDS.toMillis(history.delayNanos),
+            TimeUnit.NANOSECONDS.toMillis(usualNanos));
+  }
+
+  /** A follower was dismissed for being slow. */
+  void dismissed(String node, long now) {
+    History history = histories.computeIfAbsent(node, _ -> new History());
+    boolean isForgiven = now - history.barredUntil > 2 * PENALTY_MAX_NANOS;
+    history.penaltyNanos =
+        Math.clamp(isForgiven ? 0 : 2 * history.penaltyNanos, PENALTY_MIN_NANOS, PENALTY_MAX_NANOS);
+    history.barredUntil = now + history.penaltyNanos;
+    history.isDismissed = true;
+  }
+
+  /** A follower is a member again; it may have been late only because it was catching up. */
+  void admitted(String node) {
+    History history = histories.computeIfAbsent(node, _ -> new History());
+    history.late = 0;
+    history.isDismissed = false;
+  }
+
+  /** Whether a follower that was dismissed for being slow has yet to prove itself. */
+  boolean isBarred(String node, long now) {
+    History history = histories.get(node);
+    return history != null
+        && history.isDismissed
+        && (now < history.barredUntil || Integer.bitCount(history.late) > FAST_UP_TO);
+  }
+}

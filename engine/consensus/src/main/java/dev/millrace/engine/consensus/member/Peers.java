@@ -1,0 +1,127 @@
+package dev.millrace.engine.consensus.member;
+
+import dev.millrace.engine.consensus.group.Group;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Takes what other nodes send to a {@link Member}, and keeps it for the member's next tick. It
+ * changes no role, because a message arrives in the middle of a round.
+ */
+public final class Peers {
+  private final Member member;
+  private final Affiliation self;
+  private final Host host;
+  private final LeaderWatch watch;
+  private final Profiles profiles = new Profiles();
+  private long resignedEpoch;
+  private long electedEpoch;
+
+  Peers(Member member, Affiliation self, Host host, LeaderWatch watch) {
+    this.member = member;
+    this.self = self;
+    this.host = host;
+    this.watch = watch;
+  }
+
+  public Profiles profiles() {
+    return profiles;
+  }
+
+  /** The profiles of the nodes that this leader waits for, by their addresses. */
+  public Map<String, Profile> awaited() {
+    Leadership leadership = member.leadership();
+    return leadership == null ? Map.of() : leadership.inSync().awaited();
+  }
+
+  /** Decides on a message from another node. */
+  public Verdict receive(Message message) {
+    Group known = member.group();
+    if (known == null || !known.id().equals(message.groupId())) {
+      return Verdict.NOT_LEADER;
+    }
+    if (message instanceof Message.Hello hello) {
+      if (hello.node().equals(self.node())) {
+        return member.isElected(known) ? Verdict.DUPLICATE : Verdict.NOT_LEADER;
+      }
+      profiles.put(hello.node(), hello.profile());
+    }
+    Leadership leadership = member.leadership();
+    boolean isCurrent = message.epoch() == known.epoch();
+    Message.Kind kind = message instanceof Message.Notice notice ? notice.kind() : null;
+    if (kind == Message.Kind.ELECTED) {
+      electedEpoch = message.epoch();
+    } else if (kind == Message.Kind.RESIGNED) {
+      resignedEpoch = message.epoch();
+    } else if (kind == Message.Kind.BUSY && isCurrent && leadership == null) {
+      excuseLeader();
+    } else {
+      return leadership != null && isCurrent ? leadership.receive(message) : Verdict.NOT_LEADER;
+    }
+    host.tickSoon();
+    return Verdict.OK;
+  }
+
+  /** Whether the verdict {@code OK} on a follower's reads must pass the reply gate. */
+  public boolean mustCommitFirst(Message.Reads reads) {
+    return member.committed() < reads.to();
+  }
+
+  /** A follower has sent an ACK. */
+  public void acknowledged() {
+    Leadership leadership = member.leadership();
+    if (leadership != null) {
+      leadership.inSync().acknowledged(host.nanos());
+    }
+  }
+
+  /** What to send to which address while busy: a leader tells its members, a member its leader. */
+  public Map<String, Message> busyNotices() {
+    Group known = member.group();
+    Map<String, Message> notices = new TreeMap<>();
+    if (known != null && known.has(self.node())) {
+      Message notice =
+          new Message.Notice(Message.Kind.BUSY, known.id(), known.epoch(), self.node());
+      List<String> to =
+          member.leads()
+              ? List.copyOf(known.members().values())
+              : List.of(known.leader().address());
+      to.forEach(address -> notices.put(address, notice));
+      notices.remove(known.members().get(self.node()));
+    }
+    return notices;
+  }
+
+  /** This node has neither sent nor heard anything for so long, which is no fault of the others. */
+  public void wasBusy(long nanos) {
+    excuseLeader();
+    Leadership leadership = member.leadership();
+    if (leadership != null) {
+      leadership.inSync().wasBusy(nanos, host.nanos());
+    }
+  }
+
+  private void excuseLeader() {
+    watch.excuse();
+    member.reads().excuse();
+  }
+
+  /** Whether that group's leader has handed over to this node. */
+  boolean hasResigned(Group known) {
+    return known.epoch() == resignedEpoch;
+  }
+
+  void forgetResignation() {
+    resignedEpoch = 0;
+  }
+
+  /** Whether a node has announced its election for a later epoch. */
+  boolean knowsLaterLeader(Group known) {
+    return electedEpoch > known.epoch();
+  }
+
+  void forgetLaterLeader() {
+    electedEpoch = 0;
+  }
+}

@@ -1,0 +1,46 @@
+package dev.millrace.engine.consensus.member;
+
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * What a node tells the others about itself in its {@link Message.Hello}.
+ *
+ * @param priority its {@code replica-priority}: the lowest is elected first, and 0 is not
+ * @param clusterNode how its cluster knows it, as one word; empty outside a cluster
+ * @param abilities the write commands and value types that it can apply; empty if unknown
+ */
+public record Profile(int priority, String clusterNode, Set<String> abilities) {
+  /** Of a node that has not introduced itself, or whose release sends no profile. */
+  public static final Profile UNKNOWN = new Profile(100, "", Set.of());
+
+  /** Copies the abilities. */
+  public Profile {
+    abilities = Set.copyOf(abilities);
+  }
+
+  boolean isElectable() {
+    return priority != 0;
+  }
+
+  /** Lower for a node that should rather lead. */
+  long rank() {
+    return isElectable() ? priority : Long.MAX_VALUE;
+  }
+
+  /** Three words, of which the last two may be empty. */
+  String text() {
+    return priority + " " + clusterNode + " " + String.join(",", new TreeSet<>(abilities));
+  }
+
+  static Profile of(String[] words, int first) {
+    if (words.length < first + 3) {
+      return UNKNOWN;
+    }
+    String names = words[first + 2];
+    return new Profile(
+        Integer.parseInt(words[first]),
+        words[first + 1],
+        names.isEmpty() ? Set.of() : Set.of(names.split(",", -1)));
+  }
+}

@@ -1,0 +1,55 @@
+package dev.millrace.engine.consensus.voter;
+
+import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.consensus.group.Group;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/** A message by which a Sentinel tells clients to look at a master and its replicas again. */
+record SentinelEvent(String channel, String text) {
+  /** The messages for one change of a group. */
+  static List<SentinelEvent> between(String name, Group before, Group now, boolean listsFollowers) {
+    ReplicaOf from = ReplicaOf.parse(before.leader().address());
+    ReplicaOf to = ReplicaOf.parse(now.leader().address());
+    List<SentinelEvent> events = new ArrayList<>();
+    if (from == null || to == null) {
+      return events;
+    }
+    String master = " @ " + name + " " + words(to);
+    if (!from.equals(to)) {
+      events.add(new SentinelEvent("+switch-master", name + " " + words(from) + " " + words(to)));
+      // As after a Sentinel's failover. node-redis listens for this, and not for the switch.
+      events.add(ofFollower("+slave", from, master));
+    }
+    if (listsFollowers) {
+      List<ReplicaOf> former = followers(before);
+      List<ReplicaOf> present = followers(now);
+      former.stream()
+          .filter(each -> !present.contains(each) && !each.equals(to))
+          .forEach(each -> events.add(ofFollower("+sdown", each, master)));
+      present.stream()
+          .filter(each -> !former.contains(each))
+          .forEach(each -> events.add(ofFollower("+slave", each, master)));
+    }
+    return events;
+  }
+
+  /** The addresses of the in-sync replicas. */
+  static List<ReplicaOf> followers(Group group) {
+    return group.members().values().stream()
+        .filter(address -> !address.equals(group.leader().address()))
+        .map(ReplicaOf::parse)
+        .filter(Objects::nonNull)
+        .distinct()
+        .toList();
+  }
+
+  private static SentinelEvent ofFollower(String channel, ReplicaOf follower, String master) {
+    return new SentinelEvent(channel, "slave " + follower.text() + " " + words(follower) + master);
+  }
+
+  private static String words(ReplicaOf address) {
+    return address.host() + " " + address.port();
+  }
+}

@@ -1,0 +1,154 @@
+package dev.millrace.engine.consensus.member;
+
+import static dev.millrace.engine.consensus.member.SimulatedNode.MILLI;
+
+import java.util.List;
+
+/** Situations about who stays in sync, who leads next, and what followers may read meanwhile. */
+final class LeaderChanges {
+  private final Simulation world;
+
+  LeaderChanges(Simulation world) {
+    this.world = world;
+    world.think(20);
+  }
+
+  /** The leader with 0, its followers with 1 and 2. */
+  private SimulatedNode node(int afterLeader) {
+    return world.nodes().get((world.leader() + afterLeader) % Simulation.NODES);
+  }
+
+  /** One follower is slow for a while. It is dismissed once, and returns once it is fast. */
+  Simulation slowFollowerDown() {
+    world.voters.isReliable = true;
+    world.begin();
+    SimulatedNode slow = node(1);
+    slow.fsyncNanos = 100 * MILLI;
+    world.pass(6_000);
+    world.require(!world.isMember(slow), "the slow follower is dismissed");
+    world.pass(20_000);
+    world.require(world.count("Dismissed") == 1, "it does not return while it is slow");
+    slow.fsyncNanos = 0;
+    world.pass(6_000);
+    world.require(world.isMember(slow), "it returns when it is fast");
+    return world;
+  }
+
+  /**
+   * A slow follower stays if a majority or min-replicas-to-write needs it, and returns for that.
+   */
+  Simulation needSlowFollower() {
+    world.voters.isReliable = true;
+    world.copiesWanted = 2;
+    world.begin();
+    SimulatedNode slow = node(1);
+    SimulatedNode fast = node(2);
+    slow.fsyncNanos = 100 * MILLI;
+    world.pass(8_000);
+    world.require(world.isMember(slow), "min-replicas-to-write keeps the slow follower");
+    world.copiesWanted = 0;
+    world.pass(6_000);
+    world.require(!world.isMember(slow), "the slow follower is dismissed");
+    fast.kill();
+    world.pass(2_500);
+    world.require(world.isMember(slow), "it returns at once when the majority needs it");
+    return world;
+  }
+
+  /** Commands take many timeouts, on the leader and then on all followers. */
+  Simulation runLongCommands() {
+    world.voters.isReliable = true;
+    world.copiesWanted = 1;
+    world.begin();
+    SimulatedNode leader = node(0);
+    for (int i = 0; i < 3; i++) {
+      leader.runLongCommand(1_600 * MILLI);
+      world.pass(1_650);
+    }
+    node(1).runLongCommand(1_600 * MILLI);
+    node(2).runLongCommand(1_600 * MILLI);
+    world.pass(3_000);
+    world.require(leader.leads() && world.count("is the leader") == 1, "there is no failover");
+    world.require(world.count("Cannot reach") == 0, "no reply is given up");
+    return world;
+  }
+
+  /** The leader fails again and again; {@code replica-priority} decides who follows it. */
+  Simulation rankFollowers() {
+    world.voters.isReliable = true;
+    world.begin();
+    SimulatedNode first = node(0);
+    SimulatedNode preferred = node(1 + world.anyOf(2));
+    SimulatedNode never =
+        world.nodes().stream()
+            .filter(each -> each != first && each != preferred)
+            .findAny()
+            .orElseThrow();
+    preferred.priority = 10;
+    world.pass(2_000);
+    first.kill();
+    world.pass(2_000);
+    world.require(preferred.leads(), "the lowest priority is elected");
+    never.priority = 0;
+    world.pass(1_000);
+    preferred.kill();
+    world.pass(3_000);
+    world.require(!never.leads(), "priority 0 is not elected");
+    preferred.start();
+    first.start();
+    world.pass(4_000);
+    world.require(preferred.leads(), "the last leader resumes");
+    preferred.stop();
+    world.pass(1_000);
+    world.require(first.leads(), "a planned stop passes over priority 0");
+    never.takeOver();
+    world.pass(2_000);
+    world.require(never.leads(), "a takeover overrides priority 0");
+    return world;
+  }
+
+  /** Clients read on a follower that is cut off, and on one that has writes which are then lost. */
+  Simulation readOnFollowers() {
+    world.followerReads = true;
+    world.think(8);
+    world.begin();
+    for (int i = 0; i < 3; i++) {
+      SimulatedNode reader = node(1);
+      world.onlyReadAt = world.nodes().indexOf(reader);
+      world.part(List.of(world.onlyReadAt));
+      world.pass(1_500);
+      world.part(List.of());
+      world.pass(1_500);
+      // The reader and the leader have writes that the third node lacks, which then leads.
+      SimulatedNode leader = node(0);
+      reader = node(1);
+      world.part(List.of(world.nodes().indexOf(node(2))));
+      for (int client = 0; client < 3; client++) {
+        world.addReader(world.nodes().indexOf(reader));
+      }
+      world.pass(200);
+      leader.kill();
+      reader.kill();
+      world.part(List.of());
+      world.pass(1_500);
+      world.restartAll();
+      world.pass(3_000);
+    }
+    world.require(world.followerReadsServed > 50, "followers serve reads");
+    return world;
+  }
+
+  /** A follower no longer gets the stream, while it still reaches the leader and not the voters. */
+  Simulation readOnDismissedFollower() {
+    world.followerReads = true;
+    world.think(8);
+    world.begin();
+    SimulatedNode reader = node(1);
+    reader.isStreamStuck = true;
+    for (int i = 0; i < 20; i++) {
+      world.addReader(world.nodes().indexOf(reader));
+      world.pass(100);
+    }
+    return world;
+  }
+}

@@ -1,0 +1,94 @@
+package dev.millrace.engine.consensus.member;
+
+import dev.millrace.engine.simulation.Timeline;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A process with a clock of its own, whose work waits during a pause and ends with a crash. */
+abstract class SimulatedProcess {
+  final Timeline time;
+  private long incarnations;
+  private long startedAt;
+  private double clockRate = 1;
+  private long pausedUntil;
+
+  SimulatedProcess(Timeline time) {
+    this.time = time;
+  }
+
+  /** The end of a round of its executor. */
+  abstract void roundEnded();
+
+  final void beginIncarnation(double rate) {
+    incarnations++;
+    startedAt = time.nanos();
+    clockRate = rate;
+  }
+
+  final void endIncarnation() {
+    incarnations++;
+    pausedUntil = 0;
+  }
+
+  final void pause(long nanos) {
+    pausedUntil = time.nanos() + nanos;
+  }
+
+  final boolean isPaused() {
+    return time.nanos() < pausedUntil;
+  }
+
+  /** See {@link Host#nanos}. */
+  public final long nanos() {
+    return byOwnClock(time.nanos());
+  }
+
+  final long byOwnClock(long at) {
+    return at == 0 ? 0 : (long) ((at - startedAt) * clockRate);
+  }
+
+  /** See {@link Host#after}. */
+  public final void after(long nanos, Runnable task) {
+    Consumer<@Nullable Void> due = inThisIncarnation(_ -> task.run());
+    time.afterNanos(nanos, () -> due.accept(null));
+  }
+
+  final void every(long nanos, Runnable work) {
+    after(
+        nanos,
+        () -> {
+          work.run();
+          every(nanos, work);
+        });
+  }
+
+  /** Work that only this incarnation does, and not while it is paused. */
+  final <T> Consumer<@Nullable T> inThisIncarnation(Consumer<@Nullable T> work) {
+    long alive = incarnations;
+    return new Consumer<>() {
+      @Override
+      public void accept(@Nullable T value) {
+        if (incarnations != alive) {
+          return;
+        }
+        if (isPaused()) {
+          time.afterNanos(pausedUntil - time.nanos(), () -> accept(value));
+          return;
+        }
+        work.accept(value);
+        roundEnded();
+      }
+    };
+  }
+
+  /** The first of two replies counts, and only for the incarnation that has asked. */
+  final <T> Consumer<@Nullable T> once(Consumer<@Nullable T> then) {
+    boolean[] answered = {false};
+    return inThisIncarnation(answer -> {
+      if (!answered[0]) {
+        answered[0] = true;
+        then.accept(answer);
+      }
+    });
+  }
+}
