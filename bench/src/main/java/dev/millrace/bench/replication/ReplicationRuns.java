@@ -39,6 +39,7 @@ public final class ReplicationRuns {
         .addSubcommand(new Snapshot(millrace, out))
         .addSubcommand(new StreamTransfer(millrace, out))
         .addSubcommand(new Agreement(millrace, out))
+        .addSubcommand(new Followers(millrace, out))
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExecutionExceptionHandler(ReplicationRuns::explain);
   }

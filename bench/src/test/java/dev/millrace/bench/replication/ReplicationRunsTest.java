@@ -249,6 +249,17 @@ class ReplicationRunsTest {
   }
 
   @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldMeasureReadsOnAFollowerAndWritesBesideASlowOne() {
+    Map<String, Map<String, String>> table =
+        run("followers --rounds 1 --seconds 0.3 --settle-seconds 0.3 --connections 5");
+    assertThat(table).hasSize(6);
+    table
+        .values()
+        .forEach(each -> assertThat(number(each, "requests per second")).isGreaterThan(1));
+  }
+
+  @Test
   void shouldRefuseWhatCannotBeMeasured() {
     for (String words :
         List.of(
