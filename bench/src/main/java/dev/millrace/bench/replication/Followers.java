@@ -73,9 +73,9 @@ final class Followers implements Callable<Integer> {
     try (ThrottledVolume volume = new ThrottledVolume(compiler)) {
       int port = MeasuredServer.freePort();
       List<String> voters = List.of("--consensus-voters", "127.0.0.1:" + port);
+      List<String> asVoter = List.of(voters.getFirst(), voters.getLast(), "--voter");
       servers.add(
-          new MeasuredServer(
-              contest.millrace().with("the voter", voters), List.of("--voter"), port));
+          new MeasuredServer(contest.millrace().with("the voter", asVoter), List.of(), port));
       for (int i = 1; i <= NODES; i++) {
         Contender node = contest.millrace().with("node " + i, voters);
         List<String> prefix = i == NODES ? volume.prepare() : List.of();

@@ -93,7 +93,12 @@ final class ClusterNode implements Membership, AutoCloseable {
     }
     Endpoints endpoints = new Endpoints(config);
     redirects =
-        new Redirects(cluster, config.cluster, config.server.redisVersion.value(), endpoints);
+        new Redirects(
+            cluster,
+            config.cluster,
+            config.server.redisVersion.value(),
+            endpoints,
+            () -> config.consensus.isOn() && config.consensus.followerReads.value());
     answers = new Answers(config, cluster, endpoints, () -> server().keyspace().slots(), host);
     orders = new Orders(cluster, () -> server().clients());
     Node master = cluster.nodes().self().master();

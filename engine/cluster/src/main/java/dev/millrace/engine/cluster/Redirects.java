@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Objects;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,7 @@ final class Redirects implements SlotCheck {
   private final Endpoints endpoints;
   private final KeySlots keys = new KeySlots();
   private final SlotTable slots;
+  private final BooleanSupplier readsAreLinearizable;
   private final BitSet readAsReplica = new BitSet();
 
   /** By its number, whether a command has one key and nothing that a node refuses. */
@@ -62,7 +64,13 @@ final class Redirects implements SlotCheck {
   private @Nullable Database database;
   private BiPredicate<Request, Command> nodeLocal = (_, _) -> false;
 
-  Redirects(Cluster cluster, ClusterSettings settings, RedisVersion version, Endpoints endpoints) {
+  Redirects(
+      Cluster cluster,
+      ClusterSettings settings,
+      RedisVersion version,
+      Endpoints endpoints,
+      BooleanSupplier readsAreLinearizable) {
+    this.readsAreLinearizable = readsAreLinearizable;
     this.cluster = cluster;
     this.settings = settings;
     this.version = version;
@@ -178,9 +186,14 @@ final class Redirects implements SlotCheck {
     if (!mayReadHere(client, owner, forListeners || publishesInExec())) {
       return moved(slot, owner, client);
     }
-    if (!forListeners) {
-      readAsReplica.set(slot);
+    if (forListeners || !readsAreLinearizable.getAsBoolean()) {
+      return null;
     }
+    if (cluster.openSlots().isMigratedByMaster(slot)) {
+      // Only the master can tell a key that has moved from one that does not exist.
+      return moved(slot, owner, client);
+    }
+    readAsReplica.set(slot);
     return null;
   }
 

@@ -13,6 +13,7 @@ import dev.millrace.engine.consensus.member.Member;
 import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.NodeIdentity;
 import dev.millrace.engine.consensus.member.Profile;
+import dev.millrace.engine.consensus.member.Profiles;
 import dev.millrace.engine.consensus.member.Verdict;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.following.link.MasterConnection;
@@ -25,6 +26,7 @@ import dev.millrace.engine.replication.Replica;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +41,8 @@ final class ConsensusNode
   private static final Logger LOG = LoggerFactory.getLogger(ConsensusNode.class);
 
   private static final int TICKS_BETWEEN_TRIES = 50;
+  private static final int VERSION_TRIES = 30;
+  private static final long VERSION_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final PartContext server;
   private final Config config;
@@ -76,9 +80,17 @@ final class ConsensusNode
             (address, notice) -> host.send(address, notice, _ -> {}),
             host.nanos());
     SentinelDirectives.watch(config, LOG::warn);
+    config.consensus.followerReads.onChange(this::followerReadsChanged);
     server.replication().consensus(this);
     server.replication().commit().synchronizeBy(this);
     server.executor().execute(this::begin);
+  }
+
+  /** A blocked read would resume without the confirmation that it was promised. */
+  private void followerReadsChanged() {
+    if (!leads() && !config.consensus.followerReads.value()) {
+      clients.disconnectBlocked();
+    }
   }
 
   private String groupId() {
@@ -200,7 +212,7 @@ final class ConsensusNode
     if (verdict == Verdict.OK && message instanceof Message.Hello hello) {
       host.greetedBy(from, hello);
       if (hello.profile().abilities().isEmpty()) {
-        learnRelease(present, hello);
+        learnRelease(present, hello, VERSION_TRIES);
       }
     } else if (verdict == Verdict.OK
         && message instanceof Message.Reads reads
@@ -212,20 +224,23 @@ final class ConsensusNode
   }
 
   /** Finds out what a follower can apply whose greeting does not say. */
-  private void learnRelease(Member present, Message.Hello hello) {
-    Profile unknown = hello.profile();
+  private void learnRelease(Member present, Message.Hello hello, int tries) {
+    Profiles profiles = present.peers().profiles();
     host.peers()
         .askVersion(
             hello.address(),
             version -> {
-              // It may have been upgraded meanwhile.
-              if (present.peers().profiles().of(hello.node()).equals(unknown)) {
-                present
-                    .peers()
-                    .profiles()
-                    .put(
-                        hello.node(),
-                        new Profile(unknown.priority(), "", EarlierReleases.abilitiesOf(version)));
+              if (!profiles.of(hello.node()).abilities().isEmpty()) {
+                // It has been upgraded meanwhile.
+                return;
+              }
+              if (version.isEmpty() && tries > 1) {
+                host.after(VERSION_RETRY_NANOS, () -> learnRelease(present, hello, tries - 1));
+              } else {
+                profiles.put(
+                    hello.node(),
+                    new Profile(
+                        Profile.UNKNOWN.priority(), "", EarlierReleases.abilitiesOf(version)));
               }
             });
   }

@@ -91,7 +91,7 @@ public final class ConsensusPart implements ServerPart {
       return handler;
     }
     return call -> {
-      if (node != null && !node.abilities().areComplete()) {
+      if (node != null && !node.abilities().areComplete() && node.leads()) {
         node.abilities().require(command, call);
       }
       handler.run(call);

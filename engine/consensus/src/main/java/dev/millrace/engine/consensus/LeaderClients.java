@@ -71,6 +71,10 @@ final class LeaderClients {
     return client.createdMillis() <= namedUntil;
   }
 
+  void disconnectBlocked() {
+    disconnect(Client::isBlocked);
+  }
+
   void disconnectAll() {
     disconnect(_ -> true);
   }

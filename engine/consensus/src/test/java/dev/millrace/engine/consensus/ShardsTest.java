@@ -131,6 +131,16 @@ class ShardsTest {
       assertThat(second.wire("GET", "k")).contains("MOVED");
       second.text("READONLY");
       eventually(() -> second.call("GET", "k"), "v");
+      String slot = second.text("CLUSTER", "KEYSLOT", "k");
+      startNode(nodes, voter, "shard1");
+      eventually(() -> state(2), "leading");
+      String target = nodes.get(2).client().text("CLUSTER", "MYID");
+      String bus =
+          nodes.get(2).client().text("CONFIG", "GET", "cluster-port").replaceAll("\\D", "");
+      first.text("CLUSTER", "MEET", "127.0.0.1", nodes.get(2).port(), bus);
+      eventually(() -> first.call("CLUSTER", "SETSLOT", slot, "MIGRATING", target), "OK");
+      eventually(() -> second.call("GET", "k"), "MOVED");
+      first.text("CLUSTER", "SETSLOT", slot, "STABLE");
       first.text("CLUSTER", "DELSLOTS", second.text("CLUSTER", "KEYSLOT", "other"));
       assertThat(second.wire("GET", "other")).contains("no longer owns a slot");
 

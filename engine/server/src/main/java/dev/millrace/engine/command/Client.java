@@ -27,6 +27,12 @@ public final class Client {
     STREAM
   }
 
+  private enum Seen {
+    NOTHING,
+    CHANNELS,
+    KEYS
+  }
+
   private enum Stage {
     OPEN,
     /** No further command runs; it is closed when its replies are sent. */
@@ -99,7 +105,7 @@ public final class Client {
   private long blockedUntilMillis;
   private Hold hold = Hold.NONE;
   private boolean outputPending;
-  private boolean sawData;
+  private Seen seen = Seen.NOTHING;
   private boolean gotMessage;
   private int repliesHeld;
 
@@ -377,11 +383,21 @@ public final class Client {
 
   /** True when what waits to be sent to it may tell of the dataset. */
   public boolean sawData() {
-    return sawData;
+    return seen != Seen.NOTHING;
   }
 
   public void sawData(boolean value) {
-    this.sawData = value;
+    seen = value ? Seen.KEYS : Seen.NOTHING;
+  }
+
+  /** It has published a message, which joins the stream like a write but shows no key. */
+  public void published() {
+    seen = seen == Seen.NOTHING ? Seen.CHANNELS : seen;
+  }
+
+  /** Whether {@link #sawData} is true for more than {@link #published}. */
+  public boolean sawKeys() {
+    return seen == Seen.KEYS;
   }
 
   /** Whether its unsent output contains a message that it did not request. */

@@ -39,11 +39,6 @@ public final class Clock implements LongSupplier {
     lagMillis = lagAt.applyAsLong(millis);
   }
 
-  /** By how much the dataset's time is behind, as of the last refresh. */
-  public long keyspaceLagMillis() {
-    return lagMillis;
-  }
-
   /** The time by which keys expire. */
   public KeyspaceClock forKeyspace() {
     return new KeyspaceClock() {

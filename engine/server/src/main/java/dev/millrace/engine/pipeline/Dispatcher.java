@@ -393,7 +393,9 @@ public final class Dispatcher implements AutoCloseable {
   boolean work(
       Client client, Request request, Command command, CommandHandler handler, long nowMillis) {
     call.begin(client, request, command, nowMillis);
-    if (command.touchesData()) {
+    if (command.touchesData() && command.has(CommandFlag.PUBSUB)) {
+      client.published();
+    } else if (command.touchesData()) {
       client.sawData(true);
     }
     boolean failed;

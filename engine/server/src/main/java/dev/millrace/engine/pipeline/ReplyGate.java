@@ -111,6 +111,7 @@ public final class ReplyGate {
    */
   void send(Client client, @Nullable RequestBatch completes, long offset) {
     boolean sawData = client.sawData();
+    boolean sawKeys = client.sawKeys();
     boolean gotMessage = client.gotMessage();
     client.gotMessage(false);
     // A command that is still waiting may reply in a later round with what it has seen.
@@ -119,7 +120,7 @@ public final class ReplyGate {
     if (connection == null) {
       return;
     }
-    long ticket = sawData ? commit.reads().ticketFor(offset) : Reads.NO_TICKET;
+    long ticket = sawKeys ? commit.reads().ticketFor(offset) : Reads.NO_TICKET;
     if (ticket == Reads.NO_TICKET
         && mayLeave(client, sawData, offset)
         && !(gotMessage && holdsMessage(offset))) {

@@ -41,6 +41,11 @@ public final class OpenSlots {
     importing.put(slot, id);
   }
 
+  /** Whether this node's master has said that it is migrating a slot. */
+  public boolean isMigratedByMaster(int slot) {
+    return !migrating.isEmpty() && migrating.containsKey(slot);
+  }
+
   /** This node's master is neither migrating nor importing a slot. */
   public void masterClosed(int slot) {
     migrating.remove(slot);

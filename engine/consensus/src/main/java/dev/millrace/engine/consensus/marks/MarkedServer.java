@@ -73,4 +73,9 @@ record MarkedServer(PartContext server) implements Marks.Node {
   public void discardHeldMessages() {
     server.replies().giveUp("UNCOMMITTED The leader has changed; messages may have been lost.");
   }
+
+  @Override
+  public boolean hasFollowerReads() {
+    return server.config().consensus.followerReads.value();
+  }
 }

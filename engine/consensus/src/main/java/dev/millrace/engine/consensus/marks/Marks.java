@@ -33,6 +33,9 @@ final class Marks {
     /** Whether any key or hash field has a TTL. */
     boolean hasExpiries();
 
+    /** {@code consensus-follower-reads}. */
+    boolean hasFollowerReads();
+
     /** Appends a mark to the replication stream; false if that is not possible now. */
     boolean append(Mark mark);
 
@@ -49,6 +52,7 @@ final class Marks {
   private long shown;
   private long announced;
   private int idleTicks;
+  private long streamMillis;
 
   Marks(Node node, GroupClock clock) {
     this.node = node;
@@ -74,11 +78,26 @@ final class Marks {
       clock.release();
     }
     boolean isNews = announced < node.changesEnd() && announced < shown;
-    if ((isNews || ++idleTicks >= TICKS_BETWEEN_IDLE_MARKS)
+    if ((isNews || node.hasFollowerReads() || ++idleTicks >= TICKS_BETWEEN_IDLE_MARKS)
         && node.append(new Mark(history, wall - clock.lagMillis(wall), shown))) {
       announced = shown;
       idleTicks = 0;
     }
+  }
+
+  /** A follower has read its leader's clock, before it syncs. */
+  void connected(long leaderMillis) {
+    clock.set(leaderMillis);
+    streamMillis = leaderMillis;
+  }
+
+  /**
+   * By how much the time by which keys expire is behind this wall clock reading. For linearizable
+   * reads it is that of the last mark: a later write, still on its way, may have renewed a key.
+   */
+  long lagMillis(long wallMillis) {
+    boolean followsStream = streamMillis != 0 && node.hasFollowerReads() && !node.leads();
+    return followsStream ? wallMillis - streamMillis : clock.lagMillis(wallMillis);
   }
 
   /** A follower has applied a mark, and the commands before it. */
@@ -91,6 +110,7 @@ final class Marks {
     // A follower that catches up also replays the marks of earlier leaders.
     if (mark.history().equals(history) && node.isLinkUp()) {
       clock.refine(mark.millis());
+      streamMillis = mark.millis();
     }
   }
 

@@ -53,9 +53,9 @@ public final class MarksPart implements ServerPart {
     if (savedLagMillis > 0) {
       clock.set(System.currentTimeMillis() - savedLagMillis);
     }
-    server.clock().keyspaceLag(clock::lagMillis);
 
     Marks marks = new Marks(new MarkedServer(server), clock);
+    server.clock().keyspaceLag(marks::lagMillis);
     running = new Running(server, clock, marks, file, new BackgroundThread(server.executor()));
   }
 
@@ -89,7 +89,13 @@ public final class MarksPart implements ServerPart {
     Mark mark = Mark.parse(text);
     Running now = running();
     if (mark != null) {
-      now.server().executor().execute(() -> now.marks().received(mark));
+      now.server()
+          .executor()
+          .execute(() -> {
+            now.marks().received(mark);
+            // The reads of this round must see it, because it may have been acknowledged.
+            long _ = now.server().clock().refresh();
+          });
     }
   }
 
@@ -104,7 +110,7 @@ public final class MarksPart implements ServerPart {
     if (reply.matches(":\\d{1,18}")) {
       long millis = Long.parseLong(reply.substring(1));
       Running now = running();
-      now.server().executor().execute(() -> now.clock().set(millis));
+      now.server().executor().execute(() -> now.marks().connected(millis));
     } else {
       LOG.warn(
           "The leader does not report its clock, so keys may expire early after a failover: {}",
@@ -154,7 +160,7 @@ public final class MarksPart implements ServerPart {
   }
 
   private long lagMillis() {
-    return running().server().clock().keyspaceLagMillis();
+    return running().clock().lagMillis(running().server().clock().getAsLong());
   }
 
   @Override

@@ -104,15 +104,25 @@ final class Candidacy {
 
   /**
    * Whether {@code replica-priority} lets this node stand. With 0 it still resumes its own
-   * leadership, and stands if a roll call has found that no other member has as much.
+   * leadership, and stands if a roll call has found that no electable member has as much.
    */
   boolean isWanted(Group known) {
     return host.profile().isElectable()
         || known.leader().node().equals(self.node())
-        || (calledInEpoch == known.epoch()
-            && known.candidates().entrySet().stream()
-                .filter(other -> !other.getKey().equals(self.node()))
-                .allMatch(other -> other.getValue() < rollCall.offset(known)));
+        || (calledInEpoch == known.epoch() && hasMoreThanElectable(known));
+  }
+
+  private boolean hasMoreThanElectable(Group known) {
+    long offset = rollCall.offset(known);
+    return known.members().keySet().stream()
+        .filter(other -> !other.equals(self.node()))
+        .allMatch(other ->
+            known.reported(other) < offset
+                || (known.reported(other) == offset && !isWantedAnyway(other, known)));
+  }
+
+  private boolean isWantedAnyway(String other, Group known) {
+    return profiles.of(other).isElectable() || other.equals(known.leader().node());
   }
 
   /** What a candidate proposes now; null while it waits. */

@@ -186,7 +186,7 @@ public final class FollowerReads implements CommitOffset.Reads {
     }
   }
 
-  /** The leader, or this node, has been running a long command. */
+  /** The leader has said that it runs a long command. */
   void excuse() {
     deadline = host.nanos() + patienceNanos;
   }

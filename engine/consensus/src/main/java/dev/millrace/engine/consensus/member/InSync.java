@@ -33,13 +33,20 @@ class InSync {
   private static final int MARKS = 8;
   private static final int MARKS_PER_LEASE = 4;
 
+  /**
+   * How long a member may take to become this node's replica in a new cluster, or after an
+   * election.
+   */
+  private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   /** Why a follower is dismissed. */
   private enum Fault {
     NONE,
     LEAVING,
     SILENT,
     BUSY,
-    SLOW
+    SLOW,
+    OUTSIDE_SHARD
   }
 
   /** One that is waited for. */
@@ -63,6 +70,9 @@ class InSync {
     /** When it last said that it runs a long command. */
     long busyAt = Long.MIN_VALUE / 2;
 
+    /** When the cluster last knew it as this leader's replica. */
+    long inShardAt;
+
     /** The reason for the last proposal to dismiss it. */
     Fault fault = Fault.NONE;
 
@@ -70,6 +80,7 @@ class InSync {
       this.node = node;
       this.address = address;
       this.since = since;
+      inShardAt = since;
     }
   }
 
@@ -106,6 +117,7 @@ class InSync {
       if (!member.getKey().equals(group.leader().node())) {
         Peer inherited = new Peer(member.getKey(), member.getValue(), host.nanos());
         inherited.isMember = true;
+        inherited.proposedAt = group.version();
         host.note("Keeping in-sync replica " + inherited.address + " from the previous epoch");
         peers.add(inherited);
       }
@@ -272,6 +284,7 @@ class InSync {
       Follower follower = peer.follower;
       if (follower != null) {
         peer.since = Math.max(peer.since, leaseStart(follower));
+        peer.inShardAt = host.isInShard(follower) ? now : peer.inShardAt;
       }
     }
     peers.removeIf(peer -> !peer.isMember && peer.proposedAt == 0 && isLost(peer, now));
@@ -356,6 +369,11 @@ class InSync {
     if (isSilent && now - peer.busyAt >= lease(peer.follower)) {
       return Fault.SILENT;
     }
+    if (peer.follower != null
+        && now - peer.inShardAt >= JOIN_NANOS
+        && !host.isInShard(peer.follower)) {
+      return Fault.OUTSIDE_SHARD;
+    }
     boolean holdsUpWrites = isSilent || (peer.isMember && pace.isSlow(peer.node));
     if (!holdsUpWrites || !isDispensable(peer.node, now)) {
       return Fault.NONE;
@@ -417,6 +435,7 @@ class InSync {
     String reason =
         switch (peer.fault) {
           case LEAVING -> "it is shutting down";
+          case OUTSIDE_SHARD -> "the cluster does not know it as a replica of this node";
           case BUSY -> "it runs a long command";
           case SLOW -> pace.describe(peer.node);
           case NONE, SILENT ->

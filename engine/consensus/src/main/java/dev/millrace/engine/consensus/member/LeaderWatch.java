@@ -93,7 +93,7 @@ final class LeaderWatch {
     excusedUntil = 0;
   }
 
-  /** The leader runs a long command, or this node has, and so could not hear it. */
+  /** The leader has said that it runs a long command. */
   void excuse() {
     excusedUntil = host.nanos() + timeout;
   }
@@ -110,6 +110,11 @@ final class LeaderWatch {
     } else if (lostSince < 0) {
       lostSince = now;
       return true;
+    } else if (priority == 0 && now - lostSince >= 3 * timeout) {
+      self.warn(
+          "The leader "
+              + address
+              + " is lost, and replica-priority 0 keeps this node from replacing it. If no other node can, run MILLRACE CONSENSUS TAKEOVER here");
     }
     return false;
   }

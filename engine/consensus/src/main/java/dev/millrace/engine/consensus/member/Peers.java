@@ -55,7 +55,8 @@ public final class Peers {
     } else if (kind == Message.Kind.RESIGNED) {
       resignedEpoch = message.epoch();
     } else if (kind == Message.Kind.BUSY && isCurrent && leadership == null) {
-      excuseLeader();
+      watch.excuse();
+      member.reads().excuse();
     } else {
       return leadership != null && isCurrent ? leadership.receive(message) : Verdict.NOT_LEADER;
     }
@@ -93,18 +94,12 @@ public final class Peers {
     return notices;
   }
 
-  /** This node has neither sent nor heard anything for so long, which is no fault of the others. */
+  /** This leader has neither asked nor listened for so long, which is no fault of its followers. */
   public void wasBusy(long nanos) {
-    excuseLeader();
     Leadership leadership = member.leadership();
     if (leadership != null) {
       leadership.inSync().wasBusy(nanos, host.nanos());
     }
-  }
-
-  private void excuseLeader() {
-    watch.excuse();
-    member.reads().excuse();
   }
 
   /** Whether that group's leader has handed over to this node. */

@@ -29,6 +29,7 @@ class MarksTest {
     String history = "a";
     boolean hasExpiries = true;
     boolean isLinkUp = true;
+    boolean hasFollowerReads;
     final Marks marks = new Marks(this, clock);
 
     long groupMillis() {
@@ -73,6 +74,11 @@ class MarksTest {
     @Override
     public boolean hasExpiries() {
       return hasExpiries;
+    }
+
+    @Override
+    public boolean hasFollowerReads() {
+      return hasFollowerReads;
     }
 
     @Override
@@ -191,5 +197,24 @@ class MarksTest {
     assertThat(ClockFile.in(directory).read()).isZero();
     ClockFile.in(directory).write(HOUR);
     assertThat(ClockFile.in(directory).read()).isEqualTo(HOUR);
+  }
+
+  @Test
+  void shouldExpireNoKeyOnAReadingFollowerBeforeItHasTheWritesOfThatMoment() {
+    Node leader = new Node();
+    Node follower = new Node();
+    leader.commit = 0;
+    leader.hasFollowerReads = true;
+    follower.hasFollowerReads = true;
+    follower.marks.connected(trueMillis);
+
+    trueMillis += 100;
+    leader.marks.tick();
+    leader.sent.forEach(follower.marks::received);
+    trueMillis += 3000;
+    assertThat(follower.marks.lagMillis(trueMillis)).isEqualTo(3000);
+
+    follower.commit = 0;
+    assertThat(follower.marks.lagMillis(trueMillis)).as("once it leads").isZero();
   }
 }

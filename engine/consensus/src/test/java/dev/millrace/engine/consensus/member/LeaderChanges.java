@@ -31,6 +31,14 @@ final class LeaderChanges {
     slow.fsyncNanos = 0;
     world.pass(6_000);
     world.require(world.isMember(slow), "it returns when it is fast");
+
+    // The next leader inherits it.
+    SimulatedNode first = node(0);
+    node(2).takeOver();
+    world.pass(2_000);
+    slow.fsyncNanos = 100 * MILLI;
+    world.pass(20_000);
+    world.require(!first.leads() && world.count("much slower") == 2, "it is dismissed once more");
     return world;
   }
 
@@ -104,6 +112,40 @@ final class LeaderChanges {
     never.takeOver();
     world.pass(2_000);
     world.require(never.leads(), "a takeover overrides priority 0");
+    return world;
+  }
+
+  /** The only electable node restarts with less than the two others, which are level. */
+  Simulation restartBehindUnelectableNodes() {
+    world.voters.isReliable = true;
+    world.begin();
+    SimulatedNode leader = node(0);
+    node(1).priority = 0;
+    node(2).priority = 0;
+    world.pass(2_000);
+    world.silenceClients();
+    world.pass(1_000);
+    SimulatedNode.Disk snapshot = leader.snapshot();
+    world.pass(400);
+    leader.kill();
+    leader.restore(snapshot);
+    leader.start();
+    world.pass(5_000);
+    world.require(world.nodes().stream().anyMatch(SimulatedNode::leads), "a node leads");
+    return world;
+  }
+
+  /** The followers' own commands are slow all the time, and the leader crashes. */
+  Simulation loseLeaderOfBusyFollowers() {
+    world.voters.isReliable = true;
+    world.begin();
+    List<SimulatedNode> followers = List.of(node(1), node(2));
+    node(0).kill();
+    for (int i = 0; i < 12; i++) {
+      followers.forEach(each -> each.runLongCommand(160 * MILLI));
+      world.pass(300);
+    }
+    world.require(followers.stream().anyMatch(SimulatedNode::leads), "a follower leads");
     return world;
   }
 

@@ -52,6 +52,10 @@ class MemberSimulationTest {
       requireOneServer(new Situations(new Simulation(seed, Rules.ALL)).cutLeadersOff());
       requireOneServer(new LeaderChanges(new Simulation(seed, Rules.ALL)).needSlowFollower());
       requireOneServer(new LeaderChanges(new Simulation(seed, Rules.ALL)).rankFollowers());
+      requireOneServer(
+          new LeaderChanges(new Simulation(seed, Rules.ALL)).restartBehindUnelectableNodes());
+      requireOneServer(
+          new LeaderChanges(new Simulation(seed, Rules.ALL)).loseLeaderOfBusyFollowers());
       for (Rules needed : Rules.values()) {
         requireOneServer(needed.run(seed, Rules.ALL));
       }
