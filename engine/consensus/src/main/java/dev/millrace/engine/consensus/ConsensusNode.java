@@ -214,9 +214,8 @@ final class ConsensusNode
       if (hello.profile().abilities().isEmpty()) {
         learnRelease(present, hello, VERSION_TRIES);
       }
-    } else if (verdict == Verdict.OK
-        && message instanceof Message.Reads reads
-        && present.peers().mustCommitFirst(reads)) {
+    } else if (message instanceof Message.Reads reads
+        && present.peers().mustCommitFirst(reads, verdict)) {
       // The reply gate then holds the verdict until the commit, and under the lease.
       from.client().sawData(true);
     }

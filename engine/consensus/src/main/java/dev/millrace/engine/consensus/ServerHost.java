@@ -161,6 +161,11 @@ final class ServerHost implements Host {
   }
 
   @Override
+  public boolean isInCluster() {
+    return shard != null;
+  }
+
+  @Override
   public String takeSlotsRead() {
     return shard == null ? "" : shard.takeSlotsRead();
   }

@@ -16,9 +16,17 @@ import org.jspecify.annotations.Nullable;
  *   <li>that all is committed which the read may have seen.
  * </ol>
  *
- * <p>One request is open at a time, and serves all reads that were waiting.
+ * <p>One request is open at a time, and serves all reads that were waiting. For a short lease after
+ * it, a read that has seen nothing beyond the confirmed offset needs no request.
  */
 public final class FollowerReads implements CommitOffset.Reads {
+  /**
+   * For this long after a request, no leader dismisses the follower. A later leader does not know
+   * of the lease, but waits for at least the least {@code consensus-timeout}, which is twice as
+   * long.
+   */
+  static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
   /** The pause before the next request, for each further read that the last one served. */
   private static final long PAUSE_PER_READ_NANOS = TimeUnit.MICROSECONDS.toNanos(25);
 
@@ -45,6 +53,8 @@ public final class FollowerReads implements CommitOffset.Reads {
 
   private Step step = Step.IDLE;
   private long deadline;
+  private long askedAt;
+  private long leaseEnd;
 
   // The reads that wait for the next request: their ticket, their number and their offsets.
   private long ticket = 1;
@@ -87,8 +97,12 @@ public final class FollowerReads implements CommitOffset.Reads {
     if (from == NO_READ && !host.servesFollowerReads()) {
       return NO_TICKET;
     }
+    boolean isInSync = followed.get() != null;
+    if (isInSync && offset <= confirmedOffset && host.nanos() < leaseEnd) {
+      return NO_TICKET;
+    }
     // A blocked read is not admitted again when it resumes.
-    from = followed.get() == null ? UNCONFIRMABLE : Math.min(from, offset);
+    from = !isInSync ? UNCONFIRMABLE : Math.min(from, offset);
     to = Math.max(to, offset);
     waiting++;
     if (step == Step.IDLE) {
@@ -141,7 +155,8 @@ public final class FollowerReads implements CommitOffset.Reads {
     int reads = waiting;
     askedTicket = asked;
     step = Step.ASKING;
-    deadline = host.nanos() + patienceNanos;
+    askedAt = host.nanos();
+    deadline = askedAt + patienceNanos;
     beginNextBatch();
     host.confirmReads(
         known.leader().address(),
@@ -161,12 +176,13 @@ public final class FollowerReads implements CommitOffset.Reads {
   }
 
   private void answered(Verdict verdict, long offset, int reads) {
-    if (verdict != Verdict.OK) {
+    if (verdict != Verdict.OK && verdict != Verdict.LEASED) {
       fail("the leader has not confirmed it, because " + verdict.reason());
       return;
     }
     confirmedTicket = askedTicket;
     confirmedOffset = offset;
+    leaseEnd = verdict == Verdict.LEASED ? askedAt + LEASE_NANOS : 0;
     // With many readers a short pause makes the batches larger, which spares the leader.
     long pause = Math.min(PAUSE_MAX_NANOS, (reads - 1) * PAUSE_PER_READ_NANOS);
     if (pause == 0 && waiting == 0) {
@@ -194,6 +210,7 @@ public final class FollowerReads implements CommitOffset.Reads {
   /** This node no longer follows the leader whose stream its reads have seen. */
   void leaderChanged() {
     confirmedOffset = 0;
+    leaseEnd = 0;
     if (step == Step.ASKING || waiting > 0) {
       fail("the leader is changing");
     }

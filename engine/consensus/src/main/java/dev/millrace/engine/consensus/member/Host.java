@@ -77,6 +77,9 @@ public interface Host {
   /** The nodes that follow its stream, the newest connection last. */
   List<Follower> followers();
 
+  /** {@code cluster-enabled}. */
+  boolean isInCluster();
+
   /** Whether a follower could serve this leader's slots; always true outside a cluster. */
   boolean isInShard(Follower follower);
 

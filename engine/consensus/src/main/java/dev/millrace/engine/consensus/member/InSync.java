@@ -73,7 +73,10 @@ class InSync {
     /** When the cluster last knew it as this leader's replica. */
     long inShardAt;
 
-    /** The reason for the last proposal to dismiss it. */
+    /** When it was last given a read lease. */
+    long leasedAt = Long.MIN_VALUE / 2;
+
+    /** Why it was last to be dismissed. It is never reset: the voters may grant a proposal late. */
     Fault fault = Fault.NONE;
 
     Peer(String node, String address, long since) {
@@ -252,6 +255,22 @@ class InSync {
         && reads.from() >= peer.floor;
   }
 
+  /**
+   * Promises not to dismiss a member for {@link FollowerReads#LEASE_NANOS}, if that can be kept.
+   */
+  boolean leaseForReads(String node, long now) {
+    Peer peer = find(node);
+    if (peer == null || !peer.isMember || peer.fault != Fault.NONE) {
+      return false;
+    }
+    peer.leasedAt = now;
+    return true;
+  }
+
+  boolean mayStillRead(long leasedAt, long now) {
+    return now - leasedAt < Member.promise(FollowerReads.LEASE_NANOS);
+  }
+
   private static long incarnation(@Nullable Follower follower) {
     Message.Hello hello = follower == null ? null : follower.hello();
     return hello == null ? -1 : hello.incarnation();
@@ -395,6 +414,10 @@ class InSync {
     for (Peer peer : peers) {
       if (isLost(peer, now)) {
         peer.fault = fault(peer, now);
+        if (mayStillRead(peer.leasedAt, now)) {
+          host.tickSoon();
+          return null;
+        }
         return new Proposal.Dismiss(name, group.id(), group.version(), self, peer.node);
       }
     }

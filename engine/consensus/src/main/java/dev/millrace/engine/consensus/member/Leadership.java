@@ -197,10 +197,7 @@ final class Leadership {
       case Message.Hello hello -> greet(hello);
       case Message.Join join ->
           host.contains(join.replicationId(), join.offset()) ? Verdict.OK : Verdict.UNRELATED;
-      case Message.Reads reads ->
-          !inSync.hadAllAt(reads)
-              ? Verdict.NOT_IN_SYNC
-              : host.ownsSlots(reads.slots()) ? Verdict.OK : Verdict.SLOT_MOVED;
+      case Message.Reads reads -> confirm(reads);
       case Message.Notice notice when notice.kind() == Message.Kind.BUSY -> {
         inSync.excuse(notice.node(), host.nanos());
         yield Verdict.OK;
@@ -218,6 +215,19 @@ final class Leadership {
         yield isDone ? Verdict.OK : Verdict.DECLINED;
       }
     };
+  }
+
+  private Verdict confirm(Message.Reads reads) {
+    if (!inSync.hadAllAt(reads)) {
+      return Verdict.NOT_IN_SYNC;
+    }
+    if (!host.ownsSlots(reads.slots())) {
+      return Verdict.SLOT_MOVED;
+    }
+    // A lease would not cover the ownership of slots.
+    return !host.isInCluster() && inSync.leaseForReads(reads.node(), host.nanos())
+        ? Verdict.LEASED
+        : Verdict.OK;
   }
 
   private Verdict greet(Message.Hello hello) {

@@ -106,7 +106,7 @@ public class Member implements CommitOffset.Source {
         new Candidacy(name, self, host, rollCall, peers.profiles(), timeout / LOOKS, mayLeadFrom);
   }
 
-  private static long promise(long lease) {
+  static long promise(long lease) {
     return lease + lease / MARGIN_DIVISOR;
   }
 

@@ -64,9 +64,9 @@ public final class Peers {
     return Verdict.OK;
   }
 
-  /** Whether the verdict {@code OK} on a follower's reads must pass the reply gate. */
-  public boolean mustCommitFirst(Message.Reads reads) {
-    return member.committed() < reads.to();
+  /** Whether this verdict on a follower's reads must pass the reply gate. */
+  public boolean mustCommitFirst(Message.Reads reads, Verdict verdict) {
+    return (verdict == Verdict.OK || verdict == Verdict.LEASED) && member.committed() < reads.to();
   }
 
   /** A follower has sent an ACK. */

@@ -3,6 +3,8 @@ package dev.millrace.engine.consensus.member;
 /** A node's reply to a {@link Message}. The names are sent over the network. */
 public enum Verdict {
   OK("accepted"),
+  /** Reads are confirmed, and the follower has a {@link FollowerReads#LEASE_NANOS read lease}. */
+  LEASED("accepted"),
   NOT_LEADER("it is not the leader of this group and epoch"),
   DUPLICATE("another running node has this node's name"),
   LACKS_WRITES("it lacks writes that this node has acknowledged"),

@@ -187,9 +187,9 @@ final class LeaderChanges {
     world.begin();
     SimulatedNode reader = node(1);
     reader.isStreamStuck = true;
-    for (int i = 0; i < 20; i++) {
+    for (int i = 0; i < 100; i++) {
       world.addReader(world.nodes().indexOf(reader));
-      world.pass(100);
+      world.pass(10);
     }
     return world;
   }

@@ -8,6 +8,11 @@ interface PlainHost extends Host {
   }
 
   @Override
+  default boolean isInCluster() {
+    return false;
+  }
+
+  @Override
   default String takeSlotsRead() {
     return "";
   }

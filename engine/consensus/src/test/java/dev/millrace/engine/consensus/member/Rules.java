@@ -37,6 +37,7 @@ enum Rules {
   A_FOLLOWERS_READ_WAITS(run -> new LeaderChanges(run).readOnFollowers()),
   A_FOLLOWERS_READ_WAITS_FOR_THE_COMMIT(run -> new LeaderChanges(run).readOnFollowers()),
   ONLY_AN_AWAITED_FOLLOWER_READS(run -> new LeaderChanges(run).readOnDismissedFollower()),
+  A_DISMISSAL_WAITS_FOR_THE_READ_LEASE(run -> new LeaderChanges(run).readOnDismissedFollower()),
   A_SLOW_FOLLOWER_IS_DISMISSED(run -> new LeaderChanges(run).slowFollowerDown()),
   A_BUSY_NODE_IS_EXCUSED(run -> new LeaderChanges(run).runLongCommands());
 
@@ -124,6 +125,12 @@ enum Rules {
       @Override
       boolean hadAllAt(Message.Reads reads) {
         return Rules.this == ONLY_AN_AWAITED_FOLLOWER_READS || super.hadAllAt(reads);
+      }
+
+      @Override
+      boolean mayStillRead(long leasedAt, long now) {
+        return Rules.this != A_DISMISSAL_WAITS_FOR_THE_READ_LEASE
+            && super.mayStillRead(leasedAt, now);
       }
 
       @Override

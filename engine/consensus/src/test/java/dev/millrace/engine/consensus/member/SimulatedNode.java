@@ -556,7 +556,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   private void confirm(Message.Reads reads, Consumer<Verdict> then) {
     Verdict verdict = answer(reads);
     boolean waits = world.rules != Rules.A_FOLLOWERS_READ_WAITS_FOR_THE_COMMIT;
-    if (waits && member != null && verdict == Verdict.OK && member.peers().mustCommitFirst(reads)) {
+    if (waits && member != null && member.peers().mustCommitFirst(reads, verdict)) {
       replies.reply(log.size(), known -> then.accept(known ? verdict : Verdict.UNREACHABLE));
     } else {
       then.accept(verdict);
