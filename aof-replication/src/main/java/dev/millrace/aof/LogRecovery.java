@@ -457,7 +457,7 @@ final class LogRecovery {
       }
     }
     List<Base> bases = basesKept(files, base, now);
-    ReplicationHistory history = history(end, clean, now);
+    ReplicationHistory history = history(bases.isEmpty(), end, clean, now);
     List<SegmentInfo> infos =
         segments.stream()
             .map(s -> s.info(end))
@@ -544,7 +544,8 @@ final class LogRecovery {
     return List.copyOf(kept);
   }
 
-  private ReplicationHistory history(long end, boolean clean, long now) throws IOException {
+  private ReplicationHistory history(boolean lacksBase, long end, boolean clean, long now)
+      throws IOException {
     ReplicationHistory before = state.history();
     if (clean && before != null && !terms.asMaster()) {
       ledger.append(new LedgerRecord.Started(end, now));
@@ -555,8 +556,10 @@ final class LogRecovery {
     // was recovered may still continue.
     ReplicationId id = ReplicationId.random(random);
 
+    // An empty AOF may yet take an RDB file as its base, which no earlier history began with.
+    boolean isEmpty = lacksBase && end == 0;
     ReplicationHistory forked =
-        before == null ? ReplicationHistory.startingWith(id) : before.fork(id, end);
+        before == null || isEmpty ? ReplicationHistory.startingWith(id) : before.fork(id, end);
     // In this order: whoever finds that it was started knows under which ID.
     ledger.append(new LedgerRecord.HistoryChanged(end, now, forked));
     ledger.append(new LedgerRecord.Started(end, now));
