@@ -15,7 +15,7 @@ public final class ConditionProbe {
 
   /**
    * Writes, reads, lists and deletes an object {@code probe-…}, and fails unless the store behaves
-   * as S3 does.
+   * as S3 does. It also finds the form of {@code If-Match} that the store accepts.
    */
   public static void require(ObjectStore store) throws StoreException {
     String name = "probe-" + UUID.randomUUID();
@@ -39,7 +39,8 @@ public final class ConditionProbe {
       return "ignores If-None-Match";
     }
     Condition first = new Condition.Version(store.get(name).version());
-    if (!writes(store, name, "third", first)) {
+    if (!writes(store, name, "third", first)
+        && !(store.unquoteVersions() && writes(store, name, "third", first))) {
       return "rejects If-Match with the current ETag";
     }
     if (writes(store, name, "fourth", first)) {

@@ -32,6 +32,16 @@ public interface ObjectStore extends AutoCloseable {
   /** Deletes an object, if it exists. */
   void delete(String name) throws StoreException;
 
+  /**
+   * Sends ETags in conditions without their quotes from now on, as Ceph RGW and DigitalOcean Spaces
+   * require.
+   *
+   * @return false if that changes nothing
+   */
+  default boolean unquoteVersions() {
+    return false;
+  }
+
   /** The full address of an object, for messages. */
   String addressOf(String name);
 

@@ -30,13 +30,13 @@ public final class RetryingStore implements ObjectStore {
   private final Duration patience;
   private final RateLimit limit;
   private final RequestCounts counts;
-  private volatile boolean hasSucceeded;
+  private volatile boolean hasReplied;
 
   /**
    * Wraps a store without a rate limit.
    *
-   * @param patience how long after its first failure a call is still retried. Until a request has
-   *     succeeded it is at most three seconds, because the address is probably wrong
+   * @param patience how long after its first failure a call is still retried. Until the store has
+   *     replied it is at most three seconds, because the address is probably wrong
    */
   public RetryingStore(ObjectStore store, Duration patience) {
     this(store, patience, new RateLimit(Long.MAX_VALUE), new RequestCounts());
@@ -92,6 +92,11 @@ public final class RetryingStore implements ObjectStore {
   }
 
   @Override
+  public boolean unquoteVersions() {
+    return store.unquoteVersions();
+  }
+
+  @Override
   public String addressOf(String name) {
     return store.addressOf(name);
   }
@@ -134,12 +139,15 @@ public final class RetryingStore implements ObjectStore {
     counts.countSent(operation);
     try {
       T result = request.send();
-      hasSucceeded = true;
+      hasReplied = true;
       if (operation == Operation.PUT) {
         counts.uploadedAt(System.currentTimeMillis());
       }
       return result;
     } catch (StoreException failure) {
+      if (failure.isReply()) {
+        hasReplied = true;
+      }
       if (failure.kind() == Kind.UNAVAILABLE || failure.kind() == Kind.PERMANENT) {
         counts.countFailed(operation);
       }
@@ -160,7 +168,7 @@ public final class RetryingStore implements ObjectStore {
             || Thread.currentThread().isInterrupted()
             || System.nanoTime() - firstFailureNanos
                 >= Math.min(
-                    patience.toNanos(), hasSucceeded ? Long.MAX_VALUE : FIRST_PATIENCE.toNanos())) {
+                    patience.toNanos(), hasReplied ? Long.MAX_VALUE : FIRST_PATIENCE.toNanos())) {
           throw failure;
         }
         sleep(backoff(failures), name);

@@ -24,11 +24,27 @@ public final class StoreException extends IOException {
   }
 
   private final Kind kind;
+  private final boolean isReply;
 
   /** Creates one whose message stands alone. */
   public StoreException(Kind kind, String message) {
+    this(kind, message, false);
+  }
+
+  private StoreException(Kind kind, String message, boolean isReply) {
     super(message);
+    this.isReply = isReply;
     this.kind = kind;
+  }
+
+  /** A failure that the store itself has reported. */
+  public static StoreException replied(Kind kind, String message) {
+    return new StoreException(kind, message, true);
+  }
+
+  /** Whether the store has reported it, so that its address is right. */
+  boolean isReply() {
+    return isReply;
   }
 
   /** What the caller can do about it. */

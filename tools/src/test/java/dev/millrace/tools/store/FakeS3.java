@@ -60,6 +60,9 @@ public final class FakeS3 implements AutoCloseable {
   private final List<Request> requests = new CopyOnWriteArrayList<>();
   private volatile Function<Request, @Nullable Reply> script = _ -> null;
 
+  /** What a client has to leave out around an ETag in {@code If-Match}. */
+  private volatile String quote = "";
+
   /** Starts on a free port. */
   public FakeS3(ObjectStore store) throws IOException {
     this(store, HttpServer.create());
@@ -92,6 +95,10 @@ public final class FakeS3 implements AutoCloseable {
 
   List<Request> requests() {
     return requests;
+  }
+
+  void takeBareETagsOnly() {
+    quote = "\"";
   }
 
   /** Replaces the replies to the requests for which the script returns one. */
@@ -148,7 +155,7 @@ public final class FakeS3 implements AutoCloseable {
               ? Condition.ABSENT
               : request.header("If-Match").isEmpty()
                   ? Condition.NONE
-                  : new Condition.Version(request.header("If-Match"));
+                  : new Condition.Version(quote + request.header("If-Match") + quote);
       send(exchange, new Reply(200, Map.of("ETag", store.put(path[2], body, condition)), ""));
     } else if (request.method().equals("DELETE")) {
       store.delete(path[2]);

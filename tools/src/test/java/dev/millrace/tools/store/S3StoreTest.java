@@ -11,6 +11,7 @@ import dev.millrace.tools.store.FakeS3.Request;
 import dev.millrace.tools.store.ObjectStore.Condition;
 import dev.millrace.tools.store.ObjectStore.Entry;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,6 +74,7 @@ class S3StoreTest extends ObjectStoreSpec {
     "500, InternalError",
     "503, SlowDown",
     "400, RequestTimeout",
+    "400, ThrottlingException",
     "400, BadDigest"
   })
   void aTransientErrorShouldBeRetried(int status, String code) throws StoreException {
@@ -179,5 +181,22 @@ class S3StoreTest extends ObjectStoreSpec {
 
   private ObjectStore open(String... options) throws IOException {
     return Stores.open("s3://backups/prod", s3.url() + "/", Stores.KEYS, options);
+  }
+
+  @Test
+  void aStoreThatRepliesThatItIsBusyShouldBeRetriedFromTheFirstRequestOn() throws StoreException {
+    long busyUntil = System.nanoTime() + Duration.ofSeconds(7).toNanos();
+    s3.script(_ -> System.nanoTime() < busyUntil ? Reply.error(503, "SlowDown", "") : null);
+    assertThat(store.list("")).isEmpty();
+  }
+
+  @Test
+  void theProbeShouldFindThatAStoreTakesETagsOnlyWithoutQuotes() throws StoreException {
+    s3.takeBareETagsOnly();
+    ConditionProbe.require(store);
+
+    Condition first = new Condition.Version(store.put("a", bytes("1"), Condition.ABSENT));
+    store.put("a", bytes("2"), first);
+    failure(StoreException.Kind.CONDITION_FAILED, () -> store.put("a", bytes("3"), first));
   }
 }

@@ -13,7 +13,6 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.stream.Stream;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
@@ -42,7 +41,7 @@ final class Clients {
     Boolean pathStyle = config.options().pathStyle;
     // Many stores reject the SDK's default checksums and chunked uploads, or store the chunks'
     // headers as data.
-    return configure(S3Client.builder(), config, endpoint, AnonymousCredentialsProvider.create())
+    return configure(S3Client.builder(), config, "s3", AnonymousCredentialsProvider.create())
         .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
         .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
         .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
@@ -51,12 +50,13 @@ final class Clients {
   }
 
   static StsClient sts(AwsConfig config, AwsCredentialsProvider credentials) throws IOException {
-    return configure(StsClient.builder(), config, config.endpoint("sts"), credentials).build();
+    return configure(StsClient.builder(), config, "sts", credentials).build();
   }
 
   private static <B extends AwsClientBuilder<B, ?> & AwsSyncClientBuilder<B, ?>> B configure(
-      B client, AwsConfig config, Optional<URI> endpoint, AwsCredentialsProvider credentials)
+      B client, AwsConfig config, String service, AwsCredentialsProvider credentials)
       throws IOException {
+    Optional<URI> endpoint = config.endpoint(service);
     Duration timeout = config.options().timeout();
     Apache5HttpClient.Builder http =
         Apache5HttpClient.builder()
@@ -67,7 +67,8 @@ final class Clients {
                 proxy(
                     config,
                     endpoint.orElse(
-                        URI.create("https://s3." + config.region() + ".amazonaws.com"))));
+                        URI.create(
+                            "https://" + service + "." + config.region() + ".amazonaws.com"))));
     if (!config.authoritiesFile().isEmpty()) {
       TrustManager[] trusted = trusting(Path.of(config.authoritiesFile()));
       http.tlsTrustManagersProvider(() -> trusted);
@@ -98,14 +99,8 @@ final class Clients {
         target.getScheme().equals("https")
             ? config.variable("https_proxy", "HTTPS_PROXY")
             : config.variable("http_proxy", "HTTP_PROXY");
-    String host = target.getHost();
-    boolean direct =
-        host.matches("localhost|127\\.[\\d.]+|\\[::1]")
-            || Stream.of(config.variable("no_proxy", "NO_PROXY").split("[, ]+"))
-                .anyMatch(name ->
-                    name.equals("*")
-                        || ("." + host).endsWith("." + name.replaceFirst("^\\*?\\.", "")));
-    if (text.isEmpty() || direct) {
+    if (text.isEmpty()
+        || NoProxy.covers(config.variable("no_proxy", "NO_PROXY"), target.getHost())) {
       return proxy.build();
     }
     URI url =

@@ -33,13 +33,7 @@ record Failures(String endpoint, String region, String origin) {
 
   private static final int QUOTE_LENGTH_MAX = 300;
   private static final Set<String> TRANSIENT =
-      Set.of(
-          "RequestTimeout",
-          "SlowDown",
-          "Throttling",
-          "BadDigest",
-          "IncompleteBody",
-          "IDPCommunicationError");
+      Set.of("RequestTimeout", "BadDigest", "IncompleteBody", "IDPCommunicationError");
 
   /**
    * Describes a failed request.
@@ -62,7 +56,7 @@ record Failures(String endpoint, String region, String origin) {
             quote(Objects.requireNonNullElse(reply.awsErrorDetails().errorMessage(), ""), keys);
         String cause =
             kind == Kind.UNAVAILABLE ? endpoint + " is unavailable" : causeOf(reply, permission);
-        yield new StoreException(
+        yield StoreException.replied(
             kind,
             address
                 + ": "
@@ -86,7 +80,9 @@ record Failures(String endpoint, String region, String origin) {
     }
     boolean passes =
         status == 408 || status == 409 || status == 429 || (status >= 500 && status != 501);
-    return passes || TRANSIENT.contains(codeOf(reply)) ? Kind.UNAVAILABLE : Kind.PERMANENT;
+    return passes || reply.isThrottlingException() || TRANSIENT.contains(codeOf(reply))
+        ? Kind.UNAVAILABLE
+        : Kind.PERMANENT;
   }
 
   static String statusOf(AwsServiceException reply) {

@@ -52,6 +52,7 @@ public final class S3Store implements ObjectStore {
   private final Credentials credentials;
   private final Failures failures;
   private final S3Client client;
+  private volatile boolean quotesVersions = true;
 
   private S3Store(BucketAddress address, AwsConfig config) throws IOException {
     this.address = address;
@@ -129,7 +130,8 @@ public final class S3Store implements ObjectStore {
     switch (condition) {
       case Condition.None _ -> {}
       case Condition.Absent _ -> request.ifNoneMatch("*");
-      case Condition.Version(String version) -> request.ifMatch(version);
+      case Condition.Version(String version) ->
+          request.ifMatch(quotesVersions ? version : version.replace("\"", ""));
     }
     if (!encryption.isEmpty()) {
       request.serverSideEncryption(encryption).ssekmsKeyId(kmsKey.isEmpty() ? null : kmsKey);
@@ -223,6 +225,13 @@ public final class S3Store implements ObjectStore {
         throw failure;
       }
     }
+  }
+
+  @Override
+  public boolean unquoteVersions() {
+    boolean before = quotesVersions;
+    quotesVersions = false;
+    return before;
   }
 
   @Override
