@@ -86,7 +86,7 @@ public final class Transaction {
 
   /** Bytes held by the queue. */
   public long memoryBytes() {
-    return queue == null ? 0 : queue.memoryBytes();
+    return queue == null ? 0 : TransactionQueues.chargeFor(queue);
   }
 
   /** True when a queued command may add to the stream. */

@@ -28,6 +28,15 @@ public final class TransactionQueues implements AutoCloseable {
     return spare == null ? new RequestBuffer(INITIAL_BYTES) : spare;
   }
 
+  /**
+   * The memory that counts as a client's. The room in a large buffer has never been touched, and
+   * depends on the size that a reused buffer began with.
+   */
+  static long chargeFor(RequestBuffer queue) {
+    long used = queue.memoryBytes() - (queue.capacity() - queue.filled());
+    return Math.max(used, Math.min(queue.memoryBytes(), SPARE_BYTES_MAX));
+  }
+
   void giveBack(RequestBuffer queue) {
     if (isClosed
         || spares.size() == SPARES_MAX

@@ -75,6 +75,9 @@ public final class ConsensusSettings {
     cluster.replicaNoFailover.markImmutable();
     cluster.allowReplicaMigration.value(false);
     cluster.allowReplicaMigration.markImmutable();
+    // CONFIG REWRITE must not write these values, which the operator has not chosen.
+    cluster.replicaNoFailover.markWithoutMeaning();
+    cluster.allowReplicaMigration.markWithoutMeaning();
     replication.replicaof.value(ReplicaOf.AWAITED);
     return null;
   }

@@ -76,6 +76,18 @@ class OtherVersionsTest {
   }
 
   @Test
+  void rewritingShouldNotAddWhatVotersImply(@TempDir Path directory) throws Exception {
+    Path file = Files.writeString(directory.resolve("r.conf"), "consensus-voters 127.0.0.1:1\n");
+    loader.load(Files.readString(file));
+    assertThat(config.consensus.lead(config.replication, config.persistence, config.cluster))
+        .isNull();
+
+    new ConfigRewriter(config, List.of(), false).write(file);
+
+    assertThat(file).content().doesNotContain("cluster-");
+  }
+
+  @Test
   void rewritingShouldKeepSuchLinesAndHaveEachDirectiveOnce(@TempDir Path directory)
       throws Exception {
     Path file =

@@ -459,7 +459,7 @@ class InSync {
         switch (peer.fault) {
           case LEAVING -> "it is shutting down";
           case OUTSIDE_SHARD -> "the cluster does not know it as a replica of this node";
-          case BUSY -> "it runs a long command";
+          case BUSY -> "it has not replied since it began a long command";
           case SLOW -> pace.describe(peer.node);
           case NONE, SILENT ->
               "it has confirmed no fsync for "
