@@ -47,7 +47,12 @@ class FollowerReadsTest {
 
       group.cutOff(follower);
       group.cutOff(1 - follower);
-      assertThat(reader.wire("GET", "k")).contains("MASTERDOWN This follower cannot confirm");
+      // Until its read lease ends, the follower rightly serves the last acknowledged value.
+      String reply =
+          await()
+              .atMost(Duration.ofSeconds(20))
+              .until(() -> reader.wire("GET", "k"), each -> !each.contains("99"));
+      assertThat(reply).contains("MASTERDOWN This follower cannot confirm");
     }
   }
 
