@@ -183,8 +183,17 @@ public final class KeyWaiters implements AutoCloseable {
   /** How many keys have a waiter that must also learn of their deletion. */
   public int keysWaitedForAnything() {
     int[] count = {0};
-    keys.forEach(key -> count[0] += key.wanted == ANYTHING ? 1 : 0);
+    keys.forEach(key -> count[0] += hasWaiterForAnything(key) ? 1 : 0);
     return count[0];
+  }
+
+  /** {@link WaitedKey#wanted} also includes what clients wanted that have left the queue. */
+  private static boolean hasWaiterForAnything(WaitedKey key) {
+    Place place = key.wanted == ANYTHING ? key.first : null;
+    while (place != null && place.wait.wanted != ANYTHING) {
+      place = place.nextOfKey;
+    }
+    return place != null;
   }
 
   /** Makes the keys of the timed waits that are due ready. */

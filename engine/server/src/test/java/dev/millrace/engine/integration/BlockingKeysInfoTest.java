@@ -1,0 +1,36 @@
+package dev.millrace.engine.integration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.RespClient;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The counts of keys with blocked clients in {@code INFO clients}. */
+@Tag("server")
+@Timeout(60)
+class BlockingKeysInfoTest {
+  @Test
+  void aKeyShouldCountAsOnNokeyOnlyWhileAConsumerWaitsForIt() {
+    try (InProcessServer server = InProcessServer.start();
+        RespClient popper = server.connect();
+        RespClient consumer = server.connect()) {
+      popper.send("BLPOP", "k", 0);
+      popper.flush();
+      await().until(() -> server.infoNumber("clients", "blocked_clients") == 1);
+      server.client().text("XGROUP", "CREATE", "k", "g", "$", "MKSTREAM");
+      consumer.send("XREADGROUP", "GROUP", "g", "c", "BLOCK", 0, "STREAMS", "k", ">");
+      consumer.flush();
+      await().until(() -> server.infoNumber("clients", "total_blocking_keys_on_nokey") == 1);
+
+      server.client().text("XADD", "k", "*", "f", "v");
+
+      assertThat(server.info("clients"))
+          .containsEntry("total_blocking_keys", "1")
+          .containsEntry("total_blocking_keys_on_nokey", "0");
+    }
+  }
+}
