@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaCondition {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCondition.class);
 
-  /** Keeps the reason why a replica is stuck across a restart. */
+  /** Keeps one reason against a promotion across a restart. */
   public interface Memory {
     /** The reason from before this start if it still holds; only the first call returns it. */
     @Nullable String recall();
@@ -47,7 +47,8 @@ public final class ReplicaCondition {
   private long failedForMissingKeys;
   private boolean lacksWrite;
   private @Nullable String stuckReason;
-  private @Nullable Memory memory;
+  private @Nullable Memory stuckMemory;
+  private @Nullable Memory lostWriteMemory;
 
   /** The condition of a complete dataset. */
   public ReplicaCondition(Loading loading, DataAge age) {
@@ -61,8 +62,9 @@ public final class ReplicaCondition {
   }
 
   /** Call before the first master is followed. */
-  public void rememberIn(Memory kept) {
-    memory = kept;
+  public void rememberIn(Memory stuck, Memory lostWrite) {
+    stuckMemory = stuck;
+    lostWriteMemory = lostWrite;
   }
 
   /** Whether clients may read the dataset. A stale one may be read; a torn transaction may not. */
@@ -129,6 +131,9 @@ public final class ReplicaCondition {
       LOG.error(
           "The master sent {}, so the datasets differ. This replica will not be promoted automatically until a full sync; CLIENT KILL TYPE master starts one",
           command);
+      if (lostWriteMemory != null) {
+        lostWriteMemory.remember(command);
+      }
     }
   }
 
@@ -137,9 +142,16 @@ public final class ReplicaCondition {
     return lacksWrite;
   }
 
-  /** A master is followed: a replica that was stuck before this start still is. */
+  /**
+   * Called when a master is configured: a replica that was stuck or lacked a write before this
+   * start still does.
+   */
   public void following() {
-    String reason = memory == null ? null : memory.recall();
+    String lost = lostWriteMemory == null ? null : lostWriteMemory.recall();
+    if (lost != null) {
+      lostWrite(lost);
+    }
+    String reason = stuckMemory == null ? null : stuckMemory.recall();
     if (reason != null) {
       LOG.error("Replication was stuck before this start, and counts as stuck still: {}", reason);
       stuckReason = reason;
@@ -154,8 +166,8 @@ public final class ReplicaCondition {
               + " promoted automatically until a full sync takes it past that command",
           offset,
           reason);
-      if (memory != null) {
-        memory.remember(reason);
+      if (stuckMemory != null) {
+        stuckMemory.remember(reason);
       }
     }
     stuckReason = reason;
@@ -169,8 +181,8 @@ public final class ReplicaCondition {
 
   /** More of the stream has been applied, so the command that stopped it is gone. */
   public void advanced() {
-    if (stuckReason != null && memory != null) {
-      memory.forget();
+    if (stuckReason != null && stuckMemory != null) {
+      stuckMemory.forget();
     }
     stuckReason = null;
   }
@@ -189,6 +201,9 @@ public final class ReplicaCondition {
     match = Match.AT_OFFSET;
     origin = from;
     failedForMissingKeys = 0;
+    if (lacksWrite && lostWriteMemory != null) {
+      lostWriteMemory.forget();
+    }
     lacksWrite = false;
   }
 

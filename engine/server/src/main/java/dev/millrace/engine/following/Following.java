@@ -28,6 +28,7 @@ import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.Role;
 import dev.millrace.engine.tracking.Tracking;
 import java.io.IOException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +68,8 @@ public final class Following implements AutoCloseable {
   private final Failover failover;
   private final AgeWatch ageWatch;
   private final ObstacleReport obstacles;
-  private final StuckFile stuckFile;
+  private final ConditionFile stuckFile;
+  private final ConditionFile differsFile;
   private final ApplyLimitFile limitFile;
   private final PartialBaseKeeper partialBase;
 
@@ -98,13 +100,17 @@ public final class Following implements AutoCloseable {
     ageWatch =
         new AgeWatch(
             config, core.condition().age(), storage, link, linkSettings, executor, core.clock());
-    stuckFile =
-        new StuckFile(
-            core.environment(),
-            config.persistence.logDirectory(),
-            store.stream()::offset,
-            executor::submit,
-            core.clock());
+    Function<ConditionFile.Kind, ConditionFile> conditionFile =
+        kind ->
+            new ConditionFile(
+                kind,
+                core.environment(),
+                config.persistence.logDirectory(),
+                store.stream()::offset,
+                executor::submit,
+                core.clock());
+    stuckFile = conditionFile.apply(ConditionFile.Kind.STUCK);
+    differsFile = conditionFile.apply(ConditionFile.Kind.DIFFERS);
     limitFile =
         new ApplyLimitFile(
             core.environment(), config.persistence.logDirectory(), executor::submit, core.clock());
@@ -115,7 +121,7 @@ public final class Following implements AutoCloseable {
             new BackgroundThread(core.environment(), executor::submit));
     if (config.persistence.appendonly.value()) {
       // Without an AOF, several servers may share the directory.
-      core.condition().rememberIn(stuckFile);
+      core.condition().rememberIn(stuckFile, differsFile);
     }
 
     Client master = dataset.newObeyedClient(clients.nextId());
@@ -333,6 +339,7 @@ public final class Following implements AutoCloseable {
     failover.endOfRound();
     ageWatch.update();
     stuckFile.writeIfDue();
+    differsFile.writeIfDue();
     partialBase.review(role.master().isSet());
     // Until a promotion has its base, a restart finds the AOF that the limit was set for.
     if (!storage.baseRequests().has(BaseRequests.Cause.PROMOTION)) {
@@ -359,6 +366,7 @@ public final class Following implements AutoCloseable {
     trial.close();
     ageWatch.close();
     stuckFile.close();
+    differsFile.close();
     limitFile.close();
     partialBase.close();
   }

@@ -254,6 +254,23 @@ class UnsupportedCommandTest {
   }
 
   @Test
+  void l5_aReplicaShouldRememberAFailedWriteAcrossARestart() {
+    try (ScriptedMaster master = sending(GOOD + ";INCR k;SET k later");
+        InProcessServer replica = InProcessServer.start(directory)) {
+      replica.follow(master.port());
+      await().until(() -> replica.client().wire("GET", "k").contains("later"));
+      replica.stop();
+
+      master.then(ScriptedMaster.fullSync(ID, 5000, emptyRdb));
+      replica.restart("--replicaof", "127.0.0.1", "" + master.port());
+
+      await().until(() -> replica.infoNumber("replication", "slave_repl_offset") == 5000);
+      assertThat(master.syncsAsked()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
+      await().until(() -> Files.notExists(directory.resolve("appendonlydir.differs")));
+    }
+  }
+
+  @Test
   void ourOwnAofShouldOpenThoughAnEarlierReleaseStoredSuchACommand() throws IOException {
     try (InProcessServer server = InProcessServer.start(directory)) {
       server.client().call("SET", "k", "old");

@@ -5,6 +5,7 @@ import dev.millrace.engine.core.ReplicaCondition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -12,32 +13,51 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers across a restart that a replica is stuck. Its master may be gone by then, and the
- * replica would be promoted without the writes that it could not apply.
+ * Remembers across a restart that a replica is stuck, or that a write of its master has failed. The
+ * master may be gone by then, and the replica would be promoted without those writes.
  *
- * <p>The file is {@code <AOF directory>.stuck}: one line with the offset, a space and the reason.
+ * <p>The file is next to the AOF directory, and has one line: an offset, a space and the reason.
  *
  * <p>Owned by: executor thread; the file is written by a background thread.
  */
-final class StuckFile implements ReplicaCondition.Memory, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(StuckFile.class);
+final class ConditionFile implements ReplicaCondition.Memory, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ConditionFile.class);
+
+  /** The condition that a file records; its name in lower case is the file's extension. */
+  enum Kind {
+    /** Ends when the stream passes the offset. */
+    STUCK("this replica was stuck before its restart"),
+    /** Ends only when the dataset is replaced. */
+    DIFFERS("a write that failed before this replica's restart");
+
+    private final String unreadableReason;
+
+    Kind(String unreadableReason) {
+      this.unreadableReason = unreadableReason;
+    }
+  }
 
   private record Found(long offset, String reason) {}
 
+  private final Kind kind;
   private final LineFile file;
   private final LongSupplier streamOffset;
   private @Nullable Found found;
 
   /** Reads the file, on the thread that starts the server. */
-  StuckFile(
+  ConditionFile(
+      Kind kind,
       Environment environment,
       Path logDirectory,
       LongSupplier streamOffset,
       Executor owner,
       LongSupplier clockMillis) {
-    Path path = logDirectory.resolveSibling(logDirectory.getFileName() + ".stuck");
+    Path path =
+        logDirectory.resolveSibling(
+            logDirectory.getFileName() + "." + kind.name().toLowerCase(Locale.ROOT));
+    this.kind = kind;
     this.file =
-        new LineFile(environment, path, "whether this replica is stuck", owner, clockMillis);
+        new LineFile(environment, path, "whether this replica may be promoted", owner, clockMillis);
     this.streamOffset = streamOffset;
     try {
       if (Files.exists(path)) {
@@ -46,7 +66,7 @@ final class StuckFile implements ReplicaCondition.Memory, AutoCloseable {
         found = new Found(Long.parseLong(text, 0, space, 10), text.substring(space + 1));
       }
     } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
-      found = new Found(Long.MAX_VALUE, "this replica was stuck before its restart");
+      found = new Found(Long.MAX_VALUE, kind.unreadableReason);
       LOG.warn("Cannot read {}: {}", path, e.toString());
     }
   }
@@ -55,7 +75,7 @@ final class StuckFile implements ReplicaCondition.Memory, AutoCloseable {
   public @Nullable String recall() {
     Found before = found;
     found = null;
-    if (before != null && streamOffset.getAsLong() > before.offset()) {
+    if (kind == Kind.STUCK && before != null && streamOffset.getAsLong() > before.offset()) {
       // It has been a master since.
       forget();
       return null;
