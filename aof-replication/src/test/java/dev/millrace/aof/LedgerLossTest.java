@@ -17,6 +17,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
@@ -162,10 +163,21 @@ class LedgerLossTest {
     try (Ledger ledger = ChronicleLedger.in(Environment.SYSTEM, store).open(false)) {
       ledger.append(new LedgerRecord.Started(0, 0));
       ledger.sync();
-      Loss.DELETED.of(store.directory());
-      ledger.append(new LedgerRecord.Started(0, 0));
+      Loss.A_FILE_IN_ITS_PLACE.of(store.directory());
+      LedgerRecord unwritable = new LedgerRecord.Started(1, 1);
+      ledger.append(unwritable);
       ledger.sync();
       ledger.sync();
+      assertThat(store.directory()).isRegularFile();
+
+      Files.delete(store.directory());
+      Files.createDirectory(store.directory());
+      await()
+          .atMost(Duration.ofSeconds(40))
+          .untilAsserted(() -> {
+            ledger.sync();
+            assertThat(LedgerFiles.read(store.directory())).contains(unwritable);
+          });
     }
   }
 }

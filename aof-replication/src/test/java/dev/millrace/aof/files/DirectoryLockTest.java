@@ -44,7 +44,11 @@ class DirectoryLockTest {
   @Test
   void shouldNotMindTheFileOfOneThatWasKilled() throws IOException {
     Files.writeString(data.resolve("log.lock"), "process 1, port 7000, host a\nabc\n");
-    take("process 1", Duration.ZERO).close();
+
+    try (DirectoryLock _ = take("process 2", Duration.ZERO)) {
+      assertThatThrownBy(() -> take("process 3", Duration.ZERO))
+          .hasMessageEndingWith("is in use by process 2");
+    }
   }
 
   @Test
@@ -76,6 +80,7 @@ class DirectoryLockTest {
             DirectoryLock.take(Environment.SYSTEM, nowhere, "process 2", Duration.ZERO)) {
       unguarded.ending(true);
       other.ending(true);
+      assertThat(data).isEmptyDirectory();
     }
   }
 
