@@ -2,6 +2,7 @@ package dev.millrace.tools.combinations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.server.MillraceServer;
 import dev.millrace.engine.testing.BuildDirectory;
 import dev.millrace.process.ServerProcess;
 import java.io.File;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.spi.ToolProvider;
@@ -22,7 +24,7 @@ import java.util.stream.Stream;
  * Starts Millrace's programs with little CPU time: one compiler, and AOT caches that are kept until
  * the classes change.
  */
-final class Jvm {
+final class Jvm implements Release {
   /** The programs resolve these to 127.0.0.1. */
   static final List<String> HOST_NAMES =
       IntStream.range(0, 12).mapToObj(i -> "host" + i + ".millrace.test").toList();
@@ -117,5 +119,14 @@ final class Jvm {
                 main.getName()));
     command.addAll(arguments);
     return new ProcessBuilder(command);
+  }
+
+  @Override
+  public ProcessBuilder server(Server.Role role, Path configuration) {
+    List<String> arguments = new ArrayList<>(List.of(configuration.toString()));
+    if (role != Server.Role.NODE) {
+      arguments.add("--" + role.name().toLowerCase(Locale.ROOT));
+    }
+    return program(role, MillraceServer.class, arguments);
   }
 }

@@ -145,7 +145,7 @@ final class Operator {
     deployment.removeNode(shard, old);
   }
 
-  private void failOver(Shard shard) throws Exception {
+  void failOver(Shard shard) throws Exception {
     Server former = shard.master();
     story.add("  away from " + former);
     deployment.failOver(shard);

@@ -2,7 +2,6 @@ package dev.millrace.tools.combinations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.engine.server.MillraceServer;
 import dev.millrace.engine.testing.Program;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
@@ -17,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,15 +39,16 @@ final class Server implements AutoCloseable {
   final String host;
   final int port = ServerProcess.freePort();
   private final int httpPort = ServerProcess.freePort();
-  private final Jvm jvm;
+  private final Supplier<Release> release;
   private final Access access;
   private final Path directory;
   private @Nullable ServerProcess process;
   private @Nullable RespClient admin;
 
-  Server(Role role, int number, Jvm jvm, Access access, Path root) throws IOException {
+  Server(Role role, int number, Supplier<Release> release, Access access, Path root)
+      throws IOException {
     this.role = role;
-    this.jvm = jvm;
+    this.release = release;
     this.access = access;
     host = access.host(number);
     directory = root.resolve(toString());
@@ -80,15 +81,11 @@ final class Server implements AutoCloseable {
   }
 
   void start() throws IOException {
-    List<String> arguments = new ArrayList<>(List.of(directory.resolve("conf").toString()));
-    if (role != Role.NODE) {
-      arguments.add("--" + role.name().toLowerCase(Locale.ROOT));
-    }
     process =
         new ServerProcess(
             toString(),
             port,
-            jvm.program(role, MillraceServer.class, arguments),
+            release.get().server(role, directory.resolve("conf")),
             directory.resolve("log"));
   }
 

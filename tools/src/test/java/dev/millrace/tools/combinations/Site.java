@@ -15,16 +15,23 @@ final class Site implements AutoCloseable {
   final Path root;
   final Access access;
   private final List<Server> servers = new CopyOnWriteArrayList<>();
+  private Release release;
 
   Site(Plan plan, Jvm jvm, Path root) throws Exception {
     this.plan = plan;
     this.jvm = jvm;
     this.root = root;
+    release = jvm;
     access = new Access(plan, root);
   }
 
+  /** Servers run this release from their next start on. */
+  void install(Release next) {
+    release = next;
+  }
+
   Server newServer(Server.Role role) throws IOException {
-    servers.add(new Server(role, servers.size(), jvm, access, root));
+    servers.add(new Server(role, servers.size(), () -> release, access, root));
     return servers.getLast();
   }
 

@@ -1,0 +1,110 @@
+package dev.millrace.tools.combinations;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.tools.LiveServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * The changelog's rolling upgrade from the previous release and its way back, while clients write.
+ */
+@Tag("server")
+@Tag("long")
+class RollingUpgradeTest {
+  /** Long enough that the stream has a checksum before it, which 0.2.0 does not know. */
+  private static final String LONG_VALUE = "v".repeat(5000);
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path root;
+
+  private final Story story = new Story();
+
+  @ParameterizedTest
+  @EnumSource(names = {"SENTINEL", "CLUSTER", "VOTERS"})
+  @Timeout(value = 15, unit = TimeUnit.MINUTES)
+  void shouldLoseNoAcknowledgedWriteInEitherDirection(Kind kind) throws Exception {
+    Plan plan = new Plan(0, kind, Set.of(Feature.ACL_USERS, Feature.CONSUMER), List.of());
+    try (Site site = new Site(plan, new Jvm(), root);
+        LiveServer scratch =
+            new LiveServer(Files.createDirectory(root.resolve("scratch")), "--appendonly", "no")) {
+      try {
+        run(site, scratch.port());
+      } catch (Exception | AssertionError e) {
+        throw new AssertionError(story + "\n" + e + site.logs(), e);
+      }
+    }
+  }
+
+  private void run(Site site, int scratchPort) throws Exception {
+    Release previous = new PreviousRelease();
+    SplittableRandom random = new SplittableRandom(site.plan.seed());
+    site.install(previous);
+    Deployment deployment = Deployment.of(site);
+    deployment.start();
+    deployment.awaitReady();
+    try (Workload workload = new Workload(deployment, scratchPort, random.split())) {
+      Operator operator = new Operator(deployment, workload, story, random.split());
+      workload.start();
+
+      site.install(site.jvm);
+      restartAll(deployment, operator, workload);
+      assertThat(deployment.nodes()).noneMatch(RollingUpgradeTest::runsPreviousRelease);
+
+      site.install(previous);
+      restartAll(deployment, operator, workload);
+      assertThat(deployment.nodes()).allMatch(RollingUpgradeTest::runsPreviousRelease);
+
+      workload.check(story.secondsToRestore());
+    }
+  }
+
+  private static boolean runsPreviousRelease(Server node) {
+    return node.run("INFO", "server").contains("millrace_version:" + PreviousRelease.VERSION);
+  }
+
+  /** Sentinels or voters first, then each replica, and its master after a planned failover. */
+  private void restartAll(Deployment deployment, Operator operator, Workload workload)
+      throws Exception {
+    for (Server monitor : deployment.monitors) {
+      restart(monitor, deployment);
+    }
+    for (Deployment.Shard shard : deployment.shards) {
+      Server master = shard.master();
+      Server replica = shard.others(master).getFirst();
+      String library =
+          "#!lua name=long\nredis.register_function('f', function() end) -- "
+              + LONG_VALUE
+              + replica;
+      restart(replica, deployment);
+      master.run("FUNCTION", "LOAD", "REPLACE", library);
+      workload.awaitWrites();
+      operator.failOver(shard);
+      workload.awaitWrites();
+      shard.awaitReplication();
+      restart(master, deployment);
+      assertThat(replica.run("INFO", "stats")).contains("sync_full:0");
+      assertThat(shard.nodes())
+          .allMatch(
+              node -> node.run("FUNCTION", "LIST", "WITHCODE").contains(LONG_VALUE + replica));
+    }
+  }
+
+  private void restart(Server server, Deployment deployment) throws IOException {
+    story.add("restart of " + server);
+    server.stop();
+    server.start();
+    deployment.awaitReady();
+  }
+}
