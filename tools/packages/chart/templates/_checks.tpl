@@ -88,7 +88,8 @@ A claim template is immutable, so the API server refuses a change even where tem
 {{- $_ := set .Release (print "millrace/" $name) $chart -}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
 {{- $annotations := .metadata.annotations | default dict -}}
-{{- $isOurs := and (hasKey $annotations "millrace/fixed") (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) (eq (dig "millrace/chart" "millrace" $annotations) $chart) -}}
+{{- /* The chart of 0.2.0 did not record its alias, so its objects may belong to any. */ -}}
+{{- $isOurs := and (hasKey $annotations "millrace/fixed") (eq (get $annotations "meta.helm.sh/release-name") $.Release.Name) (eq (dig "millrace/chart" $chart $annotations) $chart) -}}
 {{- if and $isOurs (not (has .metadata.name (list (print $name "-node") (print $name "-voter")))) -}}
 {{- fail (printf "nameOverride and fullnameOverride cannot change while the StatefulSet %s exists: %s would start on empty volumes. Install another release, and restore a backup into it" .metadata.name $name) -}}
 {{- end -}}
