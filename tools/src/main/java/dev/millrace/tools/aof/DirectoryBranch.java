@@ -151,10 +151,12 @@ public final class DirectoryBranch extends Branch {
               ? ""
               : name + (fileEnd == start ? " is missing or empty" : " is shorter than its index");
       segments.add(new Segment(start, end, problem));
-      missingEnd =
-          !index.sealed()
-              ? ""
-              : isShort ? problem : new SegmentName(end).fileName() + " is missing";
+      // In a copy of a running backup the open segment may lag behind its index, but it has begun.
+      if (isShort && (index.sealed() || fileEnd == start)) {
+        missingEnd = problem;
+      } else {
+        missingEnd = index.sealed() ? new SegmentName(end).fileName() + " is missing" : "";
+      }
     } catch (IOException e) {
       missingEnd = FileTrouble.of(e);
       segments.add(new Segment(start, start, missingEnd));

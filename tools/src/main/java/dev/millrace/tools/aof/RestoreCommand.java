@@ -288,16 +288,17 @@ public final class RestoreCommand implements Callable<Integer> {
             });
       }
       matches.requireUnambiguous();
-      if (!choice.isGiven() && keys.hasFunctionLibraries()) {
-        say(
-            "left out: the function libraries, because --into restores only keys. Restore into a directory, and copy them with FUNCTION DUMP and FUNCTION RESTORE");
-      }
+
       long restored = 0;
       for (int i = 0; i < points.size(); i++) {
         restored += send(points.get(i), keys, i, sender);
       }
       if (restored == 0) {
         throw new IOException("every chosen key has expired since; add --keep-expired");
+      }
+      if (!choice.isGiven() && keys.hasFunctionLibraries() && server != null) {
+        throw new IOException(
+            "--into restores the keys, but not the function libraries. Restore into a directory, and copy them with FUNCTION DUMP and FUNCTION RESTORE; or ask for keys only, with --keys '*' --db all");
       }
     }
   }

@@ -42,18 +42,27 @@ public record Timeline(String name, List<Branch> branches) {
 
   /**
    * Says where, up to a branch, a dataset with another history replaced the one before it, as after
-   * an empty restart or a restore.
+   * an empty restart or a restore, and where the master went back to an earlier offset.
    */
   public List<String> replacementsUpTo(Branch last) throws IOException {
     List<String> lines = new ArrayList<>();
     for (int i = 1; i <= branches.indexOf(last); i++) {
       Branch former = branches.get(i - 1);
       Branch next = branches.get(i);
+      long resumedAt = next.ownFrom() == 0 ? next.start() : next.ownFrom();
       if (next.ownFrom() == 0 && Collections.disjoint(former.ids().values(), next.ids().values())) {
         lines.add(
             "a dataset with another history, of %d bytes at first, replaced the data that ends at %s. To get that data, restore from %s"
                 .formatted(
                     next.bases().isEmpty() ? 0 : next.bases().getFirst().bytes(),
+                    Moment.of(former.times().latestMillis()),
+                    former.address()));
+      } else if (resumedAt < former.end()) {
+        lines.add(
+            "the master went back from offset %d to %d, as after a failover or with a restored volume. To get the data that ends at %s, restore from %s"
+                .formatted(
+                    former.end(),
+                    resumedAt,
                     Moment.of(former.times().latestMillis()),
                     former.address()));
       }

@@ -20,6 +20,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -148,9 +149,16 @@ public final class BackupCommand implements Callable<Integer> {
             masterName,
             !singleNode,
             destination);
-    new Ownership(destination, owner, deployment.replaced(), () -> topology.lineage(login))
+    new Ownership(
+            destination,
+            owner,
+            deployment.replaced(),
+            () -> awaitMaster(() -> topology.lineage(login)))
         .acquire(!once, this::say);
-    topology.refresh();
+    awaitMaster(() -> {
+      topology.refresh();
+      return topology;
+    });
     Thread atExit = Thread.ofPlatform().unstarted(this::stopAndWait);
     Runtime.getRuntime().addShutdownHook(atExit);
     Map<String, Future<?>> running = new HashMap<>();
@@ -169,6 +177,28 @@ public final class BackupCommand implements Callable<Integer> {
     for (Future<?> shard : running.values()) {
       if (shard.state() == Future.State.FAILED) {
         say("the backup lacks the last writes: " + Trouble.describe(shard.exceptionNow()));
+      }
+    }
+  }
+
+  /** A request that needs a master. */
+  @FunctionalInterface
+  private interface Lookup<T> {
+    T run() throws IOException;
+  }
+
+  /** Repeats a lookup while there is no master, as during the first election. */
+  private <T> T awaitMaster(Lookup<T> lookup) throws IOException {
+    Trouble trouble = new Trouble(this::say);
+    while (true) {
+      try {
+        return lookup.run();
+      } catch (NoMasterException e) {
+        if (once || Thread.currentThread().isInterrupted()) {
+          throw e;
+        }
+        trouble.report(e.getMessage() + "; retrying every second");
+        LockSupport.parkNanos(REFRESH_NANOS);
       }
     }
   }

@@ -192,7 +192,10 @@ final class Topology {
           sentinel.list("SENTINEL", "MASTERS").stream()
               .map(master -> field(master, "name"))
               .toList();
-      if (names.size() != 1) {
+      if (names.isEmpty()) {
+        throw new NoMasterException(contact + " knows no master yet");
+      }
+      if (names.size() > 1) {
         throw new IOException(
             contact + " monitors the masters " + names + "; choose one with --master-name");
       }
@@ -200,7 +203,7 @@ final class Topology {
     }
     List<?> address = sentinel.list("SENTINEL", "GET-MASTER-ADDR-BY-NAME", masterName);
     if (address.size() != 2) {
-      throw new IOException(contact + " knows no master named " + masterName);
+      throw new NoMasterException(contact + " knows no master named " + masterName);
     }
 
     for (Object other : sentinel.list("SENTINEL", "SENTINELS", masterName)) {
@@ -224,7 +227,7 @@ final class Topology {
     long now = System.currentTimeMillis();
     List<ClusterShards.Node> nodes = ClusterShards.parse(server.ask("CLUSTER", "NODES"));
     if (nodes.stream().noneMatch(ClusterShards.Node::hasSlots)) {
-      throw new IOException(contact + " is a cluster node that knows no master with slots");
+      throw new NoMasterException(contact + " is a cluster node that knows no master with slots");
     }
     if (!given.contains(contact) && cluster.isAnotherCluster(nodes)) {
       throw new IOException(contact + " now belongs to another cluster");

@@ -278,4 +278,20 @@ class BackupFilesTest {
     assertThat(restored).isBetween(9, 11);
     finished.forEach((file, bytes) -> assertThat(file).hasBinaryContent(bytes));
   }
+
+  @Test
+  void shouldFailIfTheNewestSegmentIsEmptiedOrDeleted() throws IOException {
+    write("SET a 1");
+    writer.cutAt(writer.received());
+    write("SET b 1");
+    Path newest = files(backup).reversed().get(1);
+
+    Files.write(newest, new byte[0]);
+    assertThat(dryRun().err())
+        .contains(newest.getFileName() + " is missing or empty", "--to-offset");
+    Files.delete(newest);
+    assertThat(dryRun().status()).isOne();
+    assertThat(CommandLineRun.of("aof", "verify", backup).status()).isOne();
+    assertThat(CommandLineRun.of("backup", "status", backup).out()).contains("status  incomplete");
+  }
 }

@@ -69,6 +69,10 @@ class OverlappingBranchesTest {
           .containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 10L);
       assertThatThrownBy(() -> reader.location().timeline().atTime(markAt(8).millis()))
           .hasMessageContaining("is in a gap");
+      assertThat(reader.status())
+          .contains(
+              fullSync ? "replaced the data" : "the master went back from offset",
+              "restore from " + reader.location().timeline().branches().getFirst().address());
     }
   }
 

@@ -186,4 +186,21 @@ class OwnershipTest {
       assertThat(backUp(server, "--deployment", "test").err()).contains("the deployment prod");
     }
   }
+
+  @Test
+  void aRestoreIntoAServerFailsForOmittedFunctionsUnlessOnlyKeysWereAskedFor() throws Exception {
+    try (LiveServer server = start("server")) {
+      server.client().functionLoad("#!lua name=l\nredis.register_function('f', function() end)");
+      accepted(server);
+      server.client().flushAll();
+      String address = "127.0.0.1:" + server.port();
+
+      CommandLineRun whole = run("restore", where(), "--into", address);
+
+      assertThat(whole.status()).isOne();
+      assertThat(whole.err()).contains("not the function libraries");
+      assertThat(server.client().get("server")).isEqualTo("1");
+      assertThat(run("restore", where(), "--into", address, "--keys", "*").status()).isZero();
+    }
+  }
 }
