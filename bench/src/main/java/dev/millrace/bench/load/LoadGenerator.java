@@ -30,7 +30,7 @@ public final class LoadGenerator implements AutoCloseable {
   }
 
   static final List<String> SOURCES =
-      List.of("load.c", "histogram.c", "resp.c", "tls.c", "uring.c", "load.h");
+      List.of("load.c", "failure.c", "histogram.c", "resp.c", "tls.c", "uring.c", "load.h");
   private static final int DRAWS_MIN = 1 << 20;
   private static final int FILL_CLIENTS = 4;
   private static final int FILL_BATCH_BYTES = 1 << 16;

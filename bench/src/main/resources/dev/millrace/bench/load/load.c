@@ -23,7 +23,6 @@
 #include <math.h>
 #include <netinet/tcp.h>
 #include <signal.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,21 +49,6 @@ static int64_t now, deadline, requests_left;
 static int batches_waiting;
 static struct histogram latencies, send_delays;
 
-void fail(const char *format, ...) {
-  va_list arguments;
-  va_start(arguments, format);
-  vprintf(format, arguments);
-  va_end(arguments);
-  putchar('\n');
-  exit(1);
-}
-
-void *allocate(size_t count, size_t bytes) {
-  void *memory = calloc(count, bytes);
-  if (memory == NULL) fail("out of memory");
-  return memory;
-}
-
 static void on_silence(int signal) {
   static const char message[] = "the server has stopped replying\n";
   (void)signal;
@@ -78,7 +62,7 @@ static int64_t nanos(clockid_t clock) {
 }
 
 /* Called after each wait for replies, so it also postpones the alarm. */
-void read_clock(void) {
+static void read_clock(void) {
   static int64_t alarm_set_at;
   now = nanos(CLOCK_MONOTONIC);
   if (now - alarm_set_at > NANOS_PER_SECOND) {
@@ -106,7 +90,7 @@ static void time_replies_from_schedule(struct client *client, const char *bytes,
   }
 }
 
-bool on_bytes(struct client *client, const char *bytes, size_t length) {
+static bool on_bytes(struct client *client, const char *bytes, size_t length) {
   if (loop == OPEN) {
     time_replies_from_schedule(client, bytes, length);
     return false;
@@ -311,7 +295,8 @@ int main(int argc, char **argv) {
   read_clock();
   if (security != HANDSHAKES) {
     connect_all();
-    io = strcmp(argv[3], "io_uring") == 0 && uring_open(clients, client_count) ? URING : EPOLL;
+    struct uring_handlers handlers = {read_clock, on_bytes};
+    io = strcmp(argv[3], "io_uring") == 0 && uring_open(clients, client_count, handlers) ? URING : EPOLL;
     if (io == EPOLL) epoll_open();
   }
   printf("ready %s\n", io == URING ? "io_uring" : io == EPOLL ? "epoll" : "blocking sockets");

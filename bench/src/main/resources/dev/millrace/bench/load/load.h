@@ -52,12 +52,9 @@ void histogram_add(struct histogram *histogram, int64_t nanos);
 /* Returns the duration that so many thousandths of all are below, or 0 if there are none. */
 int64_t histogram_at(const struct histogram *histogram, int per_mille);
 
-/* load.c */
+/* failure.c */
 _Noreturn void fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void *allocate(size_t count, size_t bytes);
-void read_clock(void);
-/* Takes bytes from the socket. Returns whether client->out holds a new batch to send. */
-bool on_bytes(struct client *client, const char *bytes, size_t length);
 
 /* resp.c */
 /* Returns the largest size of a batch. */
@@ -67,8 +64,13 @@ void resp_encode_batch(struct client *client);
 bool resp_check_replies(struct client *client, const char *bytes, size_t length);
 
 /* uring.c */
+struct uring_handlers {
+  void (*after_wait)(void);
+  /* Takes bytes from the socket. Returns whether client->out holds a new batch to send. */
+  bool (*on_bytes)(struct client *client, const char *bytes, size_t length);
+};
 /* Returns false where the kernel is older than Linux 6.1, or forbids io_uring. */
-bool uring_open(struct client *clients, int count);
+bool uring_open(struct client *clients, int count, struct uring_handlers handlers);
 /* The next poll sends client->out. The flags are those of send(2). */
 void uring_send(struct client *client, int flags);
 void uring_poll(int64_t deadline);

@@ -22,6 +22,7 @@ enum { BUFFERS = 512, BUFFER_BYTES = 16384 + 128 };
 static const uint64_t SEND_FLAG = 1ull << 32, TIMER = 1ull << 33;
 
 static int ring;
+static struct uring_handlers handlers;
 static struct client *clients;
 static unsigned *sq_tail, *cq_head, *cq_tail, sq_mask, cq_mask, queued, submitted;
 static struct io_uring_sqe *sqes;
@@ -90,12 +91,13 @@ static void map_queues(const struct io_uring_params *params) {
   for (unsigned i = 0; i < params->sq_entries; i++) ((unsigned *)(rings + params->sq_off.array))[i] = i;
 }
 
-bool uring_open(struct client *all, int count) {
+bool uring_open(struct client *all, int count, struct uring_handlers given) {
   struct io_uring_params params = {
       .flags = IORING_SETUP_SINGLE_ISSUER | IORING_SETUP_DEFER_TASKRUN | IORING_SETUP_SUBMIT_ALL};
   ring = (int)syscall(SYS_io_uring_setup, 2 * count + BUFFERS, &params);
   if (ring < 0) return false;
   clients = all;
+  handlers = given;
   map_queues(&params);
   int *fds = allocate((size_t)count, sizeof *fds);
   for (int i = 0; i < count; i++) fds[i] = clients[i].fd;
@@ -124,7 +126,7 @@ static void complete(const struct io_uring_cqe *cqe) {
   }
   if (cqe->res > 0) {
     unsigned id = cqe->flags >> IORING_CQE_BUFFER_SHIFT;
-    if (on_bytes(client, buffers + (size_t)id * BUFFER_BYTES, (size_t)cqe->res)) uring_send(client, 0);
+    if (handlers.on_bytes(client, buffers + (size_t)id * BUFFER_BYTES, (size_t)cqe->res)) uring_send(client, 0);
     provide_buffer(id);
   }
   if ((cqe->flags & IORING_CQE_F_MORE) == 0) queue_receive(client);
@@ -137,7 +139,7 @@ void uring_poll(int64_t deadline) {
   long taken = syscall(SYS_io_uring_enter, ring, queued - submitted, awaited, IORING_ENTER_GETEVENTS, NULL, 0);
   if (taken < 0 && errno != EINTR) fail("io_uring_enter: %s", strerror(errno));
   if (taken > 0) submitted += (unsigned)taken;
-  read_clock();
+  handlers.after_wait();
   unsigned end = __atomic_load_n(cq_tail, __ATOMIC_ACQUIRE);
   for (unsigned head = *cq_head; head != end; head++) complete(&cqes[head & cq_mask]);
   __atomic_store_n(cq_head, end, __ATOMIC_RELEASE);
@@ -148,7 +150,7 @@ void uring_close(void) { syscall(SYS_io_uring_register, ring, IORING_UNREGISTER_
 
 #else /* The kernel's headers are older than Linux 6.1. */
 
-bool uring_open(struct client *all, int count) { return (void)all, (void)count, false; }
+bool uring_open(struct client *all, int count, struct uring_handlers given) { return (void)all, (void)count, (void)given, false; }
 void uring_send(struct client *client, int flags) { (void)client, (void)flags; }
 void uring_poll(int64_t deadline) { (void)deadline; }
 void uring_close(void) {}
