@@ -1,6 +1,7 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.OffsetTime;
+import dev.millrace.engine.core.TimeIndex;
 import java.util.List;
 
 /**
@@ -15,9 +16,7 @@ public final class ArrivalTimes {
   static final int ENTRIES_MAX = 1 << 14;
   static final int GRAIN_MILLIS = 10;
 
-  private final long[] offsets = new long[ENTRIES_MAX];
-  private final long[] millis = new long[ENTRIES_MAX];
-  private int count;
+  private final TimeIndex marks = new TimeIndex(ENTRIES_MAX);
   private long grain = GRAIN_MILLIS;
   private long grainBegan = Long.MIN_VALUE;
 
@@ -35,70 +34,41 @@ public final class ArrivalTimes {
    * Everything before {@code offset} has come by {@code now}. Neither ever decreases, or not much.
    */
   public void note(long offset, long now) {
-    if (count > 0 && now - grainBegan < grain) {
-      offsets[count - 1] = offset;
-      millis[count - 1] = Math.max(millis[count - 1], now);
+    int last = marks.size() - 1;
+    long millis = last < 0 ? now : Math.max(marks.time(last), now);
+    if (last >= 0 && now - grainBegan < grain) {
+      marks.set(last, offset, millis);
       return;
     }
-    if (count == ENTRIES_MAX) {
+    if (marks.isFull()) {
       thin();
     }
     grainBegan = now;
-    offsets[count] = offset;
-    millis[count] = count == 0 ? now : Math.max(millis[count - 1], now);
-    count++;
+    marks.append(offset, millis);
   }
 
   private void thin() {
-    for (int i = 1; i < count; i += 2) {
-      offsets[i / 2] = offsets[i];
-      millis[i / 2] = millis[i];
+    for (int i = 1; i < marks.size(); i += 2) {
+      marks.set(i / 2, marks.offset(i), marks.time(i));
     }
-    count /= 2;
+    marks.truncate(marks.size() / 2);
     grain *= 2;
   }
 
   /** Up to where everything had come by {@code time}; -1 when nothing is known of that time. */
   public long offsetAt(long time) {
-    int low = 0;
-    int high = count;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (millis[middle] <= time) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low == 0 ? -1 : offsets[low - 1];
+    int next = marks.countUpToTime(time);
+    return next == 0 ? -1 : marks.offset(next - 1);
   }
 
   /** By when everything before {@code offset} had come; -1 when that is not known. */
   public long timeOf(long offset) {
-    int low = 0;
-    int high = count;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (offsets[middle] < offset) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low == count ? -1 : millis[low];
+    int next = marks.countUpToOffset(offset - 1);
+    return next == marks.size() ? -1 : marks.time(next);
   }
 
   /** Forgets what is before {@code offset}, which nobody asks for any more. */
   public void forgetBefore(long offset) {
-    int gone = 0;
-    while (gone < count - 1 && offsets[gone + 1] <= offset) {
-      gone++;
-    }
-    // Moving is dear: not for a few.
-    if (gone > ENTRIES_MAX / 4) {
-      System.arraycopy(offsets, gone, offsets, 0, count - gone);
-      System.arraycopy(millis, gone, millis, 0, count - gone);
-      count -= gone;
-    }
+    marks.dropBefore(offset);
   }
 }

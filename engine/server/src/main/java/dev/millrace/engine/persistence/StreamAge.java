@@ -1,5 +1,7 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.engine.core.TimeIndex;
+
 /**
  * How long ago each part of the stream was appended, as far as a follower of it, such as the
  * journal, has not reached that part yet. It may overestimate an age by one grain, or by more when
@@ -10,29 +12,23 @@ package dev.millrace.engine.persistence;
 final class StreamAge {
   private final long grainNanos;
 
-  // A ring: the bytes from offsets[i] on were appended at nanos[i] or later.
-  private final long[] offsets;
-  private final long[] nanos;
-  private int first;
-  private int count;
+  // The bytes from a mark's offset on were appended at its time or later.
+  private final TimeIndex marks;
   private long end;
 
-  StreamAge(long grainNanos, int marks) {
+  StreamAge(long grainNanos, int capacity) {
     this.grainNanos = grainNanos;
-    this.offsets = new long[marks];
-    this.nanos = new long[marks];
+    this.marks = new TimeIndex(capacity);
   }
 
   /** The stream now ends at {@code offset}, which is lower than before if it has restarted. */
   void appended(long offset, long nowNanos) {
     if (offset < end) {
-      count = 0;
+      marks.truncate(0);
     } else if (offset > end
-        && count < offsets.length
-        && (count == 0 || nowNanos - nanos[slot(count - 1)] >= grainNanos)) {
-      offsets[slot(count)] = end;
-      nanos[slot(count)] = nowNanos;
-      count++;
+        && !marks.isFull()
+        && (marks.size() == 0 || nowNanos - marks.time(marks.size() - 1) >= grainNanos)) {
+      marks.append(end, nowNanos);
     }
     end = offset;
   }
@@ -40,16 +36,9 @@ final class StreamAge {
   /** The age of the byte at {@code reached}, which never moves back; 0 at the end of the stream. */
   long nanosAt(long reached, long nowNanos) {
     if (reached >= end) {
-      count = 0;
+      marks.truncate(0);
     }
-    while (count > 1 && offsets[slot(1)] <= reached) {
-      first = slot(1);
-      count--;
-    }
-    return count == 0 ? 0 : nowNanos - nanos[first];
-  }
-
-  private int slot(int index) {
-    return (first + index) % offsets.length;
+    marks.dropBefore(reached);
+    return marks.size() == 0 ? 0 : nowNanos - marks.time(0);
   }
 }
