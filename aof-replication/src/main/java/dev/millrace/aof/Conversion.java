@@ -145,7 +145,7 @@ final class Conversion {
 
   /** Writes come first: beside what a new base needs, this takes at most half of the free space. */
   private void requireSpace(long bytes) throws IOException {
-    if (store.usableBytes() - log.reservedBytes() - bytes < storedBytes) {
+    if (store.usableBytes() - log.drafts().reservedBytes() - bytes < storedBytes) {
       throw new CancelledException();
     }
   }

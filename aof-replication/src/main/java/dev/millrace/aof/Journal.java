@@ -226,7 +226,7 @@ public final class Journal implements EventHandler<StreamEvent> {
 
   /** What is not written meanwhile waits in the backlog, which bounds it (L7). */
   private void awaitBaseShortOfRoom() throws IOException {
-    BaseDraft base = log.lastDraft();
+    BaseDraft base = log.drafts().last();
     while (base != null && !health.isGivenUp() && base.isShortOfRoom(writer.written())) {
       // A base is never adopted if the segment at its offset cannot be listed.
       background.requireSound();

@@ -56,6 +56,7 @@ public final class SegmentedLog implements AutoCloseable {
   private final ManifestFile manifest;
   private final HeldSegments segments;
   private final HeldBases bases;
+  private final BaseDrafts drafts;
   private final FileChecks checks;
   private final SegmentCompression compression;
   private volatile boolean closed;
@@ -74,8 +75,6 @@ public final class SegmentedLog implements AutoCloseable {
   private volatile long written;
   private volatile long durable;
 
-  private volatile @Nullable BaseDraft draft;
-
   SegmentedLog(
       LogOptions options,
       SegmentStore store,
@@ -93,6 +92,7 @@ public final class SegmentedLog implements AutoCloseable {
     this.manifest = new ManifestFile(store, options.name(), found);
     this.bases = new HeldBases(store, ledger, clockMillis, manifest, found.bases());
     this.segments = new HeldSegments(store, ledger, clockMillis, bases, found.segments());
+    this.drafts = new BaseDrafts(this, segments);
     this.checks = new FileChecks(this, scanner, segments, bases);
     this.compression = new SegmentCompression(this, segments);
     this.history = found.recovery().history();
@@ -306,46 +306,9 @@ public final class SegmentedLog implements AutoCloseable {
         this, segments, offset, s -> checks.requireIntact(s, true, verifyingPace));
   }
 
-  /**
-   * Begins a base at {@code offset}, where a segment begins or soon will (the executor cut it with
-   * a BASE_CUT event). The log is pinned there until the draft is adopted or closed.
-   *
-   * @param expectedBytes how long it may become; on a short volume the log leaves it that room
-   */
-  public BaseDraft newBase(long offset, long expectedBytes) throws IOException {
-    Pin pin = Check.present(pin(offset), "the log at its base");
-    return withRoom(new BaseDraft(this, "", offset, pin, expectedBytes));
-  }
-
-  /** The same for a base that is to {@link #restart} the log with the dataset that it had. */
-  public BaseDraft newRenewalBase(long offset, long expectedBytes) throws IOException {
-    return withRoom(
-        new BaseDraft(this, BaseDraft.RENEWAL, offset, segments.emptyPin(), expectedBytes));
-  }
-
-  private BaseDraft withRoom(BaseDraft begun) throws IOException {
-    draft = begun;
-    try {
-      retire();
-    } catch (IOException e) {
-      begun.close();
-      throw e;
-    }
-    return begun;
-  }
-
-  @Nullable BaseDraft lastDraft() {
-    return draft;
-  }
-
-  /**
-   * Begins the dataset that a replica receives in a full sync, for {@link #restart}. Nothing of the
-   * log changes before that.
-   *
-   * @param offset where the master says the dataset stands
-   */
-  public BaseDraft newRestartBase(long offset) throws IOException {
-    return new BaseDraft(this, "sync-", offset, segments.emptyPin(), 0);
+  /** Begins new bases. */
+  public BaseDrafts drafts() {
+    return drafts;
   }
 
   /** Opens a base for sending, unless it is bad (L8). It stays readable when it is retired. */
@@ -511,16 +474,10 @@ public final class SegmentedLog implements AutoCloseable {
   boolean retire() throws IOException {
     structure.lock();
     try {
-      return segments.retire(() -> written, () -> options, reservedBytes());
+      return segments.retire(() -> written, () -> options, drafts.reservedBytes());
     } finally {
       structure.unlock();
     }
-  }
-
-  /** The free space that a base under way still needs. */
-  long reservedBytes() {
-    BaseDraft underWay = draft;
-    return underWay == null ? 0 : underWay.reservedBytes();
   }
 
   /** Runs a step while no file is added or deleted, unless the log is closed: then false. */

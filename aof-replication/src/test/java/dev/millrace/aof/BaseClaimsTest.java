@@ -27,7 +27,7 @@ class BaseClaimsTest {
     fixture.write(stream.add(TestStream.select(0)));
     fixture.write(stream.next());
     fixture.writer.roll(0);
-    BaseDraft draft = fixture.log.newBase(stream.end(), BASE_BYTES);
+    BaseDraft draft = fixture.log.drafts().newBase(stream.end(), BASE_BYTES);
     draft.write(ByteBuffer.wrap(new byte[BASE_BYTES]));
     draft.adopt();
     return stream.end();
@@ -83,7 +83,7 @@ class BaseClaimsTest {
     int announced = Objects.requireNonNull(fixture.log.checks().checksumOf(base));
     fixture.log.checks().openAnnounced(base, announced).close();
 
-    BaseDraft draft = fixture.log.newBase(offset, BASE_BYTES);
+    BaseDraft draft = fixture.log.drafts().newBase(offset, BASE_BYTES);
     draft.write(ByteBuffer.allocate(BASE_BYTES).put(0, (byte) 1));
     draft.adopt();
 

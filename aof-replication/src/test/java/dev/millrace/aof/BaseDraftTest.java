@@ -14,9 +14,9 @@ class BaseDraftTest {
   @Test
   void aRewriteAndAFullSyncAtTheSameOffsetDoNotShareAFile() throws IOException {
     LogFixture fixture = LogFixture.fresh();
-    try (BaseDraft received = fixture.log.newRestartBase(0)) {
+    try (BaseDraft received = fixture.log.drafts().newRestartBase(0)) {
       received.write(ByteBuffer.wrap(new byte[5]));
-      fixture.log.newBase(0, 0).close();
+      fixture.log.drafts().newBase(0, 0).close();
 
       assertThat(fixture.store.files()).contains(received.temporaryName());
     }
@@ -30,14 +30,14 @@ class BaseDraftTest {
           throw new IOException("No space left on device");
         };
 
-    assertThatIOException().isThrownBy(() -> fixture.log.newBase(0, 0));
+    assertThatIOException().isThrownBy(() -> fixture.log.drafts().newBase(0, 0));
     assertThat(fixture.log.isPinned()).isFalse();
   }
 
   @Test
   void aDraftThatIsCompleteAndCannotBeAdoptedShouldLeaveNoFileBehind() throws IOException {
     LogFixture fixture = LogFixture.fresh();
-    BaseDraft draft = fixture.log.newBase(0, 0);
+    BaseDraft draft = fixture.log.drafts().newBase(0, 0);
     fixture.store.observer =
         operation -> {
           if (operation.startsWith("rename")) {
@@ -61,7 +61,7 @@ class BaseDraftTest {
           }
           done.add(operation);
         };
-    try (BaseDraft draft = fixture.log.newBase(0, 0)) {
+    try (BaseDraft draft = fixture.log.drafts().newBase(0, 0)) {
       assertThatIOException().isThrownBy(draft::adopt);
     }
 
@@ -88,13 +88,13 @@ class BaseDraftTest {
             throw new IOException("Input/output error");
           }
         };
-    try (BaseDraft draft = log.newBase(0, 0)) {
+    try (BaseDraft draft = log.drafts().newBase(0, 0)) {
       assertThatIOException().isThrownBy(draft::adopt);
     }
     assertThat(log.isRecoverable()).isFalse();
 
     store.observer = operation -> {};
-    log.newBase(0, 0).adopt();
+    log.drafts().newBase(0, 0).adopt();
     assertThat(log.isRecoverable()).isTrue();
     assertThat(store.files()).doesNotContain(LogFiles.REPLICAS_ONLY);
   }

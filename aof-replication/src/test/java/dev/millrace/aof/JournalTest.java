@@ -198,7 +198,7 @@ class JournalTest {
       control(StreamEvent.Kind.ROLL, "");
     }
     drain();
-    BaseDraft draft = log.newBase(stream.end(), 0);
+    BaseDraft draft = log.drafts().newBase(stream.end(), 0);
     draft.write(ByteBuffer.allocate(10));
     draft.adopt();
     assertThat(log.segments()).hasSize(5);
@@ -225,7 +225,7 @@ class JournalTest {
     control(StreamEvent.Kind.BASE_CUT, "");
     drain();
     int baseBytes = 3000;
-    BaseDraft draft = log.newBase(stream.end(), baseBytes);
+    BaseDraft draft = log.drafts().newBase(stream.end(), baseBytes);
     store.setCapacity(store.used() + baseBytes + 1000);
     long cut = stream.end();
     while (stream.end() < cut + 2000) {

@@ -340,7 +340,7 @@ class LogRecoveryTest {
   @Test
   void shouldDeleteOldSegmentsThatAGapSeparatesFromTheAof() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
-    try (BaseDraft draft = fixture.log.newBase(fixture.log.openSegmentStart(), 0)) {
+    try (BaseDraft draft = fixture.log.drafts().newBase(fixture.log.openSegmentStart(), 0)) {
       draft.write(ByteBuffer.wrap(new byte[10]));
       draft.adopt();
     }
@@ -468,7 +468,7 @@ class LogRecoveryTest {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.roll(0);
     long cut = stream.end();
-    BaseDraft draft = fixture.log.newBase(cut, 0);
+    BaseDraft draft = fixture.log.drafts().newBase(cut, 0);
     draft.write(ByteBuffer.wrap(new byte[] {1, 2, 3}));
     draft.adopt();
     fixture.write(stream.add(TestStream.select(0)));
@@ -501,7 +501,7 @@ class LogRecoveryTest {
         fixture.writer.finish(0);
         fixture.log.writerClosed();
         long offset = collide ? fixture.log.segments().get(1).range().start() : 17;
-        BaseDraft draft = fixture.log.newRestartBase(offset);
+        BaseDraft draft = fixture.log.drafts().newRestartBase(offset);
         draft.write(ByteBuffer.wrap(new byte[] {9, 9}));
         boolean finished = interrupt(fixture, draft, theirs, step);
         MemoryStore left = fixture.store.copy();

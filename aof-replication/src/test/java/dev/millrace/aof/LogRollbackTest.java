@@ -29,7 +29,7 @@ class LogRollbackTest {
     for (int segment = 0; segment < 3; segment++) {
       if (segment > 0) {
         fixture.writer.roll(0);
-        BaseDraft draft = fixture.log.newBase(stream.end(), 0);
+        BaseDraft draft = fixture.log.drafts().newBase(stream.end(), 0);
         draft.write(ByteBuffer.wrap(new byte[BASE_BYTES]));
         draft.adopt();
       }

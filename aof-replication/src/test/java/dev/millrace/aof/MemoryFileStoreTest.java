@@ -37,7 +37,7 @@ class MemoryFileStoreTest {
     writer.write(ByteBuffer.wrap(stream.add(TestStream.select(0))));
     writer.roll(0);
     Pin reader = Check.present(log.pin(stream.end()), "held");
-    try (BaseDraft draft = log.newBase(stream.end(), 0)) {
+    try (BaseDraft draft = log.drafts().newBase(stream.end(), 0)) {
       draft.write(ByteBuffer.wrap(new byte[] {1, 2, 3}));
       draft.adopt();
     }

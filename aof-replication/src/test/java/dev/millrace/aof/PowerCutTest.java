@@ -148,7 +148,7 @@ class PowerCutTest {
   }
 
   private void adoptBase(LogFixture fixture, int bytes) throws IOException {
-    BaseDraft draft = fixture.log.newBase(stream.end(), 0);
+    BaseDraft draft = fixture.log.drafts().newBase(stream.end(), 0);
     draft.write(ByteBuffer.wrap(new byte[bytes]));
     draft.adopt();
   }

@@ -28,7 +28,7 @@ class RetentionTest {
   }
 
   static void adoptBase(LogFixture fixture, long offset) throws IOException {
-    BaseDraft draft = fixture.log.newBase(offset, 0);
+    BaseDraft draft = fixture.log.drafts().newBase(offset, 0);
     draft.write(ByteBuffer.wrap(new byte[10]));
     draft.adopt();
   }
@@ -67,7 +67,7 @@ class RetentionTest {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogFixture.OPTIONS);
     fixture.store.setCapacity(fixture.store.used() + (4 << 20));
-    try (BaseDraft draft = fixture.log.newBase(stream.end(), 0)) {
+    try (BaseDraft draft = fixture.log.drafts().newBase(stream.end(), 0)) {
       assertThatExceptionOfType(DiskFullException.class)
           .isThrownBy(() -> {
             for (int i = 0; i < 64; i++) {
@@ -184,7 +184,8 @@ class RetentionTest {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogFixture.OPTIONS.withBasesKept(2));
     Pin replica = Check.present(fixture.log.pinForReader(0), "held");
-    BaseDraft former = fixture.log.newBase(fixture.log.segments().get(3).range().start(), 0);
+    BaseDraft former =
+        fixture.log.drafts().newBase(fixture.log.segments().get(3).range().start(), 0);
     former.write(ByteBuffer.allocate((int) stream.end()));
     former.adopt();
     adoptBase(fixture, stream.end());
@@ -194,7 +195,7 @@ class RetentionTest {
     assertThat(fixture.log.bases()).hasSize(1);
     replica.requireInForce();
 
-    fixture.log.newBase(stream.end(), 2 * stream.end()).close();
+    fixture.log.drafts().newBase(stream.end(), 2 * stream.end()).close();
     assertThatThrownBy(replica::requireInForce).hasMessageContaining("lack of free space");
   }
 
@@ -301,7 +302,7 @@ class RetentionTest {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);
     long first = fixture.log.segments().get(1).range().start();
-    BaseDraft draft = fixture.log.newBase(first, 0);
+    BaseDraft draft = fixture.log.drafts().newBase(first, 0);
     adoptBase(fixture, stream.end());
     assertThat(fixture.log.held().start()).isEqualTo(first);
     draft.close();

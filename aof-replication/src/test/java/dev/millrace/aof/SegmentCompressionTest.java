@@ -409,7 +409,7 @@ class SegmentCompressionTest {
   }
 
   private void base() throws IOException {
-    BaseDraft draft = log.newBase(stream.end(), 0);
+    BaseDraft draft = log.drafts().newBase(stream.end(), 0);
     draft.write(ByteBuffer.wrap(new byte[100]));
     draft.adopt();
   }

@@ -42,7 +42,7 @@ class StockBarrierTest {
         new LogFixture(fixture.store.copy(), fixture.ledger.reopened(), LogFixture.OPTIONS);
     assertThat(manifest(next.store)).endsWith(Manifest.misreadLine(misread));
 
-    BaseDraft draft = next.log.newBase(stream.end(), 0);
+    BaseDraft draft = next.log.drafts().newBase(stream.end(), 0);
     draft.write(ByteBuffer.allocate(10));
     draft.adopt();
 

@@ -37,7 +37,7 @@ final class CopyLog implements CopyStore {
    */
   CopyLog(@Nullable SegmentedLog log, long offset, Supplier<Path> directory) throws IOException {
     this.log = log;
-    this.draft = log == null ? null : log.newRestartBase(offset);
+    this.draft = log == null ? null : log.drafts().newRestartBase(offset);
     this.directory = directory;
   }
 

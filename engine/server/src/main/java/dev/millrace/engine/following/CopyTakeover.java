@@ -202,7 +202,7 @@ final class CopyTakeover {
     replication.history(next.history());
     position.adaptDelay();
     queue.restart();
-    from.applied(next.offset());
+    from.acks().applied(next.offset());
     loading.end();
     return Exchange.DONE;
   }

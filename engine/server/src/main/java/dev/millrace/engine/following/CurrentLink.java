@@ -52,7 +52,7 @@ public final class CurrentLink {
   void acknowledgeDurable(KeptLog log) {
     MasterLink open = link;
     if (open != null) {
-      open.durable(log.durableOffset());
+      open.acks().durable(log.durableOffset());
     }
   }
 
@@ -60,7 +60,7 @@ public final class CurrentLink {
   void acknowledge() {
     MasterLink open = link;
     if (open != null) {
-      open.asked();
+      open.acks().asked();
     }
   }
 }

@@ -106,7 +106,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     vetting.accepted(from);
     executor.call(() -> {
       if (link.is(from)) {
-        from.applied(stream.end());
+        from.acks().applied(stream.end());
         if (id != null) {
           stream.follow(rejoin.historyOf(id));
         }

@@ -123,14 +123,14 @@ final class MasterStreamQueue implements Slice {
         } else {
           applier.apply(chunk.bytes, 0, chunk.length);
         }
-        chunk.from.applied(stream.offset());
+        chunk.from.acks().applied(stream.offset());
         if (stream.offset() != before && delay.unsupported() == null) {
           condition.advanced();
         }
       }
     } catch (UnsupportedCommandException e) {
       stuckAt(e);
-      chunk.from.applied(stream.offset());
+      chunk.from.acks().applied(stream.offset());
       breakOff(chunk.from, e);
     } catch (IOException e) {
       LOG.error("dropping the link to the master: {}", e.getMessage());

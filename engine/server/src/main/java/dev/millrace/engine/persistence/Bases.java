@@ -167,7 +167,7 @@ public final class Bases {
     RdbHeader says = header.apply(offset);
     lastPoint = says.replication();
     long expectedBytes = expectedBytes(log, offset);
-    DraftStore store = new DraftStore(() -> log.newBase(offset, expectedBytes));
+    DraftStore store = new DraftStore(() -> log.drafts().newBase(offset, expectedBytes));
     snapshots.start(
         store,
         fileAt(offset),

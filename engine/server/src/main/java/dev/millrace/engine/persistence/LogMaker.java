@@ -134,7 +134,8 @@ final class LogMaker {
     Change change = keeper.begin(LogState.RENEWING, keeper.purpose(), reason);
     ReplicationHistory history = places.at(change.offset(), keeper.options()).history();
     long expectedBytes = Math.min(snapshots.datasetBytes(), disk.bytesToRead(change.offset()));
-    DraftStore store = new DraftStore(() -> log.newRenewalBase(change.offset(), expectedBytes));
+    DraftStore store =
+        new DraftStore(() -> log.drafts().newRenewalBase(change.offset(), expectedBytes));
     snapshots.start(
         store,
         Path.of("base-" + change.offset() + ".rdb"),

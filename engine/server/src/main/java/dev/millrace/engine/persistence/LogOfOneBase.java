@@ -37,7 +37,7 @@ public final class LogOfOneBase implements SnapshotStore {
         new DraftStore(() -> {
           SegmentedLog opened = opening.open();
           log = opened;
-          return opened.newRestartBase(offset);
+          return opened.drafts().newRestartBase(offset);
         });
   }
 

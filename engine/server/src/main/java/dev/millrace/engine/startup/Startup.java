@@ -247,7 +247,7 @@ public record Startup(
    */
   private static void keepAsBase(SegmentedLog log, Path file, LoadProgress progress)
       throws IOException {
-    try (BaseDraft draft = log.newBase(0, 0);
+    try (BaseDraft draft = log.drafts().newBase(0, 0);
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
         // A base is always plain, because stock servers read it.
         EnvelopeReader plain = new EnvelopeReader(new Watched(channel, progress), Envelope.RDB)) {

@@ -68,7 +68,7 @@ class LaggingReplicaTest {
   /** A base that needs more than the volume has; until it is closed, the journal waits for it. */
   private BaseDraft claimTheVolume() throws IOException {
     SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();
-    return log.newBase(log.writtenOffset(), Long.MAX_VALUE / 2);
+    return log.drafts().newBase(log.writtenOffset(), Long.MAX_VALUE / 2);
   }
 
   private static void fallBehind(Peer master, SlowLink link) {

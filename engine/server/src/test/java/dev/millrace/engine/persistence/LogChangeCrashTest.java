@@ -91,7 +91,7 @@ class LogChangeCrashTest {
       on.awaitWritten();
       assertThat(found()).isEqualTo(THE_RDB_FILE);
 
-      BaseDraft first = on.disk.require().newBase(change.offset(), 0);
+      BaseDraft first = on.disk.require().drafts().newBase(change.offset(), 0);
       StreamOnDisk.write(first, "dataset").adopt();
       assertThat(found()).isEqualTo("dataset: new");
     }
@@ -128,7 +128,7 @@ class LogChangeCrashTest {
       on.awaitWritten();
       Change change = on.start(Purpose.RESTART);
       on.say("meanwhile");
-      BaseDraft draft = StreamOnDisk.write(log.newRestartBase(change.offset()), "dataset");
+      BaseDraft draft = StreamOnDisk.write(log.drafts().newRestartBase(change.offset()), "dataset");
       assertThat(found()).isEqualTo("old");
       on.complete(
           change,
@@ -151,7 +151,7 @@ class LogChangeCrashTest {
       on.keeper.goOn(log);
       on.say("old");
       on.awaitWritten();
-      try (BaseDraft copy = log.newRestartBase(masters)) {
+      try (BaseDraft copy = log.drafts().newRestartBase(masters)) {
         StreamOnDisk.write(copy, "dataset").force();
         assertThat(found()).isEqualTo("old");
         Change change = on.start(Purpose.RESTART);

@@ -167,7 +167,7 @@ class LogKeeperTest {
     change(Purpose.REPLICAS);
     on.say("before");
     SegmentedLog log = on.disk.require();
-    try (BaseDraft copy = log.newRestartBase(ELSEWHERE)) {
+    try (BaseDraft copy = log.drafts().newRestartBase(ELSEWHERE)) {
       Change change = on.keeper.begin(LogState.SWITCHING, Purpose.REPLICAS, "a full sync");
       assertThat(on.keeper.isStill(log)).isFalse();
       await().until(change::isFormerComplete);

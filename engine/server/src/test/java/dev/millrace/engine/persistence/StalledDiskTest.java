@@ -57,7 +57,7 @@ class StalledDiskTest {
    */
   private BaseDraft stall() throws IOException {
     SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();
-    return closedLater(log.newBase(log.writtenOffset(), Long.MAX_VALUE / 2));
+    return closedLater(log.drafts().newBase(log.writtenOffset(), Long.MAX_VALUE / 2));
   }
 
   @AfterEach

@@ -39,7 +39,7 @@ public final class ListType implements StoredType, ValueLoader {
   public static final int QUICKLIST = 1;
 
   /** The longest listpack kept inside an entry; half of it brings a list back there. */
-  private static final int INLINE_BYTES_MAX = 1024;
+  static final int INLINE_BYTES_MAX = 1024;
 
   /** More nodes than this are not freed at once, but in slices. */
   private static final int NODES_FREED_AT_ONCE = 64;
@@ -54,7 +54,7 @@ public final class ListType implements StoredType, ValueLoader {
   // What the keyspace asks for may come while a command is in the middle of a change of its own.
   private final Quicklist background;
 
-  private final Quicklist built;
+  private final ListBuilder builder;
   private final ListLoader loader;
   private final Element element = new Element();
   private final QuicklistCursor cursor = new QuicklistCursor();
@@ -66,7 +66,7 @@ public final class ListType implements StoredType, ValueLoader {
     this.settings = settings;
     this.list = new Quicklist(memory, walks);
     this.background = new Quicklist(memory, walks);
-    this.built = new Quicklist(memory);
+    this.builder = new ListBuilder(memory, settings);
     this.loader = new ListLoader(memory);
   }
 
@@ -227,26 +227,8 @@ public final class ListType implements StoredType, ValueLoader {
     list.limits(settings.listMaxListpackSize());
   }
 
-  // A new list beside the keyspace
-
-  /** Begins a list under no key: its elements may come from what its key holds still. */
-  public void beginBuilding() {
-    built.create();
-    built.limits(settings.listMaxListpackSize());
-  }
-
-  /** Adds a last element to the list that was begun. */
-  public void build(Element value) {
-    if (value.isInteger()) {
-      built.push(false, value.integer());
-    } else {
-      built.push(false, value.address(), value.length());
-    }
-  }
-
-  /** Puts the list, which is not empty, in the place of whatever the key holds. */
-  public void storeBuilt(Database database, long keyAddress, int keyLength, long hash) {
-    put(built, database, keyAddress, keyLength, hash, Database.NO_EXPIRY);
+  public ListBuilder builder() {
+    return builder;
   }
 
   // Changing
@@ -564,34 +546,6 @@ public final class ListType implements StoredType, ValueLoader {
     Quicklist loaded = loader.load(rdbType, from, settings.listMaxListpackSize());
     return loaded.length() == 0
         ? 0
-        : put(loaded, database, keyAddress, keyLength, hash, expireAtMillis);
-  }
-
-  private static long put(
-      Quicklist loaded,
-      Database database,
-      long keyAddress,
-      int keyLength,
-      long hash,
-      long expireAtMillis) {
-    long lp = loaded.onlyListpack();
-    boolean packed = lp != 0 && Listpack.bytes(lp) <= INLINE_BYTES_MAX;
-    long entry =
-        database.put(
-            keyAddress,
-            keyLength,
-            hash,
-            Entry.LIST,
-            packed ? PACKED : QUICKLIST,
-            !packed,
-            packed ? Listpack.bytes(lp) : Quicklist.STATE_BYTES,
-            expireAtMillis);
-    if (packed) {
-      Memory.copy(lp, Entry.inlineAddress(entry), Listpack.bytes(lp));
-      loaded.freeSome(1);
-    } else {
-      loaded.store(Entry.inlineAddress(entry));
-    }
-    return entry;
+        : ListBuilder.put(loaded, database, keyAddress, keyLength, hash, expireAtMillis);
   }
 }

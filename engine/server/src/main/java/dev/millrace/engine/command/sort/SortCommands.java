@@ -345,18 +345,18 @@ public final class SortCommands implements CommandGroup {
   }
 
   private void store(Call call, int from, int count) {
-    lists.beginBuilding();
+    lists.builder().begin();
     for (int i = from; i < from + count; i++) {
       if (gets == 0) {
         element.string(texts.address(sorter.position(i)), sorter.length(i));
-        lists.build(element);
+        lists.builder().append(element);
       }
       for (int get = 0; get < gets; get++) {
         if (!patterns.find(
             call, getArguments[get], sorter.position(i), sorter.length(i), element)) {
           element.string(texts.address(0), 0);
         }
-        lists.build(element);
+        lists.builder().append(element);
       }
     }
     long stored = (long) count * Math.max(1, gets);
@@ -366,7 +366,7 @@ public final class SortCommands implements CommandGroup {
     long hash = call.keyHash(storeArgument);
     if (stored > 0) {
       int before = Overwrites.before(call, storeArgument);
-      lists.storeBuilt(database, address, length, hash);
+      lists.builder().store(database, address, length, hash);
       Overwrites.after(call, storeArgument, before);
       call.changed(stored);
       call.keyChanged(storeArgument);

@@ -110,8 +110,6 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(MasterLink.class);
 
-  private static final long ACK_MILLIS = 1000;
-
   private final Environment environment;
   private final ReplicaOf master;
   private final Follower follower;
@@ -119,7 +117,6 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final ReplicationCounters counters;
   private final ChunkPool chunks = new ChunkPool();
   private final Thread thread;
-  private final Wakeup ackWanted;
   private final Wakeup closing;
 
   // Until the replica that is to be the master has answered.
@@ -136,7 +133,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final LinkLoss loss = new LinkLoss();
   private volatile @Nullable LinkEnds ends;
   private final DatasetReceiver datasets;
-  private final ReplicaProgress progress;
+  private final Acknowledgements acks;
   private final AtomicReference<@Nullable Map<String, String>> fullSync = new AtomicReference<>();
 
   // The master knows nothing of acknowledgements, and would answer them in the stream.
@@ -156,7 +153,6 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       MasterLinkSettings settings,
       ReplicationCounters counters) {
     this.environment = settings.machine().environment();
-    this.ackWanted = new Wakeup(environment);
     this.closing = new Wakeup(environment);
     this.counters = counters;
     this.master = master;
@@ -164,7 +160,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     this.settings = settings;
     this.datasets = new DatasetReceiver(this, follower, this::heard);
     this.channel = new RdbChannel(settings, this::isClosed, this::heard);
-    this.progress = new ReplicaProgress(settings::isSynchronous);
+    this.acks = new Acknowledgements(environment, new ReplicaProgress(settings::isSynchronous));
     this.thread = environment.newThread("master-link", this);
   }
 
@@ -248,38 +244,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return fullSync.getAndSet(null);
   }
 
-  /** Notes how far the stream has been applied, for acknowledgements. Executor thread. */
-  public void applied(long offset) {
-    if (progress.applied(offset)) {
-      acknowledge();
-    }
-  }
-
-  /** The same of our disk; -1 without a log that a start reads. Executor thread. */
-  public void durable(long offset) {
-    if (progress.durable(offset)) {
-      acknowledge();
-    }
-  }
-
-  /** Whether this replica could accept writes as a master. Executor thread. */
-  public void writable(boolean isWritable) {
-    if (progress.writable(isWritable)) {
-      acknowledge();
-    }
-  }
-
-  /**
-   * The master wants an ACK. It is sent by the next {@link #applied}, because an earlier one would
-   * lack the writes that came with the request; and again when those are on disk. Executor thread.
-   */
-  public void asked() {
-    progress.asked();
-  }
-
-  /** Acknowledges soon, not only at the next second. */
-  private void acknowledge() {
-    ackWanted.signal();
+  public Acknowledgements acks() {
+    return acks;
   }
 
   /** Ends the link for good; what it has handed over and was not applied is dropped. */
@@ -290,7 +256,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     // While clients are paused, the executor gives back no chunk.
     chunks.close();
     closing.signal();
-    acknowledge();
+    acks.sendSoon();
   }
 
   /** Waits until the link's thread has ended, after {@link #close}. */
@@ -437,7 +403,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       state = State.CONNECTED;
       LOG.info("replicating from master {}:{}", master.host(), master.port());
       // A master that sent its dataset without a file waits for this before it sends more.
-      acknowledge();
+      acks.sendSoon();
     }
   }
 
@@ -564,7 +530,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       if (open != null) {
         try {
           if (state == State.CONNECTED && !bySync) {
-            open.send(progress.ack());
+            open.send(acks.command());
           } else if (state == State.SYNC) {
             open.keepAlive();
           }
@@ -573,7 +539,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
           LOG.debug("acknowledging: {}", e.toString());
         }
       }
-      if (!pause(ackWanted, ACK_MILLIS)) {
+      try {
+        acks.awaitDue();
+      } catch (InterruptedException e) {
         return;
       }
     }
