@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.files.DiskStep;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;

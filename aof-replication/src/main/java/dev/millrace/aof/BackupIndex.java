@@ -2,6 +2,9 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.integrity.Checksum;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;

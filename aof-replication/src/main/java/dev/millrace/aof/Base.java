@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.files.FileStamp;
+import dev.millrace.aof.format.BaseName;
 import org.jspecify.annotations.Nullable;
 
 /** One base of an open log, with the checksum of its file. Threads: any. */

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.Check;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

@@ -2,6 +2,7 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.zstd.CorruptFrameException;
 import dev.millrace.aof.zstd.SeekTable;
 import java.io.IOException;

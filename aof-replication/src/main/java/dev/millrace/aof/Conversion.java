@@ -1,6 +1,8 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.files.DiskFullException;
+import dev.millrace.aof.files.DiskStep;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.zstd.SeekTable;

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.files.DiskStep;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
 

@@ -1,8 +1,10 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
+import dev.millrace.aof.retention.BaseClaims;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import com.lmax.disruptor.EventHandler;
+import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.backlog.Backlog;

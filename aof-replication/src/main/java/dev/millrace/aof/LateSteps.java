@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.files.DiskFullException;
+import dev.millrace.aof.files.DiskStep;
 import java.io.IOException;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

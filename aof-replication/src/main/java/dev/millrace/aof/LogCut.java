@@ -2,6 +2,8 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.backlog.ForkPoint;
 import dev.millrace.backlog.ReplicationHistory;
 import java.io.IOException;

@@ -3,6 +3,7 @@ package dev.millrace.aof;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.files.MemoryFileStore;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.ledger.ChronicleLedger;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.NoLedger;

@@ -2,6 +2,15 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.CutName;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.OffsetTime;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.StreamScanner;
+import dev.millrace.aof.integrity.Checksum;
+import dev.millrace.aof.integrity.Doubts;
+import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.LedgerFiles;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.resync.ResyncDecision;

@@ -2,9 +2,18 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.StreamScanner;
+import dev.millrace.aof.integrity.Doubts;
+import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
+import dev.millrace.aof.retention.BaseClaim;
+import dev.millrace.aof.retention.BaseClaims;
+import dev.millrace.aof.retention.Claim;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;

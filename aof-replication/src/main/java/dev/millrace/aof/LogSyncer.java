@@ -1,6 +1,8 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.backlog.BacklogReader;
 import java.io.IOException;

@@ -2,6 +2,9 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -1,6 +1,9 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

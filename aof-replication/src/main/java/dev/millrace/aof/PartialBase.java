@@ -1,6 +1,8 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.files.ScratchFile;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;

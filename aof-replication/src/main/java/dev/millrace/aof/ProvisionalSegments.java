@@ -2,6 +2,10 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.StreamScanner;
+import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.LedgerState;
 import java.io.IOException;
 import java.util.List;

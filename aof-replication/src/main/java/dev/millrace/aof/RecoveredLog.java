@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.format.Manifest;
 import java.util.List;
 import java.util.zip.CRC32C;
 

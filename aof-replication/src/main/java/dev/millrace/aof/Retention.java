@@ -1,6 +1,9 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.resync.ResyncPolicy;
+import dev.millrace.aof.retention.Claim;
+import dev.millrace.aof.retention.Headroom;
+import dev.millrace.aof.retention.RetentionLimit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.integrity.Proof;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.Check;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.OffsetRange;
 import java.io.IOException;

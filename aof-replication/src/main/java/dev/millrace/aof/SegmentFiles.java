@@ -2,6 +2,8 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.integrity.Checksums;
 import dev.millrace.aof.zstd.CorruptFrameException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.backlog.OffsetRange;
 import org.jspecify.annotations.Nullable;
 

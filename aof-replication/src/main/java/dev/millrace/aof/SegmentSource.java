@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.zstd.CorruptFrameException;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;

@@ -1,11 +1,20 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.ledger.ChronicleLedger;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
+import dev.millrace.aof.retention.BaseClaims;
+import dev.millrace.aof.retention.Claim;
+import dev.millrace.aof.retention.Headroom;
+import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.OffsetRange;

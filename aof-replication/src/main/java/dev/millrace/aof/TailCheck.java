@@ -2,6 +2,10 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.StreamScanner;
+import dev.millrace.aof.integrity.Checksums;
+import dev.millrace.aof.integrity.Proof;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;

@@ -1,5 +1,7 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.format.Manifest;
+
 /** The names of the unfinished files in the directory of an AOF. */
 public final class TemporaryNames {
 

@@ -1,6 +1,8 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.format.StreamScanner;
+import dev.millrace.aof.retention.Pin;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 

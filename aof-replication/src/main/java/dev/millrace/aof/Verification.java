@@ -1,6 +1,7 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.files.FileStamp;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.zstd.CorruptFrameException;

@@ -3,6 +3,8 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.retention.BaseClaim;
+import dev.millrace.aof.retention.Claim;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

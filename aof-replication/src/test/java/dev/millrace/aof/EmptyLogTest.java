@@ -2,6 +2,7 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;

@@ -3,6 +3,8 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.Check;
 import java.io.IOException;
 import java.util.Arrays;

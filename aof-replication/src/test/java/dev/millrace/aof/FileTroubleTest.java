@@ -3,6 +3,7 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.aof.files.DiskFullException;
+import dev.millrace.aof.files.FileTrouble;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;

@@ -2,6 +2,7 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.integrity.JoinedCrc;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -3,11 +3,14 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
+import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.Check;

@@ -3,6 +3,10 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.ReplicationHistory;

@@ -3,6 +3,7 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.format.CutName;
 import dev.millrace.backlog.ForkPoint;
 import dev.millrace.backlog.ReplicationHistory;
 import java.io.ByteArrayOutputStream;

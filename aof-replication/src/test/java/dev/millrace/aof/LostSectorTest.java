@@ -2,6 +2,7 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.integrity.Doubts;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
 import java.io.IOException;

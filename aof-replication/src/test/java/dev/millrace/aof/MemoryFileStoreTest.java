@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.millrace.aof.files.MemoryFileStore;
 import dev.millrace.aof.files.ScratchFile;
 import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.aof.files.DiskFullException;
+import dev.millrace.aof.integrity.LogDamagedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

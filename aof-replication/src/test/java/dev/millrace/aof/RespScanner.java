@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.format.StreamScanner;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;

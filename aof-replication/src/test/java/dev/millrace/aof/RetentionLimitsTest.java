@@ -2,6 +2,8 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.retention.Headroom;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

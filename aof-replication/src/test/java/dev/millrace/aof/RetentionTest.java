@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.aof.files.DiskFullException;
+import dev.millrace.aof.retention.Claim;
+import dev.millrace.aof.retention.Headroom;
+import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.Check;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -4,7 +4,13 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.LedgerRecord;
+import dev.millrace.aof.retention.Claim;
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.zstd.SeekTable;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.ForkPoint;

@@ -1,6 +1,6 @@
 package dev.millrace.tools;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.process.OwnProcess;
 import dev.millrace.engine.server.MillraceServer;

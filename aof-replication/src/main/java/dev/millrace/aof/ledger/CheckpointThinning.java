@@ -1,7 +1,7 @@
 package dev.millrace.aof.ledger;
 
-import dev.millrace.aof.Checksums;
 import dev.millrace.aof.LogWriter;
+import dev.millrace.aof.integrity.Checksums;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package dev.millrace.aof.ledger;
 
-import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.files.WholeFile;
+import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package dev.millrace.aof.resync;
 
-import dev.millrace.aof.RetentionLimit;
 import dev.millrace.aof.resync.ResyncDecision.Outcome;
 import dev.millrace.aof.resync.ResyncDecision.Rule;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationId;
 import org.jspecify.annotations.Nullable;
@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ResyncPolicy {
   /** The setting that sizes the backlog in memory. */
-  public static final String BACKLOG_SETTING = "repl-backlog-size";
+  public static final String BACKLOG_SETTING = RetentionLimit.MEMORY.setting();
 
   /** The setting that keeps older segments on disk. */
-  public static final String RETENTION_SETTING = "aof-retention-size";
+  public static final String RETENTION_SETTING = RetentionLimit.SIZE.setting();
 
   /** The setting that deletes older segments by their age. */
-  public static final String RETENTION_TIME_SETTING = "aof-retention-time";
+  public static final String RETENTION_TIME_SETTING = RetentionLimit.TIME.setting();
 
   /** The setting that bounds the gap served from disk. */
   public static final String GAP_SETTING = "repl-log-max-gap-percent";

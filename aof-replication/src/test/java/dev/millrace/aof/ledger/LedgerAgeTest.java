@@ -2,8 +2,8 @@ package dev.millrace.aof.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.Checksums;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.integrity.Checksums;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,7 +2,6 @@ package dev.millrace.aof.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.RetentionLimit;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
@@ -10,6 +9,7 @@ import dev.millrace.aof.resync.ResyncEntry;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.OffsetRange;

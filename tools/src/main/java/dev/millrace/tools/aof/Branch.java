@@ -1,9 +1,9 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.BaseName;
 import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.ReplayTarget;
-import dev.millrace.aof.SegmentName;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;
 import java.nio.ByteBuffer;

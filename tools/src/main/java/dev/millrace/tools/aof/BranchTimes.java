@@ -1,8 +1,8 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.FileTrouble;
-import dev.millrace.aof.TimeMark;
-import dev.millrace.aof.TimeSpan;
+import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.format.TimeSpan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package dev.millrace.tools.aof;
 
 import static java.nio.channels.FileChannel.MapMode.READ_ONLY;
 
-import dev.millrace.aof.CutName;
 import dev.millrace.aof.LogInspector;
-import dev.millrace.aof.SegmentName;
+import dev.millrace.aof.format.CutName;
+import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.foreign.Arena;

@@ -1,7 +1,7 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.TimeMark;
-import dev.millrace.aof.TimeSpan;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.engine.command.MigrationLabel;
 import dev.millrace.engine.offline.StreamKeys;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package dev.millrace.tools.aof;
 import static dev.millrace.tools.aof.ReportOptions.number;
 import static dev.millrace.tools.aof.ReportOptions.object;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.protocol.Json;
 import dev.millrace.engine.snapshot.RdbEntry;

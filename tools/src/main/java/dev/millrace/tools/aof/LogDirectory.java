@@ -2,9 +2,9 @@ package dev.millrace.tools.aof;
 
 import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.LogOptions;
-import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.ReplayTarget;
-import dev.millrace.aof.SegmentName;
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.PastStream;
 import dev.millrace.engine.recovery.UnitScanner;

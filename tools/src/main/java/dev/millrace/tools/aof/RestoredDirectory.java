@@ -1,10 +1,10 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.BaseName;
-import dev.millrace.aof.Doubts;
-import dev.millrace.aof.Manifest;
-import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.integrity.Doubts;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.offline.CopiedLog;

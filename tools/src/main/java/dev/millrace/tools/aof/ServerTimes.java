@@ -1,7 +1,7 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.OffsetTime;
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.OffsetTime;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.persistence.WriteTimesFile;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.command.MigrationLabel;
 import dev.millrace.engine.memory.SlotHashing;

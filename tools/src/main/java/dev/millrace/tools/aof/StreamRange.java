@@ -1,6 +1,6 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.offline.StreamWrites;

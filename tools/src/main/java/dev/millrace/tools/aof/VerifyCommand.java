@@ -1,11 +1,11 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.LogInspector.Finding;
 import dev.millrace.aof.LogInspector.SegmentReport;
-import dev.millrace.aof.SegmentName;
+import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;

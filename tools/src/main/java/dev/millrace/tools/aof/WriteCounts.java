@@ -1,7 +1,7 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.TimeMark;
-import dev.millrace.aof.TimeSpan;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.offline.StreamKeys;
 import dev.millrace.engine.offline.StreamWrites;

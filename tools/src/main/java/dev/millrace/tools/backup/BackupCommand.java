@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.tools.aof.BackupOwner;
 import dev.millrace.tools.aof.LocationOptions;
 import dev.millrace.tools.resp.Address;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;

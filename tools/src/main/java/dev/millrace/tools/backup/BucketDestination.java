@@ -2,7 +2,7 @@ package dev.millrace.tools.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.tools.aof.BucketLocation;
 import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.ShardList;

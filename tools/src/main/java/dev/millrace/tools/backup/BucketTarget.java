@@ -1,7 +1,7 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.FileTrouble;
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.zstd.ByteSource;
 import dev.millrace.tools.bucket.CatalogWriter;
 import dev.millrace.tools.bucket.StoredFile;

@@ -1,13 +1,13 @@
 package dev.millrace.tools.backup;
 
 import dev.millrace.aof.BackupIndex;
-import dev.millrace.aof.BaseName;
-import dev.millrace.aof.Checksum;
 import dev.millrace.aof.LogOptions;
-import dev.millrace.aof.Manifest;
-import dev.millrace.aof.SegmentName;
-import dev.millrace.aof.TimeMark;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.integrity.Checksum;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;

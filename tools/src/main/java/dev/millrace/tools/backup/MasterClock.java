@@ -1,7 +1,7 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.TimeMark;
-import dev.millrace.aof.TimeSpan;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.ErrorReply;

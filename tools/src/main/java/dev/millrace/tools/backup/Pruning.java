@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.Moment;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;

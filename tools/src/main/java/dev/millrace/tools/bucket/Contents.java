@@ -1,6 +1,6 @@
 package dev.millrace.tools.bucket;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.tools.store.ObjectStore;
 import java.io.IOException;
 import java.util.ArrayList;

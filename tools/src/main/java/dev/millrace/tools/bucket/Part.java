@@ -1,8 +1,8 @@
 package dev.millrace.tools.bucket;
 
 import dev.millrace.aof.BackupIndex;
-import dev.millrace.aof.Checksum;
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.integrity.Checksum;
 import dev.millrace.aof.zstd.ByteSource;
 import dev.millrace.aof.zstd.SeekTable;
 import dev.millrace.aof.zstd.SeekableReader;

@@ -1,7 +1,7 @@
 package dev.millrace.tools.bucket;
 
-import dev.millrace.aof.TimeMark;
-import dev.millrace.aof.TimeSpan;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.format.TimeSpan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,8 +3,8 @@ package dev.millrace.tools.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.millrace.aof.LogDamagedException;
-import dev.millrace.aof.OffsetTime;
+import dev.millrace.aof.format.OffsetTime;
+import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.LiveServer;
 import java.io.IOException;

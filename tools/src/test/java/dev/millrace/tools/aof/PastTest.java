@@ -2,7 +2,7 @@ package dev.millrace.tools.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.SegmentName;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.LiveServer;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,10 @@
 package dev.millrace.tools.backup;
 
-import static dev.millrace.aof.TimeMark.Origin.MASTER;
-import static dev.millrace.aof.TimeMark.Origin.RECEIPT;
+import static dev.millrace.aof.format.TimeMark.Origin.MASTER;
+import static dev.millrace.aof.format.TimeMark.Origin.RECEIPT;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;

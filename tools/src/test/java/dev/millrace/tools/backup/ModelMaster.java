@@ -2,7 +2,7 @@ package dev.millrace.tools.backup;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.tools.aof.RestorePoint;

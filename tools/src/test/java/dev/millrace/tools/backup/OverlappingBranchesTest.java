@@ -3,7 +3,7 @@ package dev.millrace.tools.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.aof.Timeline;

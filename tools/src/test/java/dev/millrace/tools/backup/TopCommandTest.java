@@ -3,8 +3,8 @@ package dev.millrace.tools.backup;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.SegmentName;
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.memory.Memory;

@@ -5,9 +5,9 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.ThreadPriority;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.changes.StreamState.Origin;
 import dev.millrace.engine.part.PartContext;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.cluster;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.migration.HeldSlots;

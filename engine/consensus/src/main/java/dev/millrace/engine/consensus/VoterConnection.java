@@ -5,7 +5,7 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.replication.ReplicationCounters;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

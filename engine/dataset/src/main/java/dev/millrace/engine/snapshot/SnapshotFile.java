@@ -1,8 +1,8 @@
 package dev.millrace.engine.snapshot;
 
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.RateLimit;
 import dev.millrace.aof.ThreadPriority;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.files.TemporaryFile;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.acl;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.config.RewrittenFile;
 import dev.millrace.engine.config.WrittenText;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.admin;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.backlog.Environment;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;

@@ -10,7 +10,7 @@ import static dev.millrace.engine.config.Declarations.Trait.IMMUTABLE;
 import static dev.millrace.engine.config.Declarations.Trait.MANY_ARGUMENTS;
 import static dev.millrace.engine.config.Declarations.Trait.PROTECTED;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.keyspace.JsonDialect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.following.link.MasterLink;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.pipeline.ReplicationStream;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.statefile.StateFile;

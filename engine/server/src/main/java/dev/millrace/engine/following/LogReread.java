@@ -1,9 +1,9 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.following.link.ChunkPool;
 import dev.millrace.engine.persistence.DiskLog;

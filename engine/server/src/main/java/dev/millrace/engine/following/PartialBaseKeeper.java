@@ -1,9 +1,9 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.JournalState;
 import dev.millrace.aof.PartialBase;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.engine.admin.BackgroundThread;

@@ -2,9 +2,9 @@ package dev.millrace.engine.following;
 
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.LogCut;
-import dev.millrace.aof.Pin;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.UnitPlaces;
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ForkPoint;
 import dev.millrace.backlog.ReplicationHistory;

@@ -1,12 +1,12 @@
 package dev.millrace.engine.offline;
 
-import dev.millrace.aof.BaseName;
-import dev.millrace.aof.Manifest;
-import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.StockBarrier;
 import dev.millrace.aof.TailCheck;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.recovery.CommandScanner;
 import dev.millrace.engine.recovery.RdbAux;

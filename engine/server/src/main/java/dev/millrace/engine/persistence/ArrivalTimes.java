@@ -1,6 +1,6 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.OffsetTime;
+import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.engine.core.TimeIndex;
 import java.util.List;
 

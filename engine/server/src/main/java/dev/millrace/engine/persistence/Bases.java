@@ -2,9 +2,9 @@ package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.Pin;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.DiskFullException;
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.snapshot.RdbHeader;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.AnnotatedLogException;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.integrity.AnnotatedLogException;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.recovery.RedisLog;

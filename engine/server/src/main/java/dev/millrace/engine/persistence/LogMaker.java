@@ -1,8 +1,8 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.BaseDraft;
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.persistence.LogKeeper.Change;

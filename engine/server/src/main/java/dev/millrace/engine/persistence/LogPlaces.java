@@ -1,9 +1,9 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.LogForReplicas;
 import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;

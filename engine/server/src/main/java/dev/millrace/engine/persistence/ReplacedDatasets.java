@@ -1,6 +1,6 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.snapshot.SnapshotOutcome;

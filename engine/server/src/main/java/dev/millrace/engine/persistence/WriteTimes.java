@@ -1,8 +1,8 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.pipeline;
 
-import dev.millrace.aof.Proof;
+import dev.millrace.aof.integrity.Proof;
 import dev.millrace.engine.memory.Memory;
 import java.util.zip.CRC32C;
 

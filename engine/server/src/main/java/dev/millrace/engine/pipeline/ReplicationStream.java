@@ -1,7 +1,7 @@
 package dev.millrace.engine.pipeline;
 
-import dev.millrace.aof.Proof;
 import dev.millrace.aof.StockBarrier;
+import dev.millrace.aof.integrity.Proof;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.StreamEvent;

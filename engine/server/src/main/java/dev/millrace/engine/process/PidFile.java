@@ -1,6 +1,6 @@
 package dev.millrace.engine.process;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.config.Config;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.process;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.keyspace.UserData;

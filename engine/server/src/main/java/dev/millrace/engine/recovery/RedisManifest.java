@@ -1,7 +1,7 @@
 package dev.millrace.engine.recovery;
 
-import dev.millrace.aof.BaseName;
-import dev.millrace.aof.SegmentName;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.engine.config.Words;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.recovery;
 
-import dev.millrace.aof.StreamScanner;
+import dev.millrace.aof.format.StreamScanner;
 import java.lang.foreign.MemorySegment;
 
 /**

@@ -1,9 +1,9 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.RetentionLimit;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncSources;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.InfoWriter;
 import java.util.List;

@@ -1,15 +1,17 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.Pin;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.ResumePolicy;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncSources;
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.replication.transfer.BaseFile;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -7,6 +7,7 @@ import dev.millrace.backlog.BacklogReader;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.replication.transfer.TransferThreads;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;

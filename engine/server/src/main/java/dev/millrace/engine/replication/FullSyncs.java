@@ -1,8 +1,8 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.Pin;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.Bases;
 import dev.millrace.engine.persistence.DiskLog;
@@ -10,6 +10,7 @@ import dev.millrace.engine.persistence.LogKeeper;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.Slice;
+import dev.millrace.engine.replication.transfer.BaseFile;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.util.ArrayList;
 import java.util.List;

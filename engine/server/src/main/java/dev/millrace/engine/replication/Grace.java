@@ -1,6 +1,6 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.Claim;
+import dev.millrace.aof.retention.Claim;
 
 /**
  * The time after a disconnection in which a replica's position is kept, however far behind it was:

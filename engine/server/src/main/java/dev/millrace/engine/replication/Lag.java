@@ -1,6 +1,6 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.Headroom;
+import dev.millrace.aof.retention.Headroom;
 
 /**
  * How far a connected replica is behind, and how long it can go on so. Pure.

@@ -1,10 +1,10 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.Claim;
-import dev.millrace.aof.Headroom;
 import dev.millrace.aof.SegmentInfo;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.ResyncPolicy;
+import dev.millrace.aof.retention.Claim;
+import dev.millrace.aof.retention.Headroom;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.InfoWriter;

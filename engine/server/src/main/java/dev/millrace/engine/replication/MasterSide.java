@@ -16,6 +16,7 @@ import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.pubsub.MessageRoute;
+import dev.millrace.engine.replication.transfer.TransferThreads;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;

@@ -1,13 +1,15 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.FileTrouble;
-import dev.millrace.aof.Pin;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.engine.persistence.Bases;
 import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.persistence.MemoryBase;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.replication.transfer.BaseFile;
+import dev.millrace.engine.replication.transfer.TransferThreads;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.Headroom;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
+import dev.millrace.aof.retention.Headroom;
 import dev.millrace.backlog.OffsetRange;
 import org.jspecify.annotations.Nullable;
 

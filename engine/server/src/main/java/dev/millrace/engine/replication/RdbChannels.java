@@ -5,6 +5,7 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.replication.transfer.BaseFile;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

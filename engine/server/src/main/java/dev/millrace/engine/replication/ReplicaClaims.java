@@ -1,9 +1,9 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.BaseClaim;
-import dev.millrace.aof.Claim;
-import dev.millrace.aof.Headroom;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.retention.BaseClaim;
+import dev.millrace.aof.retention.Claim;
+import dev.millrace.aof.retention.Headroom;
 import dev.millrace.engine.persistence.DiskLog;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,6 +5,10 @@ import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.pipeline.CommitOffset;
+import dev.millrace.engine.replication.transfer.LinkCompression;
+import dev.millrace.engine.replication.transfer.LinkCompression.BaseFormat;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
+import dev.millrace.engine.replication.transfer.TransferThreads;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -84,5 +88,16 @@ final class ReplicaFeeds {
 
   ReplicationCounters counters() {
     return counters;
+  }
+
+  /** Negotiates the compression of a link; null for a plain link. Executor thread. */
+  @Nullable LinkCompression compressionFor(Replica replica, ReplicationTerms terms) {
+    if (!terms.compresses() || !replica.has(Capability.ZSTD) || !replica.acknowledges()) {
+      return null;
+    }
+    BaseFormat compressed =
+        replica.has(Capability.MILLRACE) ? BaseFormat.FRAMES : BaseFormat.ONE_FRAME;
+    return new LinkCompression(
+        replica.has(Capability.EOF) ? compressed : BaseFormat.PLAIN, counters());
   }
 }

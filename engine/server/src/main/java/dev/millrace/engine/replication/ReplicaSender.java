@@ -1,12 +1,17 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.Pin;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.FrameEncoder;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.BlockSlice;
 import dev.millrace.engine.net.Connection;
+import dev.millrace.engine.replication.transfer.BaseFile;
+import dev.millrace.engine.replication.transfer.LinkCompression;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
+import dev.millrace.engine.replication.transfer.Transfer;
+import dev.millrace.engine.replication.transfer.TransferTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by: whoever pumps or transfers, one thread at a time; {@link #close} and {@link
  * #streamGrew} are for any thread.
  */
-final class ReplicaSender implements AutoCloseable {
+final class ReplicaSender implements TransferTarget, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaSender.class);
   private static final int SLICE_BYTES_MAX = FrameEncoder.PLAIN_BYTES_MAX;
 
@@ -106,12 +111,14 @@ final class ReplicaSender implements AutoCloseable {
   }
 
   /** Null for a plain link. Any thread. */
-  @Nullable LinkCompression compression() {
+  @Override
+  public @Nullable LinkCompression compression() {
     return compression;
   }
 
   /** Whether a base is compressed on this link. Any thread. */
-  boolean compressesBase() {
+  @Override
+  public boolean compressesBase() {
     return compression != null && compression.baseFormat() != LinkCompression.BaseFormat.PLAIN;
   }
 
@@ -120,7 +127,8 @@ final class ReplicaSender implements AutoCloseable {
     hasAcknowledged = true;
   }
 
-  boolean hasAcknowledged() {
+  @Override
+  public boolean hasAcknowledged() {
     return hasAcknowledged;
   }
 
@@ -200,23 +208,27 @@ final class ReplicaSender implements AutoCloseable {
   }
 
   /** How much the replica has said so far, by either connection. Any thread. */
-  long bytesHeard() {
+  @Override
+  public long bytesHeard() {
     Connection other = first;
     return connection.bytesRead() + (other == null ? 0 : other.bytesRead());
   }
 
-  /** Whether the base goes through {@link ValkeyBase}. */
-  boolean readsValkeyFormat() {
+  /** Whether the base goes through {@code ValkeyBase}. */
+  @Override
+  public boolean readsValkeyFormat() {
     return valkeyFormat;
   }
 
   /** The offset from which nothing may be sent yet, because it is not committed. Any thread. */
-  long shownUpTo() {
+  @Override
+  public long shownUpTo() {
     return shownUpTo.applyAsLong(Long.MAX_VALUE);
   }
 
   /** Whether nothing follows the base. */
-  boolean endsWithBase() {
+  @Override
+  public boolean endsWithBase() {
     return onlyBase;
   }
 
@@ -371,30 +383,44 @@ final class ReplicaSender implements AutoCloseable {
                           feeds.backlog(),
                           open,
                           feeds.threads().terms(),
-                          counters,
-                          listener));
+                          counters));
             });
   }
 
+  @Override
+  public void baseEnded(boolean isComplete) {
+    listener.baseEnded(this, isComplete);
+  }
+
+  @Override
+  public void caughtUp(BacklogReader from) {
+    follow(from);
+    listener.caughtUp(this);
+  }
+
   /** How far a transfer has come. Transfer thread. */
-  void progressed(long offset) {
+  @Override
+  public void progressed(long offset) {
     sentOffset = offset;
   }
 
   /** Whether the stream still goes on in this log, and in no other. Any thread. */
-  boolean isWrittenTo(SegmentedLog read) {
+  @Override
+  public boolean isWrittenTo(SegmentedLog read) {
     return feeds.log().log() == read;
   }
 
   /** Nothing more can be sent. Any thread. */
-  void fail(String reason) {
+  @Override
+  public void fail(String reason) {
     if (!closed) {
       LOG.warn("Disconnecting replica {}: {}", connection.remoteAddress(), reason);
       listener.failed(this, reason);
     }
   }
 
-  boolean isClosed() {
+  @Override
+  public boolean isClosed() {
     return closed;
   }
 

@@ -1,6 +1,6 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.statefile.StateFileWriter;
 import java.io.IOException;

@@ -16,6 +16,7 @@ import dev.millrace.engine.pipeline.CommitOffset;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -250,7 +251,7 @@ public final class Replication implements Periodic {
     ReplicaSender sender =
         feeds.senderTo(
             connection,
-            LinkCompression.negotiate(replica, settings, feeds.counters()),
+            feeds.compressionFor(replica, settings),
             new Progress(replica),
             consensus.waitsFor(replica));
     replica.sender(sender);

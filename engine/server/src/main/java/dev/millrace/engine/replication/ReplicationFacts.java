@@ -8,6 +8,8 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.admin.info.ReplicationStatus;
+import dev.millrace.engine.replication.transfer.LinkCompression;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;

@@ -3,6 +3,7 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.aof.resync.ResyncEntry;
+import dev.millrace.engine.replication.transfer.BaseFile;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;

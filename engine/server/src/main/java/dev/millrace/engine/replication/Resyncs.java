@@ -1,11 +1,11 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.RetentionLimit;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
@@ -13,6 +13,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.replication.transfer.BaseFile;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -253,7 +254,7 @@ final class Resyncs {
     ReplicaSender sender =
         feeds.senderTo(
             connection,
-            LinkCompression.negotiate(channel, settings, feeds.counters()),
+            feeds.compressionFor(channel, settings),
             rdbChannels.progressOf(channel),
             /* isSynchronous= */ false);
     channel.sender(sender);

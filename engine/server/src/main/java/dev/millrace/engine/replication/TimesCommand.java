@@ -1,6 +1,6 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.engine.admin.clients.Waiting;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;

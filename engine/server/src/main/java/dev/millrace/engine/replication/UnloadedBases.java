@@ -1,9 +1,9 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.BaseClaim;
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.Claim;
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.retention.BaseClaim;
+import dev.millrace.aof.retention.Claim;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

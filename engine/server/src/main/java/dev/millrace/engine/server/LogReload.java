@@ -1,8 +1,8 @@
 package dev.millrace.engine.server;
 
 import dev.millrace.aof.DurableListener;
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.server;
 
-import dev.millrace.aof.FileTrouble;
-import dev.millrace.aof.LogDamagedException;
+import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;

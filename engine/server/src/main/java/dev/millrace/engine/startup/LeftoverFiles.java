@@ -1,6 +1,6 @@
 package dev.millrace.engine.startup;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.files.TemporaryFile;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.engine.config.Config;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.startup;
 
-import dev.millrace.aof.BaseName;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.aof.format.BaseName;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.Bases;

@@ -1,11 +1,11 @@
 package dev.millrace.engine.startup;
 
-import dev.millrace.aof.AnnotatedLogException;
 import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.Recovery;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.DirectoryLock;
+import dev.millrace.aof.integrity.AnnotatedLogException;
 import dev.millrace.aof.resync.ResyncEntry;
 import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.EnvelopeReader;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.tls;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.config.WrittenText;
 import java.io.IOException;

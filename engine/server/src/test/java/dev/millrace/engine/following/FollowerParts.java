@@ -24,7 +24,7 @@ import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.replication.MasterSide;
 import dev.millrace.engine.replication.Replication;
-import dev.millrace.engine.replication.ReplicationCounters;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;

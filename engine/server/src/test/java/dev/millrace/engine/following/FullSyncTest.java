@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.JournalState;
-import dev.millrace.aof.Pin;
-import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.following.link.MasterLink;

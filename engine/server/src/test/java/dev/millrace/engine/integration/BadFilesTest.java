@@ -3,7 +3,7 @@ package dev.millrace.engine.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.aof.BaseName;
+import dev.millrace.aof.format.BaseName;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.PartialSync;
 import dev.millrace.engine.testing.RealRedis;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.integration;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,12 +19,10 @@ class BlockingKeysInfoTest {
     try (InProcessServer server = InProcessServer.start();
         RespClient popper = server.connect();
         RespClient consumer = server.connect()) {
-      popper.send("BLPOP", "k", 0);
-      popper.flush();
+      popper.sendRaw("BLPOP k 0\r\n".getBytes(UTF_8));
       await().until(() -> server.infoNumber("clients", "blocked_clients") == 1);
       server.client().text("XGROUP", "CREATE", "k", "g", "$", "MKSTREAM");
-      consumer.send("XREADGROUP", "GROUP", "g", "c", "BLOCK", 0, "STREAMS", "k", ">");
-      consumer.flush();
+      consumer.sendRaw("XREADGROUP GROUP g c BLOCK 0 STREAMS k >\r\n".getBytes(UTF_8));
       await().until(() -> server.infoNumber("clients", "total_blocking_keys_on_nokey") == 1);
 
       server.client().text("XADD", "k", "*", "f", "v");

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.aof.BaseDraft;
-import dev.millrace.aof.BaseName;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.format.BaseName;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
 import dev.millrace.engine.part.ServerParts;

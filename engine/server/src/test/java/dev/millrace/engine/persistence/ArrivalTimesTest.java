@@ -2,7 +2,7 @@ package dev.millrace.engine.persistence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.OffsetTime;
+import dev.millrace.aof.format.OffsetTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;

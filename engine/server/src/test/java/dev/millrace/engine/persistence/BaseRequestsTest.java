@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.JournalState;
-import dev.millrace.aof.SegmentName;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.core.DatasetFixture;
 import dev.millrace.engine.core.Loading;

@@ -2,7 +2,7 @@ package dev.millrace.engine.persistence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.millrace.engine.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.Headroom;
+import dev.millrace.aof.retention.Headroom;
 import org.junit.jupiter.api.Test;
 
 /** A replica that may lag by 1,000 bytes. */

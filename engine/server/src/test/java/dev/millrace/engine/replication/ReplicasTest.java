@@ -2,7 +2,7 @@ package dev.millrace.engine.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.Claim;
+import dev.millrace.aof.retention.Claim;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;

@@ -1,7 +1,7 @@
 package dev.millrace.engine.web;
 
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.TimeMark;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.engine.persistence.WriteTimesFile;
 import java.io.IOException;
 import java.util.Arrays;

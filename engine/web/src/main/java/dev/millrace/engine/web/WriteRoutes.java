@@ -5,8 +5,8 @@ import static io.netty.handler.codec.http.HttpResponseStatus.FORBIDDEN;
 import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.millrace.aof.FileTrouble;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.part.OwnDataset;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.persistence.DiskLog;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.store.s3;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;

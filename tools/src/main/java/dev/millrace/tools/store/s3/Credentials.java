@@ -3,7 +3,7 @@ package dev.millrace.tools.store.s3;
 import static dev.millrace.tools.store.s3.AwsConfig.first;
 import static dev.millrace.tools.store.s3.AwsConfig.property;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.tools.store.StoreException;
 import dev.millrace.tools.store.StoreException.Kind;
 import java.io.IOException;

@@ -5,7 +5,7 @@ import dev.millrace.engine.cluster.state.Handoffs;
 import dev.millrace.engine.cluster.state.Handoffs.Outcome;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
-import dev.millrace.engine.replication.ReplicationCounters;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;

@@ -6,7 +6,7 @@ import static dev.millrace.engine.command.CommandFlag.LOADING;
 import static dev.millrace.engine.command.CommandFlag.NOSCRIPT;
 import static dev.millrace.engine.command.CommandFlag.STALE;
 
-import dev.millrace.aof.FileTrouble;
+import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.engine.admin.clients.Waiting;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;

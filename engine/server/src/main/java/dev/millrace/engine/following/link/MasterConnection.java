@@ -11,7 +11,7 @@ import dev.millrace.engine.client.Transport;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
-import dev.millrace.engine.replication.ReplicationCounters;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;

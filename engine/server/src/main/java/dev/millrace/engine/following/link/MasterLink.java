@@ -6,7 +6,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.replication.LinkStatus;
-import dev.millrace.engine.replication.ReplicationCounters;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.Map;

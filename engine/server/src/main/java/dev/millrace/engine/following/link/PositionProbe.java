@@ -4,7 +4,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.replication.LinkStatus;
-import dev.millrace.engine.replication.ReplicationCounters;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.net.NoRouteToHostException;
 import java.net.SocketTimeoutException;

@@ -1,9 +1,0 @@
-package dev.millrace.aof;
-
-import java.io.IOException;
-
-/** A change on disk that can be repeated after it has thrown {@code DiskFullException}. */
-@FunctionalInterface
-public interface DiskStep {
-  void run() throws IOException;
-}

@@ -1,0 +1,91 @@
+package dev.millrace.aof.integrity;
+
+import dev.millrace.aof.files.SegmentFile;
+import java.io.EOFException;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/** CRC32C over files and mapped bytes; the JDK computes it with the processor's own instruction. */
+public final class Checksums {
+  // A buffer counts in ints.
+  private static final long PIECE_BYTES = 1L << 30;
+
+  // Read in pieces that stay in the processor's cache: mapping a file costs a fault for each page.
+  private static final int READ_BYTES = 256 << 10;
+
+  // CRC32C's polynomial without its highest term; the highest bit stands for x^0.
+  private static final int POLYNOMIAL = 0x82F63B78;
+
+  /** x^(8 · 2^i): by what a checksum is multiplied for 2^i bytes that follow. */
+  private static final int[] FOLLOWED_BY = new int[Long.SIZE - 1];
+
+  static {
+    int power = 1 << 31 - 8;
+    for (int i = 0; i < FOLLOWED_BY.length; i++) {
+      FOLLOWED_BY[i] = power;
+      power = product(power, power);
+    }
+  }
+
+  private Checksums() {}
+
+  /** That of two pieces in a row, made of theirs. */
+  public static int ofBoth(int first, int second, long secondBytes) {
+    int moved = first;
+    for (long left = secondBytes; left != 0; left &= left - 1) {
+      moved = product(moved, FOLLOWED_BY[Long.numberOfTrailingZeros(left)]);
+    }
+    return moved ^ second;
+  }
+
+  /** Of two polynomials over bits, modulo CRC32C's. */
+  private static int product(int one, int other) {
+    int sum = 0;
+    int shifted = other;
+    for (int left = one; left != 0; left <<= 1) {
+      // No branch: the processor cannot foretell such bits.
+      sum ^= shifted & left >> 31;
+      shifted = (shifted >>> 1) ^ (-(shifted & 1) & POLYNOMIAL);
+    }
+    return sum;
+  }
+
+  /** Over a file's first {@code bytes} bytes. */
+  public static int crc32c(SegmentFile file, long bytes) throws IOException {
+    return crc32c(file, 0, bytes);
+  }
+
+  public static int crc32c(SegmentFile file, long position, long bytes) throws IOException {
+    CRC32C crc = new CRC32C();
+    try (Arena arena = Arena.ofConfined()) {
+      ByteBuffer buffer = arena.allocate(Math.min(READ_BYTES, bytes)).asByteBuffer();
+      for (long at = 0; at < bytes; ) {
+        buffer.clear().limit((int) Math.min(READ_BYTES, bytes - at));
+        if (!file.readFully(buffer, position + at)) {
+          throw new EOFException(file.name() + " was truncated while it was being read");
+        }
+        int read = buffer.position();
+        at += read;
+        crc.update(buffer.flip());
+      }
+    }
+    return (int) crc.getValue();
+  }
+
+  public static int crc32c(MemorySegment bytes, long from, long to) {
+    CRC32C crc = new CRC32C();
+    update(crc, bytes, from, to);
+    return (int) crc.getValue();
+  }
+
+  public static void update(CRC32C crc, MemorySegment bytes, long from, long to) {
+    for (long at = from; at < to; ) {
+      long n = Math.min(PIECE_BYTES, to - at);
+      crc.update(bytes.asSlice(at, n).asByteBuffer());
+      at += n;
+    }
+  }
+}

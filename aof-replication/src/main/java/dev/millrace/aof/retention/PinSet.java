@@ -1,0 +1,63 @@
+package dev.millrace.aof.retention;
+
+import dev.millrace.backlog.Check;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * The open pins. Lock-free, for the executor takes pins too (L6). Few at a time: one for each
+ * transfer, snapshot, restore point and tail. Owned by: no thread; safe for all.
+ */
+public final class PinSet {
+  private static final Pin[] NONE = {};
+
+  private final AtomicReference<Pin[]> pins = new AtomicReference<>(NONE);
+
+  public Pin add(Pin.Holder holder, long offset) {
+    Pin pin = new Pin(this, holder, offset);
+    pins.updateAndGet(old -> {
+      Pin[] all = Arrays.copyOf(old, old.length + 1);
+      all[old.length] = pin;
+      return all;
+    });
+    return pin;
+  }
+
+  void remove(Pin pin) {
+    pins.updateAndGet(old -> Arrays.stream(old).filter(p -> p != pin).toArray(Pin[]::new));
+  }
+
+  /** The least offset kept; {@link Long#MAX_VALUE} when none is. */
+  public long leastOffset() {
+    long least = Long.MAX_VALUE;
+    for (Pin pin : all()) {
+      if (!pin.isClosed()) {
+        least = Math.min(least, pin.offset());
+      }
+    }
+    return least;
+  }
+
+  /** Whether the server itself has pinned anything before {@code end}. */
+  public boolean isServerBefore(long end) {
+    return Arrays.stream(all())
+        .anyMatch(pin -> pin.holder() == Pin.Holder.SERVER && pin.offset() < end);
+  }
+
+  /** Revokes the pins before {@code end}, which all belong to readers. */
+  public void revokeBefore(long end, RetentionLimit limit) {
+    for (Pin pin : all()) {
+      if (pin.offset() < end) {
+        pin.revoke(limit);
+      }
+    }
+  }
+
+  int size() {
+    return all().length;
+  }
+
+  private Pin[] all() {
+    return Check.present(pins.get(), "the set is never null");
+  }
+}

@@ -1,0 +1,46 @@
+package dev.millrace.aof.retention;
+
+/** A limit that deletes segments which no restart needs. */
+public enum RetentionLimit {
+  /** The AOF is larger than the retention size. */
+  SIZE("aof-retention-size", "its offset is no longer in the AOF"),
+
+  /** A segment is older than the retention time. */
+  TIME("aof-retention-time", "its segment has expired"),
+
+  /** The AOF would take more than half of the free space, which no setting allows. */
+  VOLUME("", "its segment was deleted for lack of free space on the volume"),
+
+  /** A segment was found missing or corrupt, so nothing before its end can be served. */
+  BAD_SEGMENT("", "a segment that it needs is missing or corrupt"),
+  /** The AOF is in memory, where it keeps only what is being sent. */
+  MEMORY("repl-backlog-size", "its offset is no longer in memory and no AOF can be written to dir");
+
+  private final String setting;
+  private final String explanation;
+
+  RetentionLimit(String setting, String explanation) {
+    this.setting = setting;
+    this.explanation = explanation;
+  }
+
+  /** Whether readers' pins give way to it. */
+  public boolean overridesReaders() {
+    return this == VOLUME || this == BAD_SEGMENT;
+  }
+
+  /** The directive that keeps more; empty when there is none. */
+  public String setting() {
+    return setting;
+  }
+
+  /** Why a replica's offset is no longer held, for a resync decision. */
+  public String explanation() {
+    return explanation;
+  }
+
+  /** Why a reader at {@code offset} cannot go on. */
+  public String lossAt(long offset) {
+    return "it was at offset " + offset + ", and " + explanation;
+  }
+}

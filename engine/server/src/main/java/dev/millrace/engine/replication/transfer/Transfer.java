@@ -1,0 +1,209 @@
+package dev.millrace.engine.replication.transfer;
+
+import dev.millrace.aof.SegmentPiece;
+import dev.millrace.aof.SegmentSource;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.StoredFrames;
+import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.retention.Pin;
+import dev.millrace.aof.zstd.Envelope;
+import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.BacklogReader;
+import dev.millrace.backlog.Environment;
+import dev.millrace.engine.net.TakenSocket;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends a replica files until memory holds what it needs next: a base first when it is a full sync,
+ * then segments. Ends by giving the replica back to its sender at the exact offset.
+ *
+ * <p>A slow replica costs this thread and disk space, and no memory. {@link TransferSocket} says
+ * when it is disconnected.
+ *
+ * <p>Owned by: one transfer thread.
+ */
+public final class Transfer implements Runnable {
+  private static final int VERIFYING_IS_CHEAPER = 4;
+
+  /** The link is silent meanwhile: under any limit, 64 MB are verified in 2 s. */
+  private static final long VERIFYING_NANOS_PER_BYTE_MAX = 30;
+
+  private static final long ACK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long JOURNAL_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  private final Environment environment;
+  private final TransferTarget sender;
+  private final TakenSocket socket;
+  private final @Nullable BaseFile base;
+  private final long offset;
+  private final Pin pin;
+  private final Backlog backlog;
+  private final SegmentedLog log;
+  private final TransferThreads.Terms terms;
+  private final ReplicationCounters counters;
+
+  /**
+   * Where a transfer begins.
+   *
+   * @param base sent first, for a full sync; otherwise null
+   * @param offset where the stream begins, after the base if there is one
+   * @param pin keeps the AOF from that offset on
+   */
+  public record Start(@Nullable BaseFile base, long offset, Pin pin) {}
+
+  public Transfer(
+      TransferTarget sender,
+      TakenSocket socket,
+      Start start,
+      Backlog backlog,
+      SegmentedLog log,
+      TransferThreads.Terms terms,
+      ReplicationCounters counters) {
+    this.environment = log.environment();
+    this.sender = sender;
+    this.socket = socket;
+    this.base = start.base();
+    this.offset = start.offset();
+    this.pin = start.pin();
+    this.backlog = backlog;
+    this.log = log;
+    this.terms = terms;
+    this.counters = counters;
+  }
+
+  @Override
+  public void run() {
+    long started = environment.nanoTime();
+    BacklogReader reader = null;
+    try (socket) {
+      reader = send();
+    } catch (IOException | RuntimeException | AssertionError e) {
+      sender.fail("the transfer from disk ended: " + FileTrouble.of(e));
+    } finally {
+      if (base != null) {
+        base.close();
+      }
+      counters.transferred(environment.nanoTime() - started);
+    }
+    if (reader != null) {
+      sender.caughtUp(reader);
+    }
+  }
+
+  private @Nullable BacklogReader send() throws IOException {
+    try (pin;
+        SegmentSource opened = log.openTransfer(offset, this::keepPaceWhileVerifying)) {
+      if (opened == null) {
+        throw new IOException(log.lastLimit().lossAt(offset));
+      }
+      // L3, L4: the source has its own pin now, which advances.
+      pin.close();
+      TransferSocket out = new TransferSocket(environment, socket, sender, opened, terms, counters);
+      LinkCompression link = sender.compression();
+      try (TransferEncoder encoder = link == null ? null : new TransferEncoder(out, link)) {
+        if (base != null) {
+          sendBase(base, out, encoder);
+          if (sender.endsWithBase()) {
+            return null;
+          }
+          beginStream(out);
+        }
+        return sendLog(opened, out, encoder);
+      }
+    }
+  }
+
+  private void sendBase(BaseFile from, TransferSocket out, @Nullable TransferEncoder encoder)
+      throws IOException {
+    boolean whole = false;
+    try (SegmentFile file = from.open()) {
+      awaitCommit(from.offset(), out);
+      BaseTransfer rdb = new BaseTransfer(environment, file, from, out, counters);
+      if (encoder != null && sender.compressesBase()) {
+        rdb.sendCompressed(sender.readsValkeyFormat(), encoder);
+      } else {
+        rdb.sendPlain(sender.readsValkeyFormat());
+      }
+      whole = true;
+    } finally {
+      from.close();
+      sender.baseEnded(whole);
+    }
+  }
+
+  private void beginStream(TransferSocket out) throws IOException {
+    // A replica finds the mark after a base only at the end of a read, so nothing may follow yet.
+    while (sender.compressesBase() && !sender.hasAcknowledged()) {
+      out.requireOpen();
+      environment.parkNanos(ACK_WAIT_NANOS);
+    }
+    if (sender.compression() != null) {
+      out.send(Envelope.STREAM.bytes());
+    }
+  }
+
+  /** Waits until the stream up to there may be sent. */
+  private void awaitCommit(long end, TransferSocket out) throws IOException {
+    while (sender.shownUpTo() < end) {
+      out.requireOpen();
+      environment.parkNanos(JOURNAL_WAIT_NANOS);
+    }
+  }
+
+  private @Nullable BacklogReader sendLog(
+      SegmentSource source, TransferSocket out, @Nullable TransferEncoder encoder)
+      throws IOException {
+    while (!sender.isClosed()) {
+      BacklogReader reader = source.handOver(backlog, backlog.blockBytes());
+      if (reader != null) {
+        return reader;
+      }
+      awaitCommit(source.offset() + 1, out);
+      long sent = sendNext(source, out, encoder);
+      if (sent > 0) {
+        source.advance(sent);
+        counters.sentFromLog(sent);
+        sender.progressed(source.offset());
+        continue;
+      }
+      // Everything written is sent, and what is only in memory is too much to hand over yet.
+      reader = source.handOver(backlog, Long.MAX_VALUE);
+      if (reader != null) {
+        return reader;
+      }
+      if (!sender.isWrittenTo(log)) {
+        // The replica asks again, and gets it from there.
+        throw new IOException(
+            "the replication stream continues in a new AOF at offset " + source.offset());
+      }
+      environment.parkNanos(JOURNAL_WAIT_NANOS);
+    }
+    return null;
+  }
+
+  /** Returns how many bytes of the stream it has sent; 0 if the AOF has no more yet. */
+  private long sendNext(SegmentSource source, TransferSocket out, @Nullable TransferEncoder encoder)
+      throws IOException {
+    long committed = Math.max(source.offset() + 1, sender.shownUpTo());
+    if (encoder != null) {
+      StoredFrames frames = source.nextFrames(out.step(Long.MAX_VALUE), committed);
+      if (frames != null) {
+        return encoder.sendStored(frames);
+      }
+    }
+    SegmentPiece piece = source.next(committed - source.offset());
+    if (piece == null) {
+      return 0;
+    }
+    return encoder == null ? out.sendSome(piece) : encoder.sendFrame(piece);
+  }
+
+  /** Reading and checksumming a segment costs a fraction of sending it. */
+  private void keepPaceWhileVerifying(long bytes) {
+    long costMax = terms.pace().bytesIn(bytes * VERIFYING_NANOS_PER_BYTE_MAX);
+    terms.pace().keep(Math.min(bytes / VERIFYING_IS_CHEAPER, costMax), sender::isClosed);
+  }
+}

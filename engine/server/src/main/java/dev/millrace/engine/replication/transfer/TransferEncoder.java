@@ -1,0 +1,112 @@
+package dev.millrace.engine.replication.transfer;
+
+import dev.millrace.aof.SegmentPiece;
+import dev.millrace.aof.StoredFrames;
+import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.zstd.Envelope;
+import dev.millrace.aof.zstd.FrameEncoder;
+import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.net.TakenSocket;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * Compresses a base and plain segments while a transfer sends them. Frames that are stored
+ * compressed go out as they are.
+ *
+ * <p>Owned by: one transfer thread.
+ */
+final class TransferEncoder implements AutoCloseable {
+  private static final int PLAIN_BYTES = FrameEncoder.PLAIN_BYTES_MAX;
+
+  private final TransferSocket socket;
+  private final LinkCompression link;
+  private final FrameEncoder encoder = new FrameEncoder();
+  private final Region memory = new Region(PLAIN_BYTES + FrameEncoder.ENCODED_BYTES_MAX);
+  private final ByteBuffer plain = memory.view().slice(0, PLAIN_BYTES);
+  private final ByteBuffer encoded = memory.view().position(PLAIN_BYTES).slice();
+  private final byte[] copy = new byte[TakenSocket.COPY_BYTES];
+
+  TransferEncoder(TransferSocket socket, LinkCompression link) throws IOException {
+    this.socket = socket;
+    this.link = link;
+  }
+
+  /** Sends frames from their file, by sendfile if possible; returns their plain size. */
+  long sendStored(StoredFrames frames) throws IOException {
+    for (long sent = 0; sent < frames.storedBytes(); ) {
+      sent +=
+          socket.sendSome(frames.file(), frames.filePosition() + sent, frames.storedBytes() - sent);
+    }
+    link.countStored(frames.plainBytes(), frames.storedBytes());
+    return frames.plainBytes();
+  }
+
+  /** Sends the start of a piece as one frame; returns how many plain bytes that was. */
+  int sendFrame(SegmentPiece piece) throws IOException {
+    int count = read(piece.file(), piece.filePosition(), piece.bytes());
+    encoder.frame(plain, encoded.clear());
+    send(count);
+    return count;
+  }
+
+  void beginBase() throws IOException {
+    socket.send(Envelope.RDB.bytes());
+  }
+
+  /** Adds some of {@code bytes} bytes of a file to the base; returns how many. */
+  int append(SegmentFile file, long position, long bytes) throws IOException {
+    int count = read(file, position, bytes);
+    appendToBase();
+    return count;
+  }
+
+  /** Adds bytes to the base. */
+  void append(byte[] bytes, int offset, int length) throws IOException {
+    for (int done = 0; done < length; done += PLAIN_BYTES) {
+      plain.clear().put(bytes, offset + done, Math.min(PLAIN_BYTES, length - done)).flip();
+      appendToBase();
+    }
+  }
+
+  private void appendToBase() throws IOException {
+    int count = plain.remaining();
+    if (link.baseFormat() == LinkCompression.BaseFormat.ONE_FRAME) {
+      encoder.append(plain, encoded.clear());
+    } else {
+      encoder.frame(plain, encoded.clear());
+    }
+    send(count);
+  }
+
+  void endBase() throws IOException {
+    if (link.baseFormat() == LinkCompression.BaseFormat.ONE_FRAME) {
+      encoder.finish(encoded.clear());
+      send(0);
+    }
+  }
+
+  private int read(SegmentFile file, long position, long bytesMax) throws IOException {
+    if (!file.readFully(plain.clear().limit((int) Math.min(bytesMax, PLAIN_BYTES)), position)) {
+      throw new EOFException(
+          file.name() + " is shorter than " + (position + plain.limit()) + " bytes");
+    }
+    return plain.flip().remaining();
+  }
+
+  private void send(int plainBytes) throws IOException {
+    for (encoded.flip(); encoded.hasRemaining(); ) {
+      int count = Math.min(copy.length, encoded.remaining());
+      encoded.get(copy, 0, count);
+      socket.send(copy, 0, count);
+    }
+    link.count(plainBytes, encoded.limit());
+  }
+
+  @Override
+  public void close() {
+    encoder.close();
+    memory.close();
+  }
+}

@@ -1,0 +1,156 @@
+package dev.millrace.engine.replication.transfer;
+
+import dev.millrace.aof.SegmentPiece;
+import dev.millrace.aof.SegmentSource;
+import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.files.Sendfile;
+import dev.millrace.backlog.Environment;
+import dev.millrace.engine.net.TakenSocket;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.ByteBuffer;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replica's socket during a transfer. Writes block, are counted, and keep to {@code
+ * repl-transfer-max-rate}. They throw when the replica is gone, when it has neither read nor sent
+ * anything for {@code repl-timeout}, or when the volume needs its segments.
+ *
+ * <p>Owned by: one transfer thread.
+ */
+final class TransferSocket implements Wire {
+  private static final long PIECE_BYTES_MAX = 1 << 20;
+
+  /** Short, because a revoked transfer keeps disk space until it notices and closes its file. */
+  private static final int POLL_MILLIS = 100;
+
+  private final Environment environment;
+  private final TakenSocket socket;
+  private final TransferTarget sender;
+  private final SegmentSource source;
+  private final TransferThreads.Terms terms;
+  private final ReplicationCounters counters;
+  private @Nullable ByteBuffer decoded;
+
+  TransferSocket(
+      Environment environment,
+      TakenSocket socket,
+      TransferTarget sender,
+      SegmentSource source,
+      TransferThreads.Terms terms,
+      ReplicationCounters counters) {
+    this.environment = environment;
+    this.socket = socket;
+    this.sender = sender;
+    this.source = source;
+    this.terms = terms;
+    this.counters = counters;
+  }
+
+  /** How much of {@code bytes} to send in one step. */
+  long step(long bytes) {
+    return terms.pace().step(Math.min(PIECE_BYTES_MAX, bytes));
+  }
+
+  @Override
+  public void send(byte[] bytes, int offset, int length) throws IOException {
+    for (int sent = 0; sent < length; ) {
+      long count = await(socket.writeBytes(bytes, offset + sent, (int) step(length - sent)));
+      sent += (int) count;
+      wrote(count);
+    }
+  }
+
+  /** Sends plain bytes of a segment, at least one; returns how many. */
+  long sendSome(SegmentPiece piece) throws IOException {
+    if (!piece.isDecoded()) {
+      return sendSome(piece.file(), piece.filePosition(), piece.bytes());
+    }
+    if (decoded == null) {
+      decoded = ByteBuffer.allocate(TakenSocket.COPY_BYTES);
+    }
+    decoded.clear().limit((int) Math.min(decoded.capacity(), piece.bytes()));
+    int count = piece.file().read(decoded, piece.filePosition());
+    send(decoded.array(), 0, count);
+    return count;
+  }
+
+  /** Sends a part of a file, at least one byte of it; returns how many. */
+  long sendSome(SegmentFile file, long position, long bytes) throws IOException {
+    long count =
+        socket.hasDescriptor()
+            ? sendfile(file, position, step(bytes))
+            : await(socket.writeFile(file.channel(), position, step(bytes)));
+    wrote(count);
+    return count;
+  }
+
+  /** Throws if the transfer must end. */
+  void requireOpen() throws IOException {
+    source.requireHeld();
+    if (sender.isClosed()) {
+      throw new IOException("the replica has disconnected");
+    }
+  }
+
+  private void wrote(long bytes) {
+    counters.wrote(bytes);
+    terms.pace().keep(bytes, sender::isClosed);
+  }
+
+  private long sendfile(SegmentFile file, long position, long bytes) throws IOException {
+    Patience patience = new Patience();
+    while (true) {
+      requireOpen();
+      long count =
+          Sendfile.transfer(socket.descriptor(), file.descriptor(), position, bytes, POLL_MILLIS);
+      if (count > 0) {
+        counters.wroteBySendfile(count);
+        return count;
+      }
+      patience.check();
+    }
+  }
+
+  private long await(Future<Long> sending) throws IOException {
+    Patience patience = new Patience();
+    while (true) {
+      requireOpen();
+      try {
+        return environment.await(sending, TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+      } catch (ExecutionException e) {
+        throw new IOException("cannot send the file to the socket", e.getCause());
+      } catch (TimeoutException e) {
+        patience.check();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("interrupted while sending");
+      }
+    }
+  }
+
+  /**
+   * Measures how long nothing moves in either direction. A replica that loads as it reads may take
+   * nothing for a while, and sends empty lines meanwhile.
+   */
+  private final class Patience {
+    private long heard = sender.bytesHeard();
+    private long sinceNanos = environment.nanoTime();
+
+    void check() throws IOException {
+      long nowNanos = environment.nanoTime();
+      long heardNow = sender.bytesHeard();
+      if (heardNow != heard) {
+        heard = heardNow;
+        sinceNanos = nowNanos;
+      } else if (nowNanos - sinceNanos > TimeUnit.SECONDS.toNanos(terms.timeoutSeconds())) {
+        throw new IOException(
+            "the replica neither read nor sent any data for " + terms.timeoutSeconds() + " s");
+      }
+    }
+  }
+}

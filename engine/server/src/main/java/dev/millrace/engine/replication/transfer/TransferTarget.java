@@ -1,0 +1,36 @@
+package dev.millrace.engine.replication.transfer;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.BacklogReader;
+import org.jspecify.annotations.Nullable;
+
+/** The link to a replica, as a {@link Transfer} uses it. Called on the transfer's thread. */
+public interface TransferTarget {
+  @Nullable LinkCompression compression();
+
+  boolean compressesBase();
+
+  boolean readsValkeyFormat();
+
+  boolean endsWithBase();
+
+  boolean hasAcknowledged();
+
+  long bytesHeard();
+
+  long shownUpTo();
+
+  boolean isWrittenTo(SegmentedLog log);
+
+  boolean isClosed();
+
+  void progressed(long offset);
+
+  /** Called when the base has been sent completely, or has failed. */
+  void baseEnded(boolean isComplete);
+
+  /** Called when the backlog holds the rest of the stream, after the socket was given back. */
+  void caughtUp(BacklogReader reader);
+
+  void fail(String reason);
+}

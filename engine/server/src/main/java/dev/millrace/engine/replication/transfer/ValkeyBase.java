@@ -1,0 +1,104 @@
+package dev.millrace.engine.replication.transfer;
+
+import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.backlog.Environment;
+import dev.millrace.engine.snapshot.ValkeyRdb;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Converts a base for a replica that runs Valkey 9 or later, which cannot read hashes with expiring
+ * fields in Redis's format.
+ *
+ * <p>Owned by: one transfer thread.
+ */
+final class ValkeyBase {
+  private static final int PIECE_BYTES = 256 << 10;
+  private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final Environment environment;
+  private final SegmentFile file;
+  private final Wire wire;
+  private long keepaliveNanos;
+
+  ValkeyBase(Environment environment, SegmentFile file, Wire wire) {
+    this.environment = environment;
+    this.keepaliveNanos = environment.nanoTime();
+    this.file = file;
+    this.wire = wire;
+  }
+
+  /** The length after conversion, or {@link ValkeyRdb#UNCHANGED}. Reads the whole file. */
+  long convertedBytes() throws IOException {
+    return ValkeyRdb.convertedBytes(new Reader(this::keepAlive));
+  }
+
+  /** Writes the converted RDB. */
+  void convert(Wire to) throws IOException {
+    OutputStream out = new BufferedOutputStream(new Output(to), PIECE_BYTES);
+    ValkeyRdb.convert(new Reader(() -> {}), new Reader(() -> {}), out);
+    out.flush();
+  }
+
+  /** A replica that waits for the length takes a newline as a sign of life. */
+  private void keepAlive() throws IOException {
+    if (environment.nanoTime() - keepaliveNanos > KEEPALIVE_NANOS) {
+      wire.send("\n");
+      keepaliveNanos = environment.nanoTime();
+    }
+  }
+
+  private interface BeforeRead {
+    void run() throws IOException;
+  }
+
+  /** Reads the file from its start, at a position of its own. */
+  private final class Reader implements ReadableByteChannel {
+    private final BeforeRead beforeRead;
+    private long position;
+
+    Reader(BeforeRead beforeRead) {
+      this.beforeRead = beforeRead;
+    }
+
+    @Override
+    public int read(ByteBuffer into) throws IOException {
+      beforeRead.run();
+      int read = file.read(into, position);
+      position += Math.max(0, read);
+      return read;
+    }
+
+    @Override
+    public boolean isOpen() {
+      return true;
+    }
+
+    @Override
+    public void close() {
+      // The transfer owns the file.
+    }
+  }
+
+  private static final class Output extends OutputStream {
+    private final Wire wire;
+
+    Output(Wire wire) {
+      this.wire = wire;
+    }
+
+    @Override
+    public void write(int octet) throws IOException {
+      wire.send(new byte[] {(byte) octet}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      wire.send(bytes, offset, length);
+    }
+  }
+}
