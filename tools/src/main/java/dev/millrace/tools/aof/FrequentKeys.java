@@ -72,7 +72,10 @@ final class FrequentKeys {
     return rows.size() > count ? rows.getLast().max() : 2 * sketch.getMaximumError();
   }
 
-  /** Whether a key has 20 % of the total, or twice the mean and more than chance would add. */
+  /**
+   * Whether a key has twice the mean and more than chance would add, or 20 % of the total and twice
+   * the mean of the other keys.
+   */
   boolean standsOut() {
     // Once the sketch has overflowed there are more keys than this, and the true mean is lower.
     int keys =
@@ -80,6 +83,9 @@ final class FrequentKeys {
     double mean = (double) total() / keys;
     double deviation = Math.sqrt(mean * total() / updates);
     return top(1).stream()
-        .anyMatch(row -> row.min() > Math.min(0.2 * total(), 2 * mean + 6 * deviation));
+        .mapToLong(Row::min)
+        .anyMatch(sum ->
+            sum > 2 * mean + 6 * deviation
+                || (sum > 0.2 * total() && sum > 2.0 * (total() - sum) / Math.max(1, keys - 1)));
   }
 }

@@ -146,10 +146,17 @@ class TopCommandTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {10, 5000, 15_000, 100_000_000})
+  @ValueSource(ints = {2, 3, 4, 5, 10, 5000, 15_000, 100_000_000})
   void onUniformWritesNoKeyShouldStandOut(int keys) throws IOException {
     backUp(60_000, _ -> "SET k:" + random.nextInt(keys) + " v");
     assertThat(run().out()).contains("writes: no key stands out", "bytes: no key stands out");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 4})
+  void aDominantKeyShouldStandOutAmongFew(int keys) throws IOException {
+    backUp(100, i -> "DEL k:" + (i < 60 ? 0 : i % keys));
+    assertThat(run().out()).contains("Keys by writes\n", "Keys by bytes\n");
   }
 
   private String word(int letters, int length) {
