@@ -49,7 +49,7 @@ final class KeySizes implements RdbSizes.Target {
           type,
           expiryMillis == RdbEntry.NONE ? "-" : Moment.of(expiryMillis),
           database,
-          name);
+          ReportOptions.visible(name));
     }
 
     Object json() {

@@ -55,6 +55,11 @@ final class ReportOptions {
     return object;
   }
 
+  /** A printable name for a table, where an empty one is quoted as for a shell. */
+  static String visible(String name) {
+    return name.isEmpty() ? "\"\"" : name;
+  }
+
   static String number(long value) {
     return String.format(Locale.ROOT, "%,d", value);
   }

@@ -115,7 +115,7 @@ final class TopCommand implements Callable<Integer> {
           number(middle) + error,
           percent(middle, keys.total()),
           Objects.toString(database(row), "?"),
-          row.key().name());
+          ReportOptions.visible(row.key().name().toString()));
     }
     if (!rows.isEmpty()) {
       table.print(out);

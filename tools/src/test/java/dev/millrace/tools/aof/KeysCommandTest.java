@@ -77,6 +77,19 @@ class KeysCommandTest {
     assertThat(run.out()).doesNotContain(" keys, ");
   }
 
+  @Test
+  void anEmptyNameShouldBeQuotedInTablesOnly() {
+    try (InProcessServer server = InProcessServer.start(data, "--appendonly", "yes")) {
+      send(server.client(), "SET  v,SAVE");
+      await()
+          .untilAsserted(
+              () -> assertThat(CommandLineRun.of("aof", "top", data).out()).contains("0  \"\"\n"));
+    }
+    Path file = data.resolve("dump.rdb");
+    assertThat(keys(file)).contains("string - 0 \"\"\n");
+    assertThat(new JSONObject(keys(file, "--json")).query("/biggest/0/key")).isEqualTo("");
+  }
+
   @ParameterizedTest
   @EnumSource(LaterPeers.class)
   @Tag("long")
