@@ -2,11 +2,11 @@ package dev.millrace.tools.aof;
 
 import dev.millrace.aof.TimeMark;
 import java.io.IOException;
-import java.time.DateTimeException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -132,30 +132,15 @@ final class Period {
     if (offset != null) {
       throw refusal("specify either %1$s or %1$s-offset".formatted(option));
     }
-    if (text.matches("\\d{1,18}")) {
-      long number = Long.parseLong(text);
-      TimeMark oldest = timeline.branches().getFirst().times().first();
-      long oldestMillis = oldest == null ? System.currentTimeMillis() : oldest.millis();
-      if (!RestoreTime.isRecent(text, oldestMillis - RestoreTime.PLAUSIBLE_BEFORE_MILLIS)) {
-        return new Bound(Kind.OFFSET, number);
-      }
-      if (timeline.branches().stream()
-          .flatMap(branch -> branch.segments().stream())
-          .anyMatch(segment -> segment.start() <= number && number <= segment.end())) {
-        throw refusal(
-            "%2$s is ambiguous: use %1$s @%2$s for the Unix time, or %1$s-offset %2$s for the replication offset"
-                .formatted(option, text));
-      }
-    }
-    try {
-      return new Bound(Kind.TIME, Moment.lastMillisOf(text));
-    } catch (DateTimeException e) {
-      throw new ParameterException(
-          spec.commandLine(),
-          "%s must be a replication offset or a time such as \"2026-01-31 18:30:00\" or \"10 minutes ago\", not %s (%s)"
-              .formatted(option, text, e.getMessage()),
-          e);
-    }
+    // Unlike a restore, this can read the segments before the oldest base.
+    LongPredicate isReadable =
+        at ->
+            timeline.branches().stream()
+                .flatMap(branch -> branch.segments().stream())
+                .anyMatch(segment -> segment.start() <= at && at <= segment.end());
+    return RestoreTime.isOffset(option, text, timeline, isReadable, spec.commandLine())
+        ? new Bound(Kind.OFFSET, Long.parseLong(text))
+        : new Bound(Kind.TIME, RestoreTime.millisOf(option, text, spec.commandLine()));
   }
 
   private ParameterException refusal(String message) {

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -14,7 +15,7 @@ import picocli.CommandLine.ParameterException;
 
 /** The options of {@code restore} that say to which moment. */
 final class RestoreTime {
-  static final long PLAUSIBLE_BEFORE_MILLIS = Duration.ofDays(30).toMillis();
+  private static final long PLAUSIBLE_BEFORE_MILLIS = Duration.ofDays(30).toMillis();
   private static final long PLAUSIBLE_AFTER_MILLIS = Duration.ofDays(1).toMillis();
 
   @Option(
@@ -38,7 +39,7 @@ final class RestoreTime {
 
   /** The time for the backup of a cluster; the greatest possible one for its end. */
   long clusterMillis(CommandLine line) {
-    return moment == null ? Long.MAX_VALUE : millisOf(moment, line);
+    return moment == null ? Long.MAX_VALUE : millisOf("--to", moment, line);
   }
 
   /** The point to restore; for the backup of a cluster, one for each shard. */
@@ -98,41 +99,50 @@ final class RestoreTime {
     if (moment == null) {
       return offset == null ? timeline.end() : timeline.atOffset(offset);
     }
-    if (moment.matches("\\d{1,18}")) {
-      TimeMark first = timeline.branches().getFirst().times().first();
-      if (!isRecent(
-          moment,
-          (first == null ? System.currentTimeMillis() : first.millis())
-              - PLAUSIBLE_BEFORE_MILLIS)) {
-        return timeline.atOffset(Long.parseLong(moment));
-      }
-      if (!timeline.holding(Long.parseLong(moment)).isEmpty()) {
-        throw new ParameterException(
-            line,
-            moment
-                + " is ambiguous: use --to @"
-                + moment
-                + " for the Unix time, or --to-offset "
-                + moment
-                + " for the replication offset");
-      }
-    }
-    return timeline.atTime(millisOf(moment, line));
+    return isOffset("--to", moment, timeline, at -> !timeline.holding(at).isEmpty(), line)
+        ? timeline.atOffset(Long.parseLong(moment))
+        : timeline.atTime(millisOf("--to", moment, line));
   }
 
-  static boolean isRecent(String digits, long earliestMillis) {
+  /**
+   * Whether an option's value is an offset rather than a time. Refuses one that could be either.
+   *
+   * @param isUsable whether the command could use an offset
+   */
+  static boolean isOffset(
+      String option, String text, Timeline timeline, LongPredicate isUsable, CommandLine line)
+      throws IOException {
+    if (!text.matches("\\d{1,18}")) {
+      return false;
+    }
+    TimeMark first = timeline.branches().getFirst().times().first();
+    long firstMillis = first == null ? System.currentTimeMillis() : first.millis();
+    if (!isRecent(text, firstMillis - PLAUSIBLE_BEFORE_MILLIS)) {
+      return true;
+    }
+    if (isUsable.test(Long.parseLong(text))) {
+      throw new ParameterException(
+          line,
+          "%2$s is ambiguous: use %1$s @%2$s for the Unix time, or %1$s-offset %2$s for the replication offset"
+              .formatted(option, text));
+    }
+    return false;
+  }
+
+  private static boolean isRecent(String digits, long earliestMillis) {
     long millis = digits.length() > 14 ? 0 : Moment.lastMillisOf(digits);
     return millis >= earliestMillis
         && millis <= System.currentTimeMillis() + PLAUSIBLE_AFTER_MILLIS;
   }
 
-  private static long millisOf(String text, CommandLine line) {
+  static long millisOf(String option, String text, CommandLine line) {
     try {
       return Moment.lastMillisOf(text);
     } catch (DateTimeException e) {
       throw new ParameterException(
           line,
-          "--to must be a replication offset or a time such as \"2026-01-31 18:30:00\" or \"10 minutes ago\", not "
+          option
+              + " must be a replication offset or a time such as \"2026-01-31 18:30:00\" or \"10 minutes ago\", not "
               + text
               + " ("
               + e.getMessage()
