@@ -24,6 +24,9 @@ final class PrefixScan {
   private static final int CHUNK_BYTES = 64 << 10;
   private static final int ROWS = 10;
 
+  /** More than the time marks that share an offset. */
+  private static final int NEARBY_MARKS = 16;
+
   private final Period period;
   private final DiskLog disk;
   private volatile long percent;
@@ -31,6 +34,9 @@ final class PrefixScan {
 
   /** Unix seconds, both included. */
   record Period(long from, long to) {}
+
+  /** The offset at the start of a second; not exact if writes of unknown time follow it. */
+  private record Bound(long offset, boolean exact) {}
 
   PrefixScan(Period period, DiskLog disk) {
     this.disk = disk;
@@ -48,8 +54,12 @@ final class PrefixScan {
   /** The content of {@code /prefixes}. */
   Map<String, Object> run(SegmentedLog log, CommandTable commands) throws IOException {
     WriteTimesFile times = new WriteTimesFile(log.directory());
-    long from = offsetAt(times, period.from());
-    long to = offsetAt(times, period.to() + 1);
+    long written = log.writtenOffset();
+    long nowMillis = log.environment().currentTimeMillis();
+    Bound start = boundAt(times, period.from(), written, nowMillis);
+    Bound end = boundAt(times, period.to() + 1, written, nowMillis);
+    long from = start.offset();
+    long to = end.offset();
     long first = Math.max(from, log.held().start());
     long last = Math.min(to, log.writtenOffset());
     WritesByPrefix prefixes = new WritesByPrefix();
@@ -62,20 +72,32 @@ final class PrefixScan {
     boolean beginsLater = from > 0 && times.lastBefore(period.from() * 1000) == null;
     return Map.of(
         "partial",
-        beginsLater || (from < to && (from < first || last < to)),
+        beginsLater || !start.exact() || !end.exact() || (from < to && (from < first || last < to)),
         "prefixes",
         prefixes.top(ROWS).stream()
             .map(row -> List.of(DisplayName.of(row.name()), row.writes(), row.bytes()))
             .toList());
   }
 
-  private static long offsetAt(WriteTimesFile times, long second) throws IOException {
+  private static Bound boundAt(WriteTimesFile times, long second, long written, long nowMillis)
+      throws IOException {
     TimeMark mark = times.lastBefore(second * 1000);
     List<TimeMark> marks = mark != null ? List.of(mark) : times.read(0, 1);
     if (marks.isEmpty()) {
       throw new IOException("it has no write times yet");
     }
-    return marks.getFirst().offset();
+    long offset = marks.getFirst().offset();
+    if (second * 1000 > nowMillis) {
+      // The current burst of writes has no end mark yet.
+      return new Bound(Math.max(offset, written), true);
+    }
+    long next =
+        times.read(offset, NEARBY_MARKS).stream()
+            .filter(later -> later.millis() >= second * 1000)
+            .mapToLong(TimeMark::offset)
+            .findFirst()
+            .orElse(written);
+    return new Bound(offset, next <= offset);
   }
 
   private void read(SegmentedLog log, long from, long to, StreamWrites writes) throws IOException {

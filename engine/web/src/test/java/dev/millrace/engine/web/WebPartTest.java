@@ -16,6 +16,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -112,6 +113,25 @@ class WebPartTest {
     server.client().text("CONFIG", "SET", "http-password", "sesame");
     assertThat(get(always).statusCode()).isEqualTo(401);
     assertThat(get("/writes").statusCode()).isEqualTo(401);
+  }
+
+  @Test
+  void writesAfterTheLastTimeMarkShouldBeCountedOrReportedAsMissing() throws Exception {
+    server.client().text("CONFIG", "SET", "http-key-names", "yes");
+    Path times = server.directory().resolve("appendonlydir/ledger/times");
+    int markBytes = 24;
+    await().until(() -> times.toFile().length() >= 2L * markBytes);
+    // As during a burst of writes: only its start is marked.
+    Files.write(times, Arrays.copyOf(Files.readAllBytes(times), markBytes));
+    long second = System.currentTimeMillis() / 1000;
+
+    await()
+        .untilAsserted(() ->
+            assertThat(get("/prefixes?again&from=0&to=99999999999").body())
+                .contains("[\"*\",1,", "\"partial\":false"));
+    await()
+        .untilAsserted(() ->
+            assertThat(get("/prefixes?from=0&to=" + second).body()).contains("\"partial\":true"));
   }
 
   @Test
