@@ -1,5 +1,7 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.aof.LogInspector;
+import dev.millrace.aof.SegmentName;
 import dev.millrace.aof.TimeMark;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -95,6 +97,7 @@ final class Period {
     if (beyondEnd && !branch.missingEnd().isEmpty()) {
       throw new IOException(branch.address() + " is incomplete: " + branch.missingEnd());
     }
+    requireListedSegments(branch, from, Math.min(to, start));
     range.requireWhole();
     Stream.concat(branch.problems().stream(), branch.notes().stream())
         .forEach(note -> notes.accept(branch.address() + ": " + note));
@@ -113,6 +116,18 @@ final class Period {
                   branch.end()));
     }
     return range;
+  }
+
+  /** A segment that a server's manifest still lists was lost, not deleted by retention. */
+  private static void requireListedSegments(Branch branch, long from, long to) throws IOException {
+    if (from < to && branch.kind() == Branch.Kind.AOF && branch instanceof DirectoryBranch aof) {
+      for (LogInspector.Finding missing : aof.inspector().missingFiles()) {
+        if (missing.offset() < to && SegmentName.parse(missing.file()).isPresent()) {
+          throw new IOException(
+              branch.address() + " is incomplete: " + missing.file() + " " + missing.problem());
+        }
+      }
+    }
   }
 
   private static long offsetOf(Bound bound, Branch branch, long ifOpen) throws IOException {

@@ -52,6 +52,15 @@ final class TopCommand implements Callable<Integer> {
       List<StreamRange> ranges = period.rangesIn(location.timelines(), notes::add);
       WriteCounts counts = new WriteCounts();
       counts.add(ranges, report::progress);
+      // Verifying the segments can add notes.
+      for (StreamRange range : ranges) {
+        for (String note : range.branch().notes()) {
+          String line = range.branch().address() + ": " + note;
+          if (!notes.contains(line)) {
+            notes.add(line);
+          }
+        }
+      }
       if (counts.untimed.writes > 0) {
         notes.add(
             "the times of "

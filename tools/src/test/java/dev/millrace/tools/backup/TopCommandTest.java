@@ -253,6 +253,34 @@ class TopCommandTest {
     assertThat(top("--to", at(1)).getLong("writes")).isEqualTo(1);
   }
 
+  /** A server's AOF without a ledger, with a segment for each command. */
+  private Path writeAof(String... commands) throws IOException {
+    Path directory = Files.createDirectory(root.resolve("appendonlydir"));
+    List<String> manifest = new ArrayList<>();
+    long offset = 0;
+    for (String command : commands) {
+      String name = new SegmentName(offset).fileName();
+      offset += Files.size(Files.write(directory.resolve(name), encode(command)));
+      manifest.add("file " + name + " seq " + (manifest.size() + 1) + " type i");
+    }
+    Files.write(directory.resolve("appendonly.aof.manifest"), manifest);
+    return directory;
+  }
+
+  @Test
+  void aServersMissingFirstSegmentShouldGiveNoResult() throws IOException {
+    String name = new SegmentName(0).fileName();
+    Files.delete(writeAof("DEL a", "DEL b", "DEL c").resolve(name));
+    assertFails(name, "--to-offset", 40);
+    assertThat(top("--from-offset", 20, "--to-offset", 40).getLong("writes")).isEqualTo(1);
+  }
+
+  @Test
+  void aServersPossiblyCorruptCommandShouldBeNoted() throws IOException {
+    writeAof("SET a " + "\0".repeat(10_000));
+    assertThat(run().out()).containsOnlyOnce("a power cut may have corrupted");
+  }
+
   @Test
   void theShardsOfAClusterShouldAddUp() throws IOException {
     List<ShardList.Shard> shards = new ArrayList<>();
