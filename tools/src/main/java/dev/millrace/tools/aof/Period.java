@@ -1,12 +1,14 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.aof.LogInspector;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import java.io.IOException;
-import java.time.DateTimeException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -95,6 +97,7 @@ final class Period {
     if (beyondEnd && !branch.missingEnd().isEmpty()) {
       throw new IOException(branch.address() + " is incomplete: " + branch.missingEnd());
     }
+    requireListedSegments(branch, from, Math.min(to, start));
     range.requireWhole();
     Stream.concat(branch.problems().stream(), branch.notes().stream())
         .forEach(note -> notes.accept(branch.address() + ": " + note));
@@ -115,6 +118,18 @@ final class Period {
     return range;
   }
 
+  /** A segment that a server's manifest still lists was lost, not deleted by retention. */
+  private static void requireListedSegments(Branch branch, long from, long to) throws IOException {
+    if (from < to && branch.kind() == Branch.Kind.AOF && branch instanceof DirectoryBranch aof) {
+      for (LogInspector.Finding missing : aof.inspector().missingFiles()) {
+        if (missing.offset() < to && SegmentName.parse(missing.file()).isPresent()) {
+          throw new IOException(
+              branch.address() + " is incomplete: " + missing.file() + " " + missing.problem());
+        }
+      }
+    }
+  }
+
   private static long offsetOf(Bound bound, Branch branch, long ifOpen) throws IOException {
     return switch (bound.kind) {
       case OPEN -> ifOpen;
@@ -132,30 +147,15 @@ final class Period {
     if (offset != null) {
       throw refusal("specify either %1$s or %1$s-offset".formatted(option));
     }
-    if (text.matches("\\d{1,18}")) {
-      long number = Long.parseLong(text);
-      TimeMark oldest = timeline.branches().getFirst().times().first();
-      long oldestMillis = oldest == null ? System.currentTimeMillis() : oldest.millis();
-      if (!RestoreTime.isRecent(text, oldestMillis - RestoreTime.PLAUSIBLE_BEFORE_MILLIS)) {
-        return new Bound(Kind.OFFSET, number);
-      }
-      if (timeline.branches().stream()
-          .flatMap(branch -> branch.segments().stream())
-          .anyMatch(segment -> segment.start() <= number && number <= segment.end())) {
-        throw refusal(
-            "%2$s is ambiguous: use %1$s @%2$s for the Unix time, or %1$s-offset %2$s for the replication offset"
-                .formatted(option, text));
-      }
-    }
-    try {
-      return new Bound(Kind.TIME, Moment.lastMillisOf(text));
-    } catch (DateTimeException e) {
-      throw new ParameterException(
-          spec.commandLine(),
-          "%s must be a replication offset or a time such as \"2026-01-31 18:30:00\" or \"10 minutes ago\", not %s (%s)"
-              .formatted(option, text, e.getMessage()),
-          e);
-    }
+    // Unlike a restore, this can read the segments before the oldest base.
+    LongPredicate isReadable =
+        at ->
+            timeline.branches().stream()
+                .flatMap(branch -> branch.segments().stream())
+                .anyMatch(segment -> segment.start() <= at && at <= segment.end());
+    return RestoreTime.isOffset(option, text, timeline, isReadable, spec.commandLine())
+        ? new Bound(Kind.OFFSET, Long.parseLong(text))
+        : new Bound(Kind.TIME, RestoreTime.millisOf(option, text, spec.commandLine()));
   }
 
   private ParameterException refusal(String message) {

@@ -146,10 +146,17 @@ class TopCommandTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {10, 5000, 15_000, 100_000_000})
+  @ValueSource(ints = {2, 3, 4, 5, 10, 5000, 15_000, 100_000_000})
   void onUniformWritesNoKeyShouldStandOut(int keys) throws IOException {
     backUp(60_000, _ -> "SET k:" + random.nextInt(keys) + " v");
     assertThat(run().out()).contains("writes: no key stands out", "bytes: no key stands out");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 4})
+  void aDominantKeyShouldStandOutAmongFew(int keys) throws IOException {
+    backUp(100, i -> "DEL k:" + (i < 60 ? 0 : i % keys));
+    assertThat(run().out()).contains("Keys by writes\n", "Keys by bytes\n");
   }
 
   private String word(int letters, int length) {
@@ -244,6 +251,34 @@ class TopCommandTest {
     Files.delete(file);
     assertFails(name + " is missing");
     assertThat(top("--to", at(1)).getLong("writes")).isEqualTo(1);
+  }
+
+  /** A server's AOF without a ledger, with a segment for each command. */
+  private Path writeAof(String... commands) throws IOException {
+    Path directory = Files.createDirectory(root.resolve("appendonlydir"));
+    List<String> manifest = new ArrayList<>();
+    long offset = 0;
+    for (String command : commands) {
+      String name = new SegmentName(offset).fileName();
+      offset += Files.size(Files.write(directory.resolve(name), encode(command)));
+      manifest.add("file " + name + " seq " + (manifest.size() + 1) + " type i");
+    }
+    Files.write(directory.resolve("appendonly.aof.manifest"), manifest);
+    return directory;
+  }
+
+  @Test
+  void aServersMissingFirstSegmentShouldGiveNoResult() throws IOException {
+    String name = new SegmentName(0).fileName();
+    Files.delete(writeAof("DEL a", "DEL b", "DEL c").resolve(name));
+    assertFails(name, "--to-offset", 40);
+    assertThat(top("--from-offset", 20, "--to-offset", 40).getLong("writes")).isEqualTo(1);
+  }
+
+  @Test
+  void aServersPossiblyCorruptCommandShouldBeNoted() throws IOException {
+    writeAof("SET a " + "\0".repeat(10_000));
+    assertThat(run().out()).containsOnlyOnce("a power cut may have corrupted");
   }
 
   @Test
