@@ -273,7 +273,8 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
         watch.allChanged = true;
         watch.changed.clear();
       } else {
-        watch.changed.putIfAbsent(copy, call.current());
+        // NOLOOP spares only the last writer.
+        watch.changed.put(copy, call.current());
       }
     }
   }

@@ -1,0 +1,32 @@
+package dev.millrace.engine.integration;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.RespClient;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Broadcast tracking with NOLOOP, when two clients write a key in one round. */
+@Tag("server")
+@Timeout(60)
+class NoLoopTrackingTest {
+  @Test
+  void aWriterShouldBeNotifiedIfAnotherClientChangesTheKeyAfterIt() {
+    try (InProcessServer server = InProcessServer.start();
+        RespClient popper = server.connect();
+        RespClient writer = server.connect()) {
+      popper.sendRaw("BLPOP k 0\r\n".getBytes(UTF_8));
+      await().until(() -> server.infoNumber("clients", "blocked_clients") == 1);
+      writer.call("HELLO", 3);
+      writer.text("CLIENT", "TRACKING", "ON", "BCAST", "NOLOOP");
+
+      writer.text("RPUSH", "k", "a", "b");
+
+      assertThat(writer.wire("PING")).contains("invalidate");
+    }
+  }
+}
