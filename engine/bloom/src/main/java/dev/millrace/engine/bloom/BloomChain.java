@@ -197,10 +197,12 @@ final class BloomChain {
   /** Adds the filter that follows when the last one is full; 0 when it would be too large. */
   static long grow(SlabAllocator memory, long chain) {
     int last = filters(chain) - 1;
+    // A loaded filter may have an expansion of 0.
+    int growth = Math.max(1, growth(chain));
     long capacity =
-        Math.multiplyHigh(capacity(chain, last), growth(chain)) != 0
+        Math.multiplyHigh(capacity(chain, last), growth) != 0
             ? Long.MAX_VALUE
-            : capacity(chain, last) * growth(chain);
+            : capacity(chain, last) * growth;
     return extend(memory, chain, capacity, error(chain, last) * TIGHTENING);
   }
 

@@ -198,4 +198,20 @@ class BloomCommandsTest {
     int length = Integer.parseInt(reply.substring(1, from - 2));
     return reply.substring(from, from + length).getBytes(StandardCharsets.ISO_8859_1);
   }
+
+  @Test
+  void aLoadedFilterWithAnExpansionOfZeroShouldStillBeRestorableOnceItIsFull() {
+    runner.wire("BF.RESERVE", "f", "0.01", "2");
+    String dump = runner.wire("BF.SCANDUMP", "f", "0");
+    byte[] header = bulk(dump.substring(dump.indexOf('$')));
+    int expansionAt = 16;
+    header[expansionAt] = 0;
+    assertThat(runner.wire("BF.LOADCHUNK", "g", "1", header)).isEqualTo("+OK\r\n");
+
+    runner.wire("BF.MADD", "g", "a", "b", "c", "d", "e");
+
+    String full = runner.wire("BF.SCANDUMP", "g", "0");
+    assertThat(runner.wire("BF.LOADCHUNK", "h", "1", bulk(full.substring(full.indexOf('$')))))
+        .isEqualTo("+OK\r\n");
+  }
 }
