@@ -363,7 +363,7 @@ public final class ReplicationCommands implements CommandGroup {
               + " a replica is configured to be writable (which is not the default) writes to"
               + " replicas are just local and are not propagated.");
     }
-    requireTime(timeout);
+    requireTime(call, timeout);
     replication.waits().untilApplied(call, wanted, timeout);
   }
 
@@ -377,7 +377,7 @@ public final class ReplicationCommands implements CommandGroup {
       throw new CommandError("ERR value is out of range, must be positive");
     }
     long timeout = call.longArgument(3, NO_TIMEOUT);
-    requireTime(timeout);
+    requireTime(call, timeout);
     if (role.link() != null) {
       throw new CommandError(
           "ERR WAITAOF cannot be used with replica instances. Please also note that writes to"
@@ -386,9 +386,12 @@ public final class ReplicationCommands implements CommandGroup {
     replication.waits().untilDurable(call, local == 1, wanted, timeout);
   }
 
-  private static void requireTime(long timeout) {
+  private static void requireTime(Call call, long timeout) {
     if (timeout < 0) {
       throw new CommandError("ERR timeout is negative");
+    }
+    if (call.serverMillis() + timeout < 0 && !call.repliesAsRedis70()) {
+      throw new CommandError("ERR timeout is out of range");
     }
   }
 }

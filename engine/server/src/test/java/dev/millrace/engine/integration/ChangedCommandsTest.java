@@ -53,6 +53,12 @@ class ChangedCommandsTest {
               1 PING => PONG
               """),
           named(
+              "a timeout that would overflow is refused",
+              """
+              0 WAIT 0 9223372036854775807 => -ERR timeout is out of range
+              0 WAITAOF 0 0 9223372036854775807 => -ERR timeout is out of range
+              """),
+          named(
               "a woken reader of streams is answered from all that are ready",
               """
               0 XGROUP CREATE a g $ MKSTREAM
