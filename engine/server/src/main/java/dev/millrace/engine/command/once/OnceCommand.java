@@ -72,7 +72,7 @@ public final class OnceCommand implements AutoCloseable {
   private final RequestBuffer buffer = new RequestBuffer(16 << 10);
   private final Request request = new Request();
   private final SlotTags tags = new SlotTags();
-  private long nowMillis;
+  private long serverMillis;
 
   /**
    * Runs some of these commands.
@@ -162,7 +162,7 @@ public final class OnceCommand implements AutoCloseable {
     // The call is another's while a command of ours runs; what the client sent stays where it is.
     Request asked = call.request();
     Client client = call.client();
-    nowMillis = call.nowMillis();
+    serverMillis = call.serverMillis();
     Call.Moment outer = call.moment();
     try {
       runOnce(client, asked, command, notes(asked, session), sequence, session);
@@ -249,7 +249,7 @@ public final class OnceCommand implements AutoCloseable {
     ScriptRunner running = runner.get();
     int effects = running.effects();
     own.reply().protocol(reply.protocol());
-    running.run(own, nested(asked), command, nowMillis, true);
+    running.run(own, nested(asked), command, serverMillis, true);
     ReplyBuffer answer = Objects.requireNonNull(own.reply().take(), "a command without a reply");
     byte[] note = answer.chainBytes() > REPLY_BYTES_MAX ? TOO_LONG : answer.chainToArray();
     for (ReplyBuffer piece = answer; piece != null; piece = piece.next()) {
@@ -328,7 +328,7 @@ public final class OnceCommand implements AutoCloseable {
     buffer.add(commands, words);
     buffer.select(0, request);
     Command command = Objects.requireNonNull((Command) request.command());
-    runner.get().run(own, request, command, nowMillis, true);
+    runner.get().run(own, request, command, serverMillis, true);
     ReplyBuffer answer = Objects.requireNonNull(own.reply().take(), "a command without a reply");
     byte[] all = answer.chainToArray();
     answer.discardChain();
