@@ -64,15 +64,25 @@ final class ScoredPack {
 
   /** Number of members with a lower score (or the same, when {@code after}). */
   long countBelow(long lp, double score, boolean after) {
-    long rank = 0;
-    for (int pos = Listpack.first(lp); pos != 0; pos = next(lp, pos)) {
+    // Gallops and then bisects, because parsing a score costs far more than skipping it.
+    int low = 0;
+    int high = size(lp);
+    int lowPos = Listpack.first(lp);
+    while (low < high) {
+      int middle = Math.min(2 * low, (low + high) >>> 1);
+      int pos = lowPos;
+      for (int rank = low; rank < middle; rank++) {
+        pos = next(lp, pos);
+      }
       double other = score(lp, pos);
       if (after ? other > score : other >= score) {
-        return rank;
+        high = middle;
+      } else {
+        low = middle + 1;
+        lowPos = next(lp, pos);
       }
-      rank++;
     }
-    return rank;
+    return low;
   }
 
   /** Number of members before a place, those below a rank being so for certain. */
