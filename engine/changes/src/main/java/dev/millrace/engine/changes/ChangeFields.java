@@ -73,8 +73,7 @@ final class ChangeFields implements StreamFields, AutoCloseable {
       return;
     }
     int more = Math.max(count, 2 * argumentsNamed);
-    argumentNames.close();
-    argumentNames = new Region((long) more * NAME_BYTES);
+    argumentNames = argumentNames.exchange((long) more * NAME_BYTES);
     for (int i = 0; i < more; i++) {
       put(argumentNames.address() + (long) i * NAME_BYTES, "arg" + i);
     }

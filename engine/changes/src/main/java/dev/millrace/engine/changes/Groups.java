@@ -83,8 +83,7 @@ final class Groups implements AutoCloseable {
   /** Where a name is until the next one comes there. */
   private long put(byte[] name) {
     if (name.length > text.bytes()) {
-      text.close();
-      text = new Region(name.length);
+      text = text.exchange(name.length);
     }
     Memory.put(text.address(), name, 0, name.length);
     return text.address();

@@ -130,8 +130,7 @@ final class RdbOutput implements AutoCloseable {
     flushedBytes = 0;
     crc = Crc64.EMPTY;
     if (buffer.bytes() > 16L * initialBytes) {
-      buffer.close();
-      buffer = new Region(initialBytes);
+      buffer = buffer.exchange(initialBytes);
     }
   }
 

@@ -49,6 +49,13 @@ public final class Region implements AutoCloseable {
     return new Region(bytes, LINE_BYTES * Math.floorMod(STAGGERED.getAndIncrement(), OFFSETS));
   }
 
+  /** Maps a new, empty region and closes this one, which stays usable if the mapping is refused. */
+  public Region exchange(long newBytes) {
+    Region next = new Region(newBytes);
+    close();
+    return next;
+  }
+
   /** Address of the first byte; page-aligned, unless the region is {@link #staggered}. */
   public long address() {
     return address;

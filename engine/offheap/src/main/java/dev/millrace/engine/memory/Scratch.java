@@ -18,8 +18,7 @@ public final class Scratch implements AutoCloseable {
    */
   public long room(long bytes) {
     if (bytes > region.bytes()) {
-      region.close();
-      region = new Region(bytes);
+      region = region.exchange(bytes);
     }
     return region.address();
   }
@@ -27,8 +26,7 @@ public final class Scratch implements AutoCloseable {
   /** Says that what was handed out is no longer used. */
   public void done() {
     if (region.bytes() > BYTES_KEPT) {
-      region.close();
-      region = new Region(BYTES_MIN);
+      region = region.exchange(BYTES_MIN);
     }
   }
 

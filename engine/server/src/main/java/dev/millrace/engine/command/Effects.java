@@ -243,8 +243,7 @@ public final class Effects implements AutoCloseable {
     apart = false;
     scratchUsed = 0;
     if (scratch.bytes() > SCRATCH_BYTES_KEPT) {
-      scratch.close();
-      scratch = new Region(SCRATCH_BYTES);
+      scratch = scratch.exchange(SCRATCH_BYTES);
     }
   }
 

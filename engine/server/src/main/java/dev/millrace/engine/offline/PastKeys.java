@@ -175,8 +175,7 @@ public final class PastKeys implements AutoCloseable {
   /** Whether a key of this name would be among the selected ones. */
   public boolean selects(byte[] name) {
     if (scratch.bytes() < name.length) {
-      scratch.close();
-      scratch = new Region(name.length);
+      scratch = scratch.exchange(name.length);
     }
     Memory.put(scratch.address(), name, 0, name.length);
     return selected.matches(scratch.address(), name.length);

@@ -301,8 +301,7 @@ public class RequestBuffer implements AutoCloseable {
     base = initial.address();
     capacity = (int) initial.bytes();
     if (argumentCapacity > INITIAL_ARGUMENTS) {
-      argumentRegion.close();
-      argumentRegion = new Region(8L * INITIAL_ARGUMENTS);
+      argumentRegion = argumentRegion.exchange(8L * INITIAL_ARGUMENTS);
       arguments = argumentRegion.address();
       argumentCapacity = INITIAL_ARGUMENTS;
     }

@@ -22,8 +22,7 @@ public final class Frame implements AutoCloseable {
   /** Begins a message of that many elements. */
   public Frame begin(int elements) {
     if (region.bytes() > BYTES_KEPT) {
-      region.close();
-      region = new Region(BYTES);
+      region = region.exchange(BYTES);
     }
     used = 0;
     header((byte) '>', elements);

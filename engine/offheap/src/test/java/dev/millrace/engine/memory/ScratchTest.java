@@ -1,0 +1,19 @@
+package dev.millrace.engine.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
+
+class ScratchTest {
+  @Test
+  void shouldStayUsableAfterARefusedMapping() {
+    try (Scratch scratch = new Scratch()) {
+      Memory.putLong(scratch.room(Long.BYTES), 7);
+
+      assertThatThrownBy(() -> scratch.room(1L << 60)).isInstanceOf(MemoryRefusedError.class);
+
+      assertThat(Memory.getLong(scratch.room(Long.BYTES))).isEqualTo(7);
+    }
+  }
+}
