@@ -6,7 +6,7 @@ public final class Release {
   public static final String REDIS = "7.0.15";
 
   /** Millrace's version. {@code VersionTest} keeps it equal to the build's and the manual's. */
-  public static final String MILLRACE = "0.2.0";
+  public static final String MILLRACE = "0.3.0";
 
   public static final String PRODUCT = "Millrace " + MILLRACE;
 
