@@ -73,13 +73,16 @@ final class Storing {
     }
     long entry = read(call, 1);
     if (precision != null) {
-      boolean keepsIntegers =
-          call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
-      precision.shortenArrays(work.values, work.numbers, keepsIntegers, work.scratch);
+      precision.shortenArrays(work.values, work.numbers, isOfRelease020(call), work.scratch);
       work.values.truncate(0);
       work.values.append(work.scratch, 0, work.scratch.length());
     }
     store(call, entry, plan(entry, condition), "json.set");
+  }
+
+  /** For FPHA and JSON.MSET, which no later release propagates. */
+  private static boolean isOfRelease020(Call call) {
+    return call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
   }
 
   private static Precision precision(String name) {
@@ -327,9 +330,7 @@ final class Storing {
       }
       // valkey-json resolves each path in turn, and so did release 0.2.0 in the streams that it
       // stored.
-      boolean isOfEarlierRelease =
-          call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
-      if (hasPath && !isOfEarlierRelease && work.dialect.current() != JsonDialect.VALKEY) {
+      if (hasPath && !isOfRelease020(call) && work.dialect.current() != JsonDialect.VALKEY) {
         boolean adds = work.changes.count() > 0 && work.changes.action(0) == Changes.Action.ADD;
         work.triplets.save(call, key, adds || plan == Plan.NOTHING);
       }
