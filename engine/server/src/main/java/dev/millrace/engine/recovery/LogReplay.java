@@ -197,8 +197,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
         throw new UnsupportedCommandException(
             "the AOF contains the unknown command '"
                 + request.text(0)
-                + "' after offset "
-                + offset
+                + "'"
+                + after(offset)
                 + "; it was written by a server that supports commands this one does not"
                 + Unsupported.hint(request));
       }
@@ -222,16 +222,20 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   private void stopOrSkip(String command, long offset, boolean skips)
       throws UnsupportedCommandException {
     if (!skips) {
-      throw new UnsupportedCommandException(
-          "after offset " + offset + " the AOF contains " + command);
+      throw new UnsupportedCommandException("the AOF" + after(offset) + " contains " + command);
     }
     if (warnings++ < WARNINGS_MAX) {
       LOG.warn(
-          "After offset {} the AOF contains {}. It is skipped, so the dataset lacks that write. If this"
+          "The AOF{} contains {}. It is skipped, so the dataset lacks that write. If this"
               + " server is a replica, give it a full sync",
-          offset,
+          after(offset),
           command);
     }
+  }
+
+  /** Another server's AOF has no replication offsets. */
+  private String after(long offset) {
+    return source == Source.IMPORTED ? "" : " after offset " + offset;
   }
 
   private static String reason(RequestBuffer buffer) {
