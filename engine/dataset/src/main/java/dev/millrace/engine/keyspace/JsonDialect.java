@@ -9,10 +9,12 @@ import java.util.Locale;
 public enum JsonDialect {
   /** A command on which the dialects differ cannot be applied. */
   UNKNOWN,
-  /** As {@link #REDIS}, but FPHA, which only release 0.2.0 propagates, leaves integers alone. */
+  /** As {@link #REDIS}, but with the FPHA and JSON.MSET of release 0.2.0, which propagated them. */
   MILLRACE,
-  /** RedisJSON 8, and the clients of this server. */
+  /** RedisJSON from 8.6 on, and the clients of this server. */
   REDIS,
+  /** RedisJSON 8.0 to 8.4: as {@link #REDIS}, but with the path escapes of {@link #REDIS_STACK}. */
+  REDIS_8_0,
   /** RedisJSON 2. */
   REDIS_STACK,
   /** valkey-json. */

@@ -174,12 +174,26 @@ class JsonDialectsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"REDIS_STACK", "REDIS_8_0", "UNKNOWN"})
+  void l5_anEscapeThatTheSourceMayHaveMisreadShouldBeRefused(JsonDialect dialect) {
+    try (JsonRunner json = holding("{\"a\":\"1\",\"b\":0}").following(dialect)) {
+      for (String command :
+          List.of(
+              "SET k $['a\\\\b'] 1",
+              "MERGE k $['a\\\\b'] 1",
+              "SET k $['a\\\\b'] 1 FORMAT JSON",
+              "DEL k $[?(@!='a\\'b')]")) {
+        assertThat(run(json, command)).as(command).contains("an escape", "json-source-dialect");
+      }
+      json.play("MERGE k $[?(@=~'\\\\d')] 2 -> +OK\nGET k a -> 2");
+    }
+  }
+
   @Test
-  void l5_anEscapeThatRedisStackMisreadsShouldBeRefused() {
-    try (JsonRunner json = holding("{\"a\":\"1\"}").following(JsonDialect.REDIS_STACK)) {
-      assertThat(run(json, "SET k $['a\\\\b'] 1")).contains("cannot reproduce");
-      assertThat(run(json, "DEL k $[?(@!='a\\'b')]")).contains("cannot reproduce");
-      json.play("DEL k $[?(@=~'\\\\d')] -> :1");
+  void redis80ShouldDeleteAnEmptiedRoot() {
+    try (JsonRunner json = holding("[1]").following(JsonDialect.REDIS_8_0)) {
+      json.play("DEL k $[0] -> :1\nGET k -> nil");
     }
   }
 

@@ -83,6 +83,21 @@ class JsonMigrationTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"80001, redis-8-0", "80405, redis-8-0", "80600, redis"})
+  void l5_redis8ShouldNotContinueAStreamOfOurDialect(int version, String dialect) {
+    String commands = "JSON.SET k $ {};JSON.MSET k $.a 1 k $.a 2;SET done 1";
+    try (ScriptedMaster master = ScriptedMaster.start(withModule("ReJSON", version, commands));
+        InProcessServer replica = InProcessServer.start(VERSION)) {
+      replica.client().call("SET", "own", "history");
+      replica.follow(master.port());
+      await().until(() -> replica.client().wire("EXISTS", "done").startsWith(":1"));
+      assertThat(replica.infoField("persistence", "json_source_dialect")).isEqualTo(dialect);
+      assertThat(master.syncsAsked()).containsExactly("PSYNC ? -1");
+      assertThat(replica.client().text("JSON.GET", "k", "a")).isEqualTo("1");
+    }
+  }
+
   @Test
   void l5_anMsetThatStopsAfterAChangeShouldCauseAFullSync() {
     try (ScriptedMaster master =
@@ -110,6 +125,17 @@ class JsonMigrationTest {
             directory, VERSION[0], VERSION[1], "--json-source-dialect", "valkey")) {
       assertThat(server.client().text("JSON.GET", "k")).isEqualTo("[true]");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"JSON.SET k $['a\\\\b'] 1", "NOSUCH k"})
+  void anImportErrorShouldNameTheCommandAndNoOffset(String command) throws IOException {
+    Files.write(directory.resolve("appendonly.aof"), stream("JSON.SET k $ {};" + command));
+    assertThatThrownBy(
+            () -> InProcessServer.start(directory, "--json-source-dialect", "redis-8-0").close())
+        .rootCause()
+        .hasMessageContaining(command.substring(0, command.indexOf(' ')))
+        .hasMessageNotContaining("offset");
   }
 
   @Test

@@ -22,6 +22,9 @@ public final class MasterDialect {
   private static final Logger LOG = LoggerFactory.getLogger(MasterDialect.class);
   private static final long REDISJSON_8 = 80000;
 
+  /** The first prerelease of 8.6. */
+  private static final long REDISJSON_8_6 = 80580;
+
   private final Supplier<JsonDialect> configured;
   private final Supplier<JsonDialect> ofDataset;
 
@@ -44,7 +47,7 @@ public final class MasterDialect {
   JsonDialect beforePsync(MasterLink link, MasterConnection open) throws IOException {
     Reply hello = open.askForHello();
     JsonDialect dialect = named(hello, configured.get());
-    if (!isDefault(dialect) && dialect != ofDataset.get()) {
+    if (dialect != JsonDialect.UNKNOWN && dialect != ofDataset.get()) {
       LOG.info(
           "The master's JSON dialect is {}, which needs a full sync to take effect",
           dialect.word());
@@ -53,15 +56,9 @@ public final class MasterDialect {
     return ofStream(hello, configured.get());
   }
 
-  /** Whether this master, or the dataset, has another dialect than a base names by default. */
+  /** Whether this master has a known dialect, which the dataset's must be compared with. */
   boolean isForeign(MasterConnection open) throws IOException {
-    return !isDefault(named(open.askForHello(), configured.get()));
-  }
-
-  /** FPHA alone is not worth a full sync from every Redis 8. */
-  private boolean isDefault(JsonDialect named) {
-    return named == JsonDialect.UNKNOWN
-        || (named == JsonDialect.REDIS && ofDataset.get() == JsonDialect.MILLRACE);
+    return named(open.askForHello(), configured.get()) != JsonDialect.UNKNOWN;
   }
 
   private static JsonDialect named(Reply hello, JsonDialect otherwise) {
@@ -71,7 +68,10 @@ public final class MasterDialect {
       }
       if (isText(field(module, "name"), "ReJSON")
           && field(module, "ver") instanceof Reply.Number version) {
-        return version.value() < REDISJSON_8 ? JsonDialect.REDIS_STACK : JsonDialect.REDIS;
+        if (version.value() < REDISJSON_8) {
+          return JsonDialect.REDIS_STACK;
+        }
+        return version.value() < REDISJSON_8_6 ? JsonDialect.REDIS_8_0 : JsonDialect.REDIS;
       }
     }
     return otherwise;

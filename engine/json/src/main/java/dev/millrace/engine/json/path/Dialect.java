@@ -12,11 +12,19 @@ import dev.millrace.engine.keyspace.JsonDialect;
 public final class Dialect {
 
   private JsonDialect current = JsonDialect.REDIS;
+
+  /** Tells apart the versions of RedisJSON that {@link #current} may treat as one. */
+  private JsonDialect source = JsonDialect.REDIS;
+
   private boolean isPortable = true;
 
   /** Begins a command. */
   public void begin(JsonDialect dialect) {
-    current = dialect == JsonDialect.MILLRACE ? JsonDialect.REDIS : dialect;
+    source = dialect;
+    current =
+        dialect == JsonDialect.MILLRACE || dialect == JsonDialect.REDIS_8_0
+            ? JsonDialect.REDIS
+            : dialect;
     isPortable = true;
   }
 
@@ -63,6 +71,20 @@ public final class Dialect {
   public void refuseValkey(String difference) {
     if (isValkey(difference)) {
       throw new CommandError("ERR cannot reproduce valkey-json's result for " + difference);
+    }
+  }
+
+  /** For an escape that RedisJSON before 8.6 accepts and does not decode. */
+  void requireDecodedEscapes() {
+    if (source == JsonDialect.UNKNOWN) {
+      throw undecided("an escape in a path");
+    }
+    if (source == JsonDialect.REDIS_STACK || source == JsonDialect.REDIS_8_0) {
+      throw new CommandError(
+          "ERR cannot reproduce the result of an escape in a path for "
+              + JsonDialect.DIRECTIVE
+              + " "
+              + source.word());
     }
   }
 

@@ -375,10 +375,9 @@ public final class PathParser implements AutoCloseable {
         if (peek() == '\'' && "u/\"".indexOf(letter) >= 0) {
           dialect.refuseValkey("this escape between single quotes");
         }
-        // RedisJSON 2 writes to a name with its escapes, and keeps that of a quote in a filter.
-        if (dialect.current() == JsonDialect.REDIS_STACK && (nesting == 0 || letter != '\\')) {
-          throw new CommandError(
-              "ERR cannot reproduce RedisJSON 2's result for an escape in a path");
+        // Every version of RedisJSON decodes a backslash in a filter.
+        if (letter == peek() || (letter == '\\' && nesting == 0)) {
+          dialect.requireDecodedEscapes();
         }
       }
     }
