@@ -11,6 +11,8 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.SkippedKeys;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Scratch;
@@ -226,6 +228,36 @@ public final class BloomCommands implements CommandGroup {
         scales);
   }
 
+  /**
+   * Once a filter was skipped, a replayed addition to a missing key may belong to it, and a part of
+   * a filter would give false negatives. So a new filter is propagated with its BF.RESERVE.
+   */
+  private long createBesideSkipped(Call call) {
+    if (call.isReplayed()) {
+      SkippedKeys.refuseMissing(call);
+      return create(call);
+    }
+    // BF.RESERVE takes no expansion for a filter that does not scale.
+    expansion = scales ? expansion : BloomType.DEFAULT_GROWTH;
+    long entry = create(call);
+    Effects reserve =
+        call.effect(scales ? 6 : 5)
+            .argument("bf.reserve")
+            .argument(call.address(1), call.length(1))
+            .argument(Double.toString(error))
+            .argument(capacity);
+    if (scales) {
+      reserve.argument(EXPANSION).argument(expansion);
+    } else {
+      reserve.argument(NONSCALING);
+    }
+    Effects addition = call.effect(call.argc()).argument(call.command().nameBytes());
+    for (int i = 1; i < call.argc(); i++) {
+      addition.argument(call.address(i), call.length(i));
+    }
+    return entry;
+  }
+
   private void insert(Call call) {
     byDefault();
     int items = 0;
@@ -281,7 +313,11 @@ public final class BloomCommands implements CommandGroup {
       if (!creates) {
         throw BloomInspection.NOT_FOUND;
       }
-      entry = create(call);
+      if (call.keyspace().skipped().lacksKeysOf(blooms.name())) {
+        entry = createBesideSkipped(call);
+      } else {
+        entry = create(call);
+      }
       changes++;
     }
     ReplyWriter reply = call.reply();

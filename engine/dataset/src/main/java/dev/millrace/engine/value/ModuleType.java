@@ -27,13 +27,11 @@ public interface ModuleType extends StoredType {
     ModuleType create(int entryType, SlabAllocator memory, Keyspace keyspace);
   }
 
-  /** Whether {@link #load} reads values of this encoding version. */
+  /**
+   * Whether {@link #load} reads values of this encoding version. Others may be skipped, so a
+   * replayed command must not recreate a part of one.
+   */
   boolean readsVersion(int version);
-
-  /** Whether a value of another version can be left out: no command recreates a part of it. */
-  default boolean mayBeSkipped() {
-    return false;
-  }
 
   /** As {@link ValueLoader#load}, from the first field to the end marker. */
   long load(

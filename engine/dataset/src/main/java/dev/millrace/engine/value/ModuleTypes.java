@@ -64,13 +64,9 @@ public final class ModuleTypes implements ValueLoader {
     int version = ModuleRdb.version(id);
     for (int i = Entry.FIRST_MODULE_TYPE; i < Keyspace.TYPES; i++) {
       if (keyspace.valueType(i) instanceof ModuleType type
-          && ModuleRdb.id(type.name(), version) == id) {
-        if (type.readsVersion(version)) {
-          return type;
-        }
-        if (!type.mayBeSkipped()) {
-          throw ValueFormatException.unsupportedType(unsupported(id));
-        }
+          && ModuleRdb.id(type.name(), version) == id
+          && type.readsVersion(version)) {
+        return type;
       }
     }
     throw ValueFormatException.absentType(unsupported(id), ModuleRdb.name(id));

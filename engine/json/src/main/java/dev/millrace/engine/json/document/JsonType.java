@@ -245,11 +245,6 @@ public final class JsonType implements ModuleType {
   }
 
   @Override
-  public boolean mayBeSkipped() {
-    return true;
-  }
-
-  @Override
   public boolean writeReadable(long entry, ReadableForm to) {
     try {
       gather(entry);
