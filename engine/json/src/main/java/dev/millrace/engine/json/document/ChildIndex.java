@@ -76,7 +76,7 @@ final class ChildIndex implements AutoCloseable {
     // Measuring the container is a search too, so it is done only when the total has doubled.
     if (total > STEPS_MIN
         && Integer.highestOneBit(total) > before
-        && total > document.end(container) - container) {
+        && total > document.stepsToList(container)) {
       build(container);
     }
   }

@@ -191,6 +191,12 @@ public final class Document {
     return size;
   }
 
+  /** About the cost of finding every child: pieces that lie inside one child are not scanned. */
+  long stepsToList(int container) {
+    int closer = search(container + 1, Integer.MAX_VALUE, 0, 0);
+    return Math.min(closer - (long) container, (commasPassed + 1L) * PieceWriter.BYTES_MAX);
+  }
+
   /** The element that is {@code count} places after this one, or {@link #NONE}. */
   public int skipElements(int element, int count) {
     int found = count == 0 ? element : search(element, count, 0, 0);

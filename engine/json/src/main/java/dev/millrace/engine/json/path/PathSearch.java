@@ -34,6 +34,9 @@ public final class PathSearch implements AutoCloseable {
   /** The values of the terms that begin at the root, which are the same for every child. */
   private final Rows rootValues = new Rows(1);
 
+  /** A stack of the elements that slices with a negative step have yet to visit. */
+  private final Rows pending = new Rows(1);
+
   private long searches;
   private Rules rules = Rules.REDIS;
 
@@ -56,6 +59,7 @@ public final class PathSearch implements AutoCloseable {
   int begin() {
     literals.open(path.text.address(), path.text.length());
     rootValues.clear();
+    pending.clear();
     searches++;
     rules = Rules.REDIS;
     matches.limitFor(document);
@@ -131,13 +135,25 @@ public final class PathSearch implements AutoCloseable {
     int lowest = stride < 0 ? -1 : 0;
     int from = bound(slice.from, size, lowest, stride < 0 ? size - 1 : 0);
     int to = bound(slice.to, size, lowest, stride < 0 ? -1 : size);
+    int count = stride == 0 ? 0 : Math.ceilDiv(to - from, stride);
+    int first = stride > 0 ? from : from + (count - 1) * stride;
     int element = Document.NONE;
-    for (int index = from; stride > 0 ? index < to : stride < 0 && index > to; index += stride) {
+    // Text can only be scanned forward.
+    for (int i = 0; i < count; i++) {
       element =
-          index == from || stride < 0
-              ? document.element(array, index)
-              : document.skipElements(element, stride);
-      visit(null, rest, node, ~index, element);
+          i == 0
+              ? document.element(array, first)
+              : document.skipElements(element, Math.abs(stride));
+      if (stride > 0) {
+        visit(null, rest, node, ~(from + i * stride), element);
+      } else {
+        pending.set(pending.add(), 0, element);
+      }
+    }
+    for (int i = 0; stride < 0 && i < count; i++) {
+      element = pending.get(pending.count() - 1, 0);
+      pending.truncate(pending.count() - 1);
+      visit(null, rest, node, ~(from + i * stride), element);
     }
   }
 
@@ -279,5 +295,6 @@ public final class PathSearch implements AutoCloseable {
   @Override
   public void close() {
     rootValues.close();
+    pending.close();
   }
 }

@@ -31,18 +31,37 @@ class PiecesTest {
     }
   }
 
-  private static Set<Long> blocks(CommandRunner runner) {
+  @Test
+  void repeatedSearchesShouldStopPassingThePiecesOfALargeSibling() {
+    Budget budget = new Budget();
+    Document document = new Document(budget);
+    try (CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPart())) {
+      runner.wire("JSON.SET", "k", "$", "[[" + "\"element\",".repeat(100_000) + "0],1]");
+      document.open(entry(runner));
+      long before = budget.left();
+      for (int i = 0; i < 1000; i++) {
+        assertThat(document.element(0, 1)).isEqualTo(document.length() - 2);
+      }
+      assertThat(before - budget.left()).isLessThan(document.length() / 10);
+    } finally {
+      document.close();
+    }
+  }
+
+  private static long entry(CommandRunner runner) {
     try (Region key = new Region(1)) {
       Memory.putByte(key.address(), (byte) 'k');
-      long directory =
-          Pieces.of(
-              runner
-                  .keyspace()
-                  .database(0)
-                  .glance(key.address(), 1, runner.keyspace().hash(key.address(), 1)));
-      return IntStream.range(0, Pieces.count(directory))
-          .mapToObj(i -> Piece.address(Pieces.row(directory, i)))
-          .collect(Collectors.toSet());
+      return runner
+          .keyspace()
+          .database(0)
+          .glance(key.address(), 1, runner.keyspace().hash(key.address(), 1));
     }
+  }
+
+  private static Set<Long> blocks(CommandRunner runner) {
+    long directory = Pieces.of(entry(runner));
+    return IntStream.range(0, Pieces.count(directory))
+        .mapToObj(i -> Piece.address(Pieces.row(directory, i)))
+        .collect(Collectors.toSet());
   }
 }
