@@ -45,6 +45,10 @@ final class Propagation implements AutoCloseable {
   /** A value of this size is as cheap to replace as to change. */
   private static final int SMALL_BYTES = 4096;
 
+  // Where the path of a change ends, and the path of its placeholder, which follows it or is empty.
+  private static final int PATH_END = 0;
+  private static final int PLACEHOLDER_END = 1;
+
   private final Workspace work;
   private final Changes changes;
   private final Matches matches;
@@ -53,7 +57,8 @@ final class Propagation implements AutoCloseable {
   private final Document document = new Document(new Budget());
 
   private final Text paths = new Text();
-  private final Rows pathEnds = new Rows(1);
+  private final Rows pathEnds = new Rows(2);
+  private final Text encodedName = new Text();
   private final Order order = new Order();
   private Form form = Form.AS_IT_CAME;
   private int enclosing;
@@ -82,7 +87,7 @@ final class Propagation implements AutoCloseable {
       enclosing =
           matches.enclosing(
               enclosing, changes.action(i) == Action.DELETE ? matches.parentOf(node) : node);
-      needsValue |= changes.action(i) == Action.REWRITE || hasPointerSigns(i);
+      needsValue |= changes.action(i) == Action.REWRITE;
     }
     if (!needsValue && writePaths(call) && !hasEscapes()) {
       form = Form.PER_LOCATION;
@@ -124,7 +129,23 @@ final class Propagation implements AutoCloseable {
     return (int) (Strings.end(text + changes.from(change), text + changes.to(change)) - text);
   }
 
-  /** Writes the path of each change; false if their commands cost more than the enclosing value. */
+  /** Writes the path of a new member's {@link Placeholder}; false if a member may be in its way. */
+  private boolean writePlaceholderPath(int change) {
+    int from = changes.from(change);
+    if (changes.count() > 1 && Placeholder.isEncoded(work.values, from, nameEnd(change))) {
+      // This member may have the name of another change's placeholder.
+      return false;
+    }
+    encodedName.truncate(0);
+    Placeholder.encode(work.values, from, nameEnd(change) + 1, encodedName);
+    int object = changes.node(change);
+    matches.appendPathOf(object, document, paths);
+    Matches.appendName(encodedName.address(), encodedName.length() - 1, paths);
+    return document.member(matches.valueOf(object), encodedName.address(), encodedName.length())
+        == Document.NONE;
+  }
+
+  /** Writes the paths of each change; false if the enclosing value is cheaper, or is needed. */
   private boolean writePaths(Call call) {
     long each = COMMAND_BYTES + (long) call.length(1) + document.length() / DOCUMENT_BYTES_PER_BYTE;
     long room = newLength(enclosing) + SMALL_BYTES - (changes.count() - 1) * each;
@@ -136,11 +157,17 @@ final class Propagation implements AutoCloseable {
       matches.appendPathOf(changes.node(i), document, paths);
       boolean adds = changes.action(i) == Action.ADD;
       if (adds) {
-        paths.append('[');
-        paths.append(work.values, changes.from(i), nameEnd(i));
-        paths.append(']');
+        int name = changes.from(i);
+        Matches.appendName(work.values.address() + name, nameEnd(i) - name, paths);
       }
-      pathEnds.set(pathEnds.add(), 0, paths.length());
+      pathEnds.set(pathEnds.add(), PATH_END, paths.length());
+      if (hasPointerSigns(i)) {
+        if (!writePlaceholderPath(i)) {
+          return false;
+        }
+        room -= 2 * each;
+      }
+      pathEnds.set(i, PLACEHOLDER_END, paths.length());
       // New members go first, so that no root is empty in between. The rest go from the end of the
       // document to its start, which keeps the remaining indexes valid. A deletion follows other
       // changes of its value.
@@ -211,6 +238,10 @@ final class Propagation implements AutoCloseable {
       default -> {
         if (changes.action(change) == Action.SET && matches.valueOf(changes.node(change)) == 0) {
           setRoot(call, key, Entry.expireAt(entry), text + from, to - from);
+        } else if (hasPointerSigns(change)) {
+          atPlaceholder(change, begin(call, SET, key, 4)).argument(Placeholder.VALUE);
+          at(change, begin(call, SET, key, 4)).argument(text + from, to - (long) from);
+          atPlaceholder(change, begin(call, DEL, key, 3));
         } else {
           at(change, begin(call, SET, key, 4)).argument(text + from, to - (long) from);
         }
@@ -234,8 +265,14 @@ final class Propagation implements AutoCloseable {
   }
 
   private Effects at(int change, Effects effect) {
-    int from = change == 0 ? 0 : pathEnds.get(change - 1, 0);
-    return effect.argument(paths.address() + from, pathEnds.get(change, 0) - (long) from);
+    int from = change == 0 ? 0 : pathEnds.get(change - 1, PLACEHOLDER_END);
+    return effect.argument(paths.address() + from, pathEnds.get(change, PATH_END) - (long) from);
+  }
+
+  private Effects atPlaceholder(int change, Effects effect) {
+    int from = pathEnds.get(change, PATH_END);
+    return effect.argument(
+        paths.address() + from, pathEnds.get(change, PLACEHOLDER_END) - (long) from);
   }
 
   private static void copyArguments(Call call, int from, int to, Effects effect) {
@@ -245,6 +282,8 @@ final class Propagation implements AutoCloseable {
   }
 
   void clear() {
+    document.clear();
+    encodedName.clear();
     paths.clear();
     pathEnds.clear();
     order.clear();
@@ -252,6 +291,8 @@ final class Propagation implements AutoCloseable {
 
   @Override
   public void close() {
+    document.close();
+    encodedName.close();
     paths.close();
     pathEnds.close();
     order.close();

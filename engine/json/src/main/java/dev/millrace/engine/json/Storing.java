@@ -217,7 +217,9 @@ final class Storing {
   private Plan planMember(int valueEnd) {
     Text values = work.values;
     work.requireRoomAt(work.matches.depth(0) + 1);
-    checkNewName(valueEnd);
+    if (!decodePlaceholder(valueEnd)) {
+      checkNewName(valueEnd);
+    }
     values.append(values, 0, valueEnd);
     work.addMember(work.matches.node(0), work.document.end(work.matches.value(0)) - 1, valueEnd);
     return Plan.EDITS;
@@ -229,6 +231,31 @@ final class Storing {
     if (!work.path.takeLastName(work.values)) {
       throw NO_ELEMENT;
     }
+  }
+
+  /**
+   * Renames a {@link Placeholder} as valkey-json does, in the dialects that would refuse to add the
+   * real name; false if the new member stays as it is.
+   */
+  private boolean decodePlaceholder(int valueEnd) {
+    Text values = work.values;
+    JsonDialect dialect = work.dialect.current();
+    if ((dialect != JsonDialect.VALKEY && dialect != JsonDialect.UNKNOWN)
+        || !Placeholder.isValue(values, valueEnd)
+        || !Placeholder.isEncoded(values, valueEnd, values.length())) {
+      return false;
+    }
+    Text name = work.scratch;
+    name.truncate(0);
+    Placeholder.decode(values, valueEnd + 1, values.length(), name);
+    if (work.document.member(work.matches.value(0), name.address(), name.length())
+        != Document.NONE) {
+      return false;
+    }
+    work.dialect.notPortable();
+    values.truncate(valueEnd + 1);
+    values.append(name, 0, name.length());
+    return true;
   }
 
   private void checkNewName(int from) {

@@ -11,6 +11,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Large documents take linear work, as the work limit counts it, and a stream in proportion. */
 class LargeDocumentsTest {
@@ -51,13 +53,38 @@ class LargeDocumentsTest {
     assertThat(streamBytes("JSON.MERGE", "k", "$.p", "{\"p7\":0,\"new\":1}")).isLessThan(200);
   }
 
+  @ParameterizedTest
+  @EnumSource(JsonDialect.class)
+  void aUrlOrAQuoteInANameShouldNotPropagateTheObjectAroundIt(JsonDialect dialect) {
+    replica.following(dialect);
+    streamBytes("JSON.SET", "k", "$", prices(1000, 0));
+    for (String name : List.of("https://example.com/~a", "~", "~1", "a\\\"b", "\\\"é/")) {
+      String path = "$[\"" + name + "\"]";
+      assertThat(streamBytes("JSON.SET", "k", path, "{\"a\":null}")).isLessThan(350);
+      assertThat(streamBytes("JSON.MERGE", "k", path, "{\"/\":1}")).isLessThan(350);
+      assertThat(streamBytes("JSON.DEL", "k", path)).isLessThan(100);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(JsonDialect.class)
+  void l5_aPlaceholderShouldNeitherReplaceAMemberNorEmptyTheRoot(JsonDialect dialect) {
+    replica.following(dialect);
+    streamBytes("JSON.SET", "k", "$", "{}");
+    streamBytes("JSON.SET", "k", "$['a~1']", 1);
+    streamBytes("JSON.SET", "k", "$['a/']", 2);
+    streamBytes("JSON.MERGE", "k", "$", "{\"b~1\":1,\"b/\":2}");
+    streamBytes("JSON.MERGE", "k", "$", "{\"c/\":1,\"a/\":null,\"d~\":2}");
+    streamBytes("JSON.SET", "k", "$['e~1']", "\"millrace:placeholder\"");
+  }
+
   @Test
   void l5_aNameWithoutAPortablePathShouldPropagateTheValueAroundIt() {
     json.run("JSON.SET", "k", "$", "[" + prices(1000, 0) + "]");
-    for (String name : List.of("a/b", "a~b", "a\\\\b", "a\\\\", "a\\n", "a\\u0001", "a\\\"b")) {
+    for (String name : List.of("a\\\\b", "a\\\\", "a\\n", "a\\u0001", "a'\\\"b")) {
       String path = "$[0][\"" + name + "\"]";
       assertThat(propagatedPath(path)).isEqualTo("$[0]");
-      assertThat(propagatedPath(path + ".b")).isEqualTo(name.contains("\\") ? "$[0]" : path + ".b");
+      assertThat(propagatedPath(path + ".b")).isEqualTo("$[0]");
     }
     assertThat(propagatedPath("$[0].é")).startsWith("$[0][\"");
   }
@@ -99,5 +126,12 @@ class LargeDocumentsTest {
   void shouldMatchEveryElementOfALargeArrayInEitherDirection() {
     json.run("JSON.SET", "k", "$", "[" + "1,".repeat(1_100_000) + "2]");
     json.play("CLEAR k $[::-1] -> :1100001");
+  }
+
+  @Test
+  @Tag("long")
+  void shouldReverseAnArrayThatIsTooLargeToIndex() {
+    json.run("JSON.SET", "k", "$", "[[1]," + "0,".repeat(8_500_000) + "[2,3,4,5]]");
+    json.play("GET k $[::-1][::-2] -> [5,3,1]");
   }
 }

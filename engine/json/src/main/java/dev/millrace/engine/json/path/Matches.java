@@ -5,6 +5,7 @@ import dev.millrace.engine.json.document.Budget;
 import dev.millrace.engine.json.document.Document;
 import dev.millrace.engine.json.text.Rows;
 import dev.millrace.engine.json.text.Text;
+import dev.millrace.engine.memory.Memory;
 
 /**
  * The values that a path has matched, in the order in which it found them. Each is a node that
@@ -83,13 +84,43 @@ public final class Matches implements AutoCloseable {
     }
     appendPathOf(nodes.get(node, PARENT), document, out);
     int place = nodes.get(node, PLACE);
-    out.append('[');
     if (place >= 0) {
-      document.copy(place, out);
+      int bytes = document.end(place) - place;
+      appendName(document.address(place), bytes, out);
     } else {
+      out.append('[');
       out.appendInteger(~place);
+      out.append(']');
+    }
+  }
+
+  /** Appends a canonical name in brackets, between single quotes if it needs no escape there. */
+  public static void appendName(long name, int bytes, Text out) {
+    out.append('[');
+    if (prefersSingleQuotes(name, bytes)) {
+      out.append('\'');
+      for (long at = name + 1; at < name + bytes - 1; at++) {
+        if (Memory.getByte(at) != '\\') {
+          out.append(at, 1);
+        }
+      }
+      out.append('\'');
+    } else {
+      out.append(name, bytes);
     }
     out.append(']');
+  }
+
+  private static boolean prefersSingleQuotes(long name, int bytes) {
+    boolean hasQuote = false;
+    for (long at = name + 1; at < name + bytes - 1; at++) {
+      byte octet = Memory.getByte(at);
+      if (octet == '\'' || (octet == '\\' && Memory.getByte(at + 1) != '"')) {
+        return false;
+      }
+      hasQuote |= octet == '"';
+    }
+    return hasQuote;
   }
 
   /** Forgets all matches, and returns the node of the root. */

@@ -1,0 +1,64 @@
+package dev.millrace.engine.json;
+
+import dev.millrace.engine.json.text.Text;
+
+/**
+ * Adds a member with {@code /} or {@code ~} in its name in every JSON module. valkey-json reads a
+ * new name as a part of a JSON Pointer (RFC 6901), and an existing name literally. So these three
+ * commands have one result, if the object has no member with the encoded name:
+ *
+ * <pre>
+ *                          RedisJSON       valkey-json
+ * SET $["a~1b"] VALUE      adds a~1b       adds a/b
+ * SET $["a/b"] 7           adds a/b        replaces a/b
+ * DEL $["a~1b"]            deletes a~1b    finds nothing
+ * </pre>
+ *
+ * <p>Stateless.
+ */
+final class Placeholder {
+  /** Tells a server that does not know the dialect that either reading will do. */
+  static final String VALUE = "\"millrace:placeholder\"";
+
+  private Placeholder() {}
+
+  /** Whether the text up to {@code end} is the {@link #VALUE}. */
+  static boolean isValue(Text text, int end) {
+    boolean isEqual = end == VALUE.length();
+    for (int i = 0; isEqual && i < end; i++) {
+      isEqual = text.at(i) == VALUE.charAt(i);
+    }
+    return isEqual;
+  }
+
+  /** Whether the name in {@code [from, to)} is what {@link #encode} makes of another name. */
+  static boolean isEncoded(Text text, int from, int to) {
+    for (int i = from; i < to; i++) {
+      if (text.at(i) == '/'
+          || (text.at(i) == '~' && text.at(i + 1) != '0' && text.at(i + 1) != '1')) {
+        return false;
+      }
+    }
+    return text.hasAnyOf("~", from, to);
+  }
+
+  static void encode(Text text, int from, int to, Text out) {
+    for (int i = from; i < to; i++) {
+      switch (text.at(i)) {
+        case '~' -> out.append("~0");
+        case '/' -> out.append("~1");
+        default -> out.append(text, i, i + 1);
+      }
+    }
+  }
+
+  static void decode(Text text, int from, int to, Text out) {
+    for (int i = from; i < to; i++) {
+      if (text.at(i) == '~') {
+        out.append(text.at(++i) == '0' ? '~' : '/');
+      } else {
+        out.append(text, i, i + 1);
+      }
+    }
+  }
+}
