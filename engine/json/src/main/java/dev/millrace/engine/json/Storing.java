@@ -73,13 +73,16 @@ final class Storing {
     }
     long entry = read(call, 1);
     if (precision != null) {
-      boolean keepsIntegers =
-          call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
-      precision.shortenArrays(work.values, work.numbers, keepsIntegers, work.scratch);
+      precision.shortenArrays(work.values, work.numbers, isOfRelease020(call), work.scratch);
       work.values.truncate(0);
       work.values.append(work.scratch, 0, work.scratch.length());
     }
     store(call, entry, plan(entry, condition), "json.set");
+  }
+
+  /** For FPHA and JSON.MSET, which no later release propagates. */
+  private static boolean isOfRelease020(Call call) {
+    return call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
   }
 
   private static Precision precision(String name) {
@@ -214,7 +217,9 @@ final class Storing {
   private Plan planMember(int valueEnd) {
     Text values = work.values;
     work.requireRoomAt(work.matches.depth(0) + 1);
-    checkNewName(valueEnd);
+    if (!decodePlaceholder(valueEnd)) {
+      checkNewName(valueEnd);
+    }
     values.append(values, 0, valueEnd);
     work.addMember(work.matches.node(0), work.document.end(work.matches.value(0)) - 1, valueEnd);
     return Plan.EDITS;
@@ -226,6 +231,31 @@ final class Storing {
     if (!work.path.takeLastName(work.values)) {
       throw NO_ELEMENT;
     }
+  }
+
+  /**
+   * Renames a {@link Placeholder} as valkey-json does, in the dialects that would refuse to add the
+   * real name; false if the new member stays as it is.
+   */
+  private boolean decodePlaceholder(int valueEnd) {
+    Text values = work.values;
+    JsonDialect dialect = work.dialect.current();
+    if ((dialect != JsonDialect.VALKEY && dialect != JsonDialect.UNKNOWN)
+        || !Placeholder.isValue(values, valueEnd)
+        || !Placeholder.isEncoded(values, valueEnd, values.length())) {
+      return false;
+    }
+    Text name = work.scratch;
+    name.truncate(0);
+    Placeholder.decode(values, valueEnd + 1, values.length(), name);
+    if (work.document.member(work.matches.value(0), name.address(), name.length())
+        != Document.NONE) {
+      return false;
+    }
+    work.dialect.notPortable();
+    values.truncate(valueEnd + 1);
+    values.append(name, 0, name.length());
+    return true;
   }
 
   private void checkNewName(int from) {
@@ -327,9 +357,7 @@ final class Storing {
       }
       // valkey-json resolves each path in turn, and so did release 0.2.0 in the streams that it
       // stored.
-      boolean isOfEarlierRelease =
-          call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
-      if (hasPath && !isOfEarlierRelease && work.dialect.current() != JsonDialect.VALKEY) {
+      if (hasPath && !isOfRelease020(call) && work.dialect.current() != JsonDialect.VALKEY) {
         boolean adds = work.changes.count() > 0 && work.changes.action(0) == Changes.Action.ADD;
         work.triplets.save(call, key, adds || plan == Plan.NOTHING);
       }
