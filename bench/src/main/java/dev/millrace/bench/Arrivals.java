@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Counts what a consumer has taken, and lets the producer wait for it. Every hand-off measured here
- * answers this way, so that they differ only in the way there.
+ * Counts consumed items and lets the producer wait for them. All handoff benchmarks use this return
+ * path, so they differ only in the forward path.
  *
  * <p>Threads: one consumer calls {@link #upTo}, one producer {@link #await}.
  */
@@ -17,18 +17,18 @@ final class Arrivals {
   private final BooleanSupplier reached = this::isReached;
   private long expected;
 
-  /** Everything up to that number has been taken. */
+  /** Sets the consumed count. */
   void upTo(long number) {
     arrived.set(number);
     wait.signalAllWhenBlocking();
   }
 
-  /** So many more have been taken. */
+  /** Adds to the consumed count. */
   void more(long count) {
     upTo(arrived.get() + count);
   }
 
-  /** Waits until everything up to that number has been taken. */
+  /** Waits until the consumed count reaches {@code number}. */
   long await(long number) {
     expected = number;
     wait.await(reached, AdaptiveWaitStrategy.NO_DEADLINE);

@@ -17,9 +17,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Appending effects to the stream in memory, one SET each, published once per sixteen as a round of
- * the executor does; blocks begin and are trimmed along the way. Beside it the least there can be:
- * a copy into an array that is written round and round.
+ * Measures appending SET commands to the backlog, publishing after every 16 like an executor round.
+ * Includes block allocation and trimming. The baseline is a copy into a circular array.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -40,7 +39,7 @@ public class BacklogBenchmark {
   private byte[] window;
   private int at;
 
-  /** An empty backlog. */
+  /** Creates an empty backlog. */
   @Setup
   public void prepare() {
     recordOnHeap = Requests.set(42);
@@ -50,7 +49,7 @@ public class BacklogBenchmark {
     at = 0;
   }
 
-  /** Per command. */
+  /** The time per appended command. */
   @Benchmark
   @OperationsPerInvocation(ROUND)
   public long append() {

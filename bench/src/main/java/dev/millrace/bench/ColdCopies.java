@@ -14,9 +14,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * What this machine takes for a thousand bytes that nobody has touched for long, at the rate at
- * which a limited snapshot copies them: no server, no file, one thread. What a snapshot takes is
- * that and its own; on some virtual machines it is mostly that.
+ * Measures copying 1,000 bytes of long-untouched memory at the pace of a rate-limited snapshot, on
+ * one thread without a server or file. This is a lower bound for a snapshot's cost, and dominates
+ * it on some virtual machines.
  */
 @Command(
     name = "bench/cold-copies",

@@ -23,8 +23,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * An I/O thread's work on a pipeline of 1, 16 or 64 commands: the copy into the batch, the decoding
- * in place, the look-up of the command, the hash of the key. Figures are per command.
+ * Measures an I/O thread's work on a pipeline of 1, 16 or 64 commands: copying into the batch,
+ * in-place decoding, command lookup and key hashing. Results are per command.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -73,40 +73,40 @@ public class DecodeBenchmark {
     return buffer.count();
   }
 
-  /** One SET alone. */
+  /** A single SET without pipelining. */
   @Benchmark
   public int set1() {
     return decode(sets, 1);
   }
 
-  /** One of sixteen SETs. */
+  /** The time per SET in a pipeline of 16. */
   @Benchmark
   @OperationsPerInvocation(SHORT)
   public int set16() {
     return decode(sets, SHORT);
   }
 
-  /** One of sixty-four SETs. */
+  /** The time per SET in a pipeline of 64. */
   @Benchmark
   @OperationsPerInvocation(LONG)
   public int set64() {
     return decode(sets, LONG);
   }
 
-  /** One GET alone. */
+  /** A single GET without pipelining. */
   @Benchmark
   public int get1() {
     return decode(gets, 1);
   }
 
-  /** One of sixteen GETs. */
+  /** The time per GET in a pipeline of 16. */
   @Benchmark
   @OperationsPerInvocation(SHORT)
   public int get16() {
     return decode(gets, SHORT);
   }
 
-  /** One of sixty-four GETs. */
+  /** The time per GET in a pipeline of 64. */
   @Benchmark
   @OperationsPerInvocation(LONG)
   public int get64() {

@@ -24,9 +24,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The off-heap dict with 16-byte keys in random order, hash included, beside {@link HashMap} on its
- * best day: keys are strings whose hash is known already, while a server would have to make a
- * string of the bytes it received first.
+ * Compares the off-heap dict, including hashing, with {@link HashMap}, using 16-byte keys in random
+ * order. The setup favors the HashMap: its keys are strings with cached hashes, which a server
+ * would first have to create from the received bytes.
  */
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -37,7 +37,7 @@ public class DictBenchmark {
   private static final long SEED = 0x4d696c6cL;
   private static final int ENTRY_BYTES = Requests.KEY_BYTES + 8;
 
-  /** Keys that are there, and as many that are not, in random order. */
+  /** A random access order over the present keys and an equal number of absent ones. */
   @State(Scope.Thread)
   @SuppressWarnings("NullAway.Init")
   public static class Keys {
@@ -48,7 +48,7 @@ public class DictBenchmark {
     private int[] order;
     private int turn;
 
-    /** Shuffles. */
+    /** Generates the random order. */
     @Setup
     public void shuffle() {
       SplittableRandom random = new SplittableRandom(SEED);
@@ -66,7 +66,7 @@ public class DictBenchmark {
     }
   }
 
-  /** Ours: each entry is the key's bytes and eight of value. */
+  /** The off-heap dict. Each entry holds the key and an 8-byte value. */
   @State(Scope.Thread)
   @SuppressWarnings("NullAway.Init")
   public static class OffHeap implements Dict.Keys {
@@ -141,7 +141,7 @@ public class DictBenchmark {
     private Map<String, Long> map;
     private String[] keyTexts;
 
-    /** Fills the map; the keys looked up are equal to those in it, not the same. */
+    /** Fills the map. The lookup keys are equal to the stored ones, but are different objects. */
     @Setup
     public void fill(Keys keys) {
       map = new HashMap<>();
@@ -155,19 +155,19 @@ public class DictBenchmark {
     }
   }
 
-  /** A key that is there. */
+  /** Looks up an existing key. */
   @Benchmark
   public long find(Keys keys, OffHeap ours) {
     return ours.find(ours.key(keys.next()));
   }
 
-  /** A key that is not. */
+  /** Looks up a missing key. */
   @Benchmark
   public long findAbsent(Keys keys, OffHeap ours) {
     return ours.find(ours.key(keys.keys + keys.next()));
   }
 
-  /** A new key, and an old one out: the size stays. */
+  /** Inserts a new key and removes it again, so that the size stays constant. */
   @Benchmark
   public long putAndRemove(Keys keys, OffHeap ours) {
     long key = ours.key(keys.keys + keys.next());
@@ -176,7 +176,7 @@ public class DictBenchmark {
     return key;
   }
 
-  /** From one bucket to all keys, every step of growth included; the time of the whole. */
+  /** The total time to fill an empty dict, including every resize. */
   @Benchmark
   @OutputTimeUnit(TimeUnit.MILLISECONDS)
   public long grow(Keys keys, OffHeap ours) {

@@ -20,10 +20,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The stream as a server has it, without a server: backlog, ring, journal thread and log, in a
- * directory of its own. The journal forces only when asked.
+ * The server's write path without a server: backlog, ring, journal thread and AOF in a temporary
+ * directory. The journal fsyncs only on request.
  *
- * <p>Owned by: the benchmark's thread, which plays the executor.
+ * <p>Owned by: the benchmark's thread, which acts as the executor.
  */
 final class DiskStream implements AutoCloseable {
   private static final int BLOCK_BYTES = 1 << 20;
@@ -68,7 +68,7 @@ final class DiskStream implements AutoCloseable {
     backlog.append(address, bytes);
   }
 
-  /** Shows what was appended to the journal, and waits while that is too far behind. */
+  /** Publishes the appended bytes to the journal, and waits while the backlog is full. */
   void publish() {
     backlog.publish();
     ring.tryPublishAppended(backlog.appendedOffset(), 0);
@@ -77,7 +77,7 @@ final class DiskStream implements AutoCloseable {
     }
   }
 
-  /** Ends the segment here. */
+  /** Starts a new segment at the current offset. */
   void roll() {
     control(StreamEvent.Kind.ROLL, new Object());
   }
@@ -89,7 +89,7 @@ final class DiskStream implements AutoCloseable {
     }
   }
 
-  /** Waits until everything published is on the disk. */
+  /** Waits until everything published is fsynced. */
   void awaitDurable() {
     Arrivals arrivals = new Arrivals();
     DurableListener listener = arrivals::upTo;

@@ -41,13 +41,13 @@ public class JsonBenchmark {
 
     private final Text text = new Text();
 
-    /** Puts the path off the heap, as a request has it. */
+    /** Copies the path off-heap, as in a real request. */
     @Setup
     public void copy() {
       text.append(path);
     }
 
-    /** Frees it. */
+    /** Frees the path buffer. */
     @TearDown
     public void free() {
       text.close();

@@ -23,8 +23,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * A replica asks for an offset: how long until its first byte is found, in memory and on disk, in a
- * stream of 64 segments and as many blocks. Beside it a {@link TreeMap} from offset to segment.
+ * Measures locating a replica's requested offset in the backlog and in the AOF, with 64 blocks and
+ * 64 segments. The baseline is a {@link TreeMap} from offset to segment.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -65,7 +65,7 @@ public class OffsetLookupBenchmark {
     end = stream.log().writtenOffset();
   }
 
-  /** A reader in memory, opened and closed. */
+  /** Opens and closes a backlog reader. */
   @Benchmark
   public long backlog() {
     BacklogReader reader = stream.backlog().openReader(random.nextLong(end));
@@ -77,7 +77,7 @@ public class OffsetLookupBenchmark {
     return offset;
   }
 
-  /** A transfer of the log, pinned and let go. */
+  /** Opens and closes an AOF transfer, which takes and releases a pin. */
   @Benchmark
   public long log() throws IOException {
     try (SegmentSource source = transfer()) {
@@ -85,7 +85,7 @@ public class OffsetLookupBenchmark {
     }
   }
 
-  /** The same, and its first piece: the file is opened, its segment shown to be whole. */
+  /** Opens an AOF transfer and gets its first piece, which opens and verifies the segment. */
   @Benchmark
   public long logFirstPiece() throws IOException {
     try (SegmentSource source = transfer()) {

@@ -22,8 +22,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Encoding of replies into pooled buffers, with the buffers' way back to the pool. Figures are per
- * reply.
+ * Measures encoding replies into pooled buffers, including their return to the pool. Results are
+ * per reply.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -35,7 +35,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class ReplyBenchmark {
   private static final int BATCH = 64;
 
-  /** Takes replies and throws them away, as fast as can be. */
+  /** A sink that discards replies immediately. */
   private static final class Drain implements ReplySink {
     private long bytes;
 
@@ -59,7 +59,7 @@ public class ReplyBenchmark {
   private ReplyWriter replies;
   private Region value;
 
-  /** Makes pool and writer. */
+  /** Creates the pool and the writer. */
   @Setup
   public void prepare() {
     drain = new Drain();
@@ -68,7 +68,7 @@ public class ReplyBenchmark {
     value = Requests.offHeap(new byte[Requests.VALUE_BYTES]);
   }
 
-  /** {@code +OK}, what SET answers. */
+  /** {@code +OK}, the reply to SET. */
   @Benchmark
   @OperationsPerInvocation(BATCH)
   public long ok() {
@@ -78,7 +78,7 @@ public class ReplyBenchmark {
     return flushed();
   }
 
-  /** A value of 64 bytes, what GET answers. */
+  /** A 64-byte bulk string, the reply to GET. */
   @Benchmark
   @OperationsPerInvocation(BATCH)
   public long bulk() {
@@ -88,7 +88,7 @@ public class ReplyBenchmark {
     return flushed();
   }
 
-  /** A number, what INCR answers. */
+  /** An integer, the reply to INCR. */
   @Benchmark
   @OperationsPerInvocation(BATCH)
   public long integer() {
@@ -98,7 +98,7 @@ public class ReplyBenchmark {
     return flushed();
   }
 
-  /** One reply alone: what a buffer's round costs. */
+  /** A single reply per flush, which shows the cost of acquiring and returning a buffer. */
   @Benchmark
   public long okAlone() {
     replies.ok();

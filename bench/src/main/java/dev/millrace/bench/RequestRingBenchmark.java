@@ -20,8 +20,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * A batch from an I/O thread to the executor: there and back with nothing else under way, and in
- * bursts. Beside it the JDK's bounded queue.
+ * Measures handing a batch from an I/O thread to the executor, as an idle round trip and in bursts.
+ * The baseline is the JDK's bounded queue.
  */
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -33,7 +33,7 @@ public class RequestRingBenchmark {
   private static final int CAPACITY = 4096;
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The ring, and a thread that takes from it as the executor does. */
+  /** The ring, with a consumer thread that acts as the executor. */
   @State(Scope.Benchmark)
   @SuppressWarnings("NullAway.Init")
   public static class Ring {
@@ -91,7 +91,7 @@ public class RequestRingBenchmark {
     }
   }
 
-  /** The baseline: the same through {@link ArrayBlockingQueue}. */
+  /** The baseline, which uses an {@link ArrayBlockingQueue}. */
   @State(Scope.Benchmark)
   @SuppressWarnings("NullAway.Init")
   public static class Queue {
@@ -148,14 +148,14 @@ public class RequestRingBenchmark {
     }
   }
 
-  /** One batch there, and the answer back. */
+  /** The round trip of one batch. */
   @Benchmark
   public long ringRoundTrip(Ring ring) {
     ring.offer();
     return ring.awaitTaken();
   }
 
-  /** Per batch, when many come at once. */
+  /** The time per batch in a burst. */
   @Benchmark
   @OperationsPerInvocation(BURST)
   public long ringBurst(Ring ring) {

@@ -52,7 +52,7 @@ final class Requests {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** The requests of so many different keys, one after the other. */
+  /** A pipeline of {@code count} requests for distinct keys. */
   static byte[] pipeline(LongFunction<byte[]> request, int count) {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     for (int i = 0; i < count; i++) {

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A directory for one run, below {@code java.io.tmpdir}; closing it deletes it with what it holds.
+ * A temporary directory under {@code java.io.tmpdir}, deleted recursively on close.
  *
- * @param path where it is
+ * @param path the directory
  */
 record ScratchDirectory(Path path) implements AutoCloseable {
   static ScratchDirectory create() {

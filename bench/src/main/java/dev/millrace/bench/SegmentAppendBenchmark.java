@@ -27,10 +27,10 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The way of effects to the disk: 28 MB of SET commands, from the executor's append through the
- * backlog, the ring and the journal to the segment file. Beside it a plain {@link FileChannel}
- * written by the same thread, once per record and once per 64, and Chronicle Queue with a record
- * per excerpt. Each iteration begins with an empty directory. Figures are per record.
+ * Measures the write path for 28 MB of SET commands: from the executor's append through the
+ * backlog, ring and journal to the segment file. The baselines are a plain {@link FileChannel} on
+ * the same thread, with one write per record or per 64, and Chronicle Queue with one excerpt per
+ * record. Each iteration starts with an empty directory. Results are per record.
  */
 @BenchmarkMode(Mode.SingleShotTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -41,57 +41,57 @@ public class SegmentAppendBenchmark {
   private static final int RECORDS = 1 << 18;
   private static final int ROUND = 64;
 
-  /** When the clock stops: the bytes are with the system, or on the disk. */
+  /** The point at which timing stops. */
   public enum End {
-    /** The system has them. */
+    /** The bytes are in the OS page cache. */
     WRITTEN,
-    /** They were forced. */
+    /** The bytes are fsynced. */
     DURABLE
   }
 
-  /** What all write. */
+  /** The command that every benchmark writes. */
   @State(Scope.Thread)
   @SuppressWarnings("NullAway.Init")
   public static class Command {
-    /** When the clock stops. */
+    /** The point at which timing stops. */
     @Param({"WRITTEN", "DURABLE"})
     public End end;
 
     private Region bytes;
 
-    /** Writes the command. */
+    /** Encodes the command off-heap. */
     @Setup
     public void prepare() {
       bytes = Requests.offHeap(Requests.set(42));
     }
 
-    /** Unmaps it. */
+    /** Frees the command's memory. */
     @TearDown
     public void close() {
       bytes.close();
     }
   }
 
-  /** Ours. */
+  /** Millrace's write path. */
   @State(Scope.Thread)
   @SuppressWarnings("NullAway.Init")
   public static class Ours {
     private DiskStream stream;
 
-    /** An empty log. */
+    /** Creates an empty AOF. */
     @Setup(Level.Iteration)
     public void open() throws IOException {
       stream = new DiskStream(0);
     }
 
-    /** Deletes it. */
+    /** Deletes the AOF. */
     @TearDown(Level.Iteration)
     public void close() throws IOException {
       stream.close();
     }
   }
 
-  /** A file. */
+  /** The plain file baseline. */
   @State(Scope.Thread)
   @SuppressWarnings("NullAway.Init")
   public static class PlainFile {
@@ -99,7 +99,7 @@ public class SegmentAppendBenchmark {
     private FileChannel channel;
     private ByteBuffer round;
 
-    /** An empty file. */
+    /** Creates an empty file. */
     @Setup(Level.Iteration)
     public void open(Command command) throws IOException {
       directory = ScratchDirectory.create();
@@ -126,7 +126,7 @@ public class SegmentAppendBenchmark {
       }
     }
 
-    /** Deletes it. */
+    /** Deletes the file. */
     @TearDown(Level.Iteration)
     public void close() throws IOException {
       channel.close();
@@ -134,7 +134,7 @@ public class SegmentAppendBenchmark {
     }
   }
 
-  /** A Chronicle Queue. */
+  /** The Chronicle Queue baseline. */
   @State(Scope.Thread)
   @SuppressWarnings("NullAway.Init")
   public static class Chronicle {
@@ -143,7 +143,7 @@ public class SegmentAppendBenchmark {
     private ExcerptAppender appender;
     private Bytes<?> excerpt;
 
-    /** An empty queue. */
+    /** Creates an empty queue. */
     @Setup(Level.Iteration)
     public void open() {
       directory = ScratchDirectory.create();
@@ -155,7 +155,7 @@ public class SegmentAppendBenchmark {
       excerpt = Bytes.allocateDirect(Requests.set(42));
     }
 
-    /** Deletes it. */
+    /** Deletes the queue. */
     @TearDown(Level.Iteration)
     public void close() {
       excerpt.releaseLast();
@@ -165,7 +165,7 @@ public class SegmentAppendBenchmark {
     }
   }
 
-  /** Through backlog, ring and journal. */
+  /** Appends through the backlog, the ring and the journal. */
   @Benchmark
   @OperationsPerInvocation(RECORDS)
   public long journal(Command command, Ours ours) {

@@ -17,7 +17,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What it costs the executor to tell journal and feeder how far the stream goes. */
+/** Measures the executor's cost of publishing the stream offset to the journal and the feeder. */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -62,14 +62,14 @@ public class StreamRingBenchmark {
     ring.start();
   }
 
-  /** The executor's side alone; what finds the ring full is covered by a later event. */
+  /** The publishing cost alone. If the ring is full, a later event covers the offset. */
   @Benchmark
   public boolean announce() {
     offset += RECORD_BYTES;
     return ring.tryPublishAppended(offset, 0);
   }
 
-  /** There and back: how soon a sleeping journal begins. */
+  /** A round trip, which shows the wake-up latency of a sleeping journal. */
   @Benchmark
   public long roundTrip() {
     offset += RECORD_BYTES;

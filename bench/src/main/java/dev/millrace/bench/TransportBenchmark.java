@@ -29,8 +29,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * An event loop's sockets alone: each of 64 clients sends a request over the loopback, and the
- * driver answers it. Figures are per request, and include the client's two system calls.
+ * Measures an event loop's socket I/O in isolation: 64 clients each send a request over loopback,
+ * and the driver replies. Results are per request and include the client's two system calls.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

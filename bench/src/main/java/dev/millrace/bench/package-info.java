@@ -1,9 +1,9 @@
 /**
- * Microbenchmarks of the hot parts, each beside what one would use without Millrace: run them with
- * {@code bench/micro}. Every published figure is made again by a class or script of this module.
+ * Microbenchmarks of the hot paths, each compared with a standard alternative; run them with {@code
+ * bench/micro}. A class or script in this module reproduces every published figure.
  *
- * <p>A state's fields are set by its {@code @Setup} method, which the harness calls before anything
- * else; the classes say so to the null checker by {@code NullAway.Init}.
+ * <p>A state's fields are set by its {@code @Setup} method, which JMH calls first, so the classes
+ * suppress {@code NullAway.Init}.
  */
 @NullMarked
 package dev.millrace.bench;

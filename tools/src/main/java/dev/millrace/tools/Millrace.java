@@ -31,9 +31,8 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Unmatched;
 
 /**
- * The {@code millrace} command line. Exit codes: 0 when what was asked for was done and found in
- * order, 1 when it was not (damage, a check that failed, a file that cannot be read), 2 when the
- * arguments are not understood.
+ * The {@code millrace} command line. Exit codes: 0 for success, 1 for a failure (corruption, a
+ * failed check, an unreadable file), 2 for invalid arguments.
  */
 @Command(
     name = "millrace",
@@ -48,16 +47,16 @@ import picocli.CommandLine.Unmatched;
 public final class Millrace {
   private Millrace() {}
 
-  /** Does what the arguments say, and exits with its code unless that is 0. */
+  /** Runs the command, and exits with its status if that is nonzero. */
   public static void main(String[] arguments) {
     System.setProperty(OwnProcess.OWN_PROCESS, "true");
-    // A server that is started here says what its loglevel wants.
+    // A server started from here still logs according to its loglevel.
     System.setProperty(OwnProcess.QUIET, "true");
     // The JDK's HTTP server, which serves a backup's metrics, has no limits by default.
     System.setProperty("jdk.httpserver.maxConnections", "64");
     System.setProperty("sun.net.httpserver.maxReqTime", "10");
     boolean terminal = Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false);
-    // A dump is long: what is printed gathers, and who prints little by little flushes.
+    // Output is buffered because dumps are long. Commands that print progress flush explicitly.
     PrintWriter out =
         new PrintWriter(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
@@ -69,12 +68,11 @@ public final class Millrace {
   }
 
   /**
-   * The whole command line, ready to be executed.
+   * Builds the command line with all subcommands.
    *
-   * @param out where results go
-   * @param err where complaints go
-   * @param terminal whether {@code out} is looked at while it is written, so that a line may be
-   *     drawn again in its place
+   * @param out receives results
+   * @param err receives error messages
+   * @param terminal whether {@code out} is a terminal, so that lines can be redrawn in place
    */
   public static CommandLine commandLine(PrintWriter out, PrintWriter err, boolean terminal) {
     CommandLine line =

@@ -1,4 +1,4 @@
-/** The {@code millrace} command line: what stands beside the server itself. */
+/** The {@code millrace} command line and the tools that accompany the server. */
 @NullMarked
 package dev.millrace.tools;
 

@@ -46,7 +46,7 @@ final class Catalog {
     return all;
   }
 
-  /** Patterns of the commands that {@code unmeasured.txt} excuses. */
+  /** Patterns of the commands that {@code unmeasured.txt} exempts from benchmarking. */
   static List<Pattern> unmeasured() {
     return lines("unmeasured.txt").stream()
         .filter(line -> line.startsWith(" "))

@@ -22,7 +22,7 @@ final class Results {
   private final List<String> contenders;
   private final Map<Kind, List<Comparison>> rows = new EnumMap<>(Kind.class);
 
-  /** The ratios are those of the first contender. */
+  /** Ratios compare the first contender with the best of the others. */
   Results(List<String> contenders) {
     this.contenders = contenders;
   }

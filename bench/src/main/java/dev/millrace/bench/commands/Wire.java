@@ -37,7 +37,7 @@ final class Wire implements Closeable {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setTcpNoDelay(true);
     socket.setSoTimeout(TIMEOUT_MILLIS);
-    // Without TIME_WAIT, a connection for each request does not use up the ports.
+    // Avoid TIME_WAIT, so that one connection per request does not exhaust the ports.
     socket.setSoLinger(true, 0);
   }
 
@@ -45,7 +45,7 @@ final class Wire implements Closeable {
     batch.writeTo(socket.getOutputStream());
   }
 
-  /** Waits for so many replies or pushed messages. */
+  /** Waits for the given number of replies or pushed messages. */
   void receive(int replies) throws IOException {
     while (received < replies) {
       int bytes = socket.getInputStream().read(BUFFER);
@@ -71,7 +71,9 @@ final class Wire implements Closeable {
     socket.close();
   }
 
-  /** A step that exchanges the next of these batches, in a cycle; each is so many requests. */
+  /**
+   * A step that cycles through these batches, each of which counts as {@code requests} requests.
+   */
   Workload.Step inTurn(List<Batch> batches, int requests) {
     Iterator<Batch> cycle =
         Stream.iterate(0, i -> (i + 1) % batches.size()).map(batches::get).iterator();

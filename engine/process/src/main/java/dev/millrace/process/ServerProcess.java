@@ -24,10 +24,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server as a process of its own on a port of this machine, with its output in a file. It ends
- * with this JVM at the latest.
+ * A server running as a child process on a local port, with its output in a file. It is killed when
+ * this JVM exits.
  *
- * <p>Owned by: the thread that started it; {@link #close} by any.
+ * <p>Owned by: the thread that started it; any thread may call {@link #close}.
  */
 public class ServerProcess implements AutoCloseable {
   private static final long START_NANOS_MAX = TimeUnit.SECONDS.toNanos(120);
@@ -37,17 +37,17 @@ public class ServerProcess implements AutoCloseable {
   private static final int LOG_LINES_SHOWN = 30;
 
   /**
-   * These ports, and those 10,000 above them where nodes and voters speak with each other, are
-   * below what Linux, macOS and Windows give to outgoing connections.
+   * This range, and the bus and Raft ports at {@code port + 10000}, are below the ephemeral ports
+   * of Linux, macOS and Windows.
    */
   private static final int FIRST_PORT = 10_000;
 
   private static final int PORTS = 10_000;
 
-  /** So far apart do processes begin that were started one after the other. */
+  /** The distance between the first ports of processes with consecutive PIDs. */
   private static final int PORTS_OF_A_PROCESS = 1009;
 
-  /** Of this file a process holds the byte at the number of each port it has named. */
+  /** The lock file. A process reserves a port by locking the byte at that offset. */
   private static final Path CLAIMS =
       Path.of(
           System.getProperty("java.io.tmpdir"),
@@ -60,7 +60,7 @@ public class ServerProcess implements AutoCloseable {
   private static final Set<Path> DIRECTORIES = ConcurrentHashMap.newKeySet();
 
   static {
-    // What is stopped by hand leaves neither processes nor gigabytes behind.
+    // Clean up child processes and temporary data even if the run is interrupted.
     Runtime.getRuntime()
         .addShutdownHook(
             new Thread(() -> {
@@ -77,11 +77,11 @@ public class ServerProcess implements AutoCloseable {
   private final Process process;
 
   /**
-   * Starts it; {@link #awaitAnswer} waits until it answers.
+   * Starts the process; {@link #awaitAnswer} waits until it is ready.
    *
-   * @param name what messages call it
-   * @param port where its command line tells it to listen
-   * @param log what it says is added to this file
+   * @param name the name used in messages
+   * @param port the port set on its command line
+   * @param log the file that its output is appended to
    */
   public ServerProcess(String name, int port, ProcessBuilder program, Path log) throws IOException {
     this.name = name;
@@ -96,21 +96,20 @@ public class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * A port nobody listens on just now, and that nobody takes before a server does: it is none of
-   * those that the system gives to outgoing connections, and while this process runs no other of
-   * this user is told the same.
+   * Returns a free port that should stay free until a server binds it. It is outside the ephemeral
+   * range, and is reserved against this user's other processes until this one exits.
    */
   public static synchronized int freePort() {
     for (int tries = 0; tries < PORTS; tries++) {
       int port = FIRST_PORT + Math.floorMod(NEXT_PORT.getAndIncrement(), PORTS);
-      // A look at another's would be in the way of its server.
+      // Probing a port that another process has reserved could make its server fail to bind.
       if (!claim(port)) {
         continue;
       }
       try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         return port;
       } catch (BindException taken) {
-        // The next one, then.
+        // Try the next port.
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
@@ -118,7 +117,7 @@ public class ServerProcess implements AutoCloseable {
     throw new IllegalStateException("no port is free");
   }
 
-  /** Makes it this process's until it ends; false when it is another's. */
+  /** Reserves a port until this process exits; false if another process has it. */
   private static boolean claim(int port) {
     try {
       FileChannel open = claims;
@@ -128,15 +127,15 @@ public class ServerProcess implements AutoCloseable {
       }
       return open.tryLock(port, 1, false) != null;
     } catch (OverlappingFileLockException ours) {
-      // All ports there are have been named: they come again.
+      // The range has wrapped around, and this process already holds the lock.
       return true;
     } catch (IOException e) {
-      // Where there can be no such file, it is enough that processes begin far from each other.
+      // Without a lock file, rely on processes starting at distant ports.
       return true;
     }
   }
 
-  /** A temporary directory, which goes by {@link #delete} or with this JVM. */
+  /** Creates a temporary directory, which is removed by {@link #delete} or at JVM exit. */
   public static Path newDirectory(String prefix) {
     try {
       Path directory = Files.createTempDirectory(prefix);
@@ -147,7 +146,7 @@ public class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** Deletes a directory and all that is in it. */
+  /** Deletes a directory recursively. */
   public static void delete(Path directory) {
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -160,9 +159,9 @@ public class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Waits until it answers a PING, and is not loading any more.
+   * Waits until the server replies to PING and has finished loading.
    *
-   * @throws IOException with the end of what it said, when it ends instead or takes two minutes
+   * @throws IOException with the tail of its output, if it exits or takes over two minutes
    */
   public final void awaitAnswer() throws IOException, InterruptedException {
     long deadline = System.nanoTime() + START_NANOS_MAX;
@@ -195,27 +194,25 @@ public class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** What messages call it. */
+  /** The name used in messages. */
   public final String name() {
     return name;
   }
 
-  /** Where it listens on this machine. */
   public final int port() {
     return port;
   }
 
-  /** The process itself. */
   public final Process process() {
     return process;
   }
 
-  /** Stands still, its sockets open: to everyone else a machine that went away. */
+  /** Sends SIGSTOP. The sockets stay open, so to its peers the machine appears unreachable. */
   public final void pause() throws IOException, InterruptedException {
     signal("STOP");
   }
 
-  /** Goes on from where it stood; without effect when it did not stand. */
+  /** Sends SIGCONT, which has no effect if the process is not paused. */
   public final void resume() throws IOException, InterruptedException {
     signal("CONT");
   }
@@ -228,7 +225,7 @@ public class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** The end of what it said. */
+  /** The tail of the server's output. */
   public final String lastLines() {
     try {
       List<String> lines = Files.readString(log, StandardCharsets.ISO_8859_1).lines().toList();
@@ -240,9 +237,9 @@ public class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Waits until it has ended, as it was told to; kills it when that takes more than a minute.
+   * Waits for a requested shutdown, and kills the process after a minute.
    *
-   * @return whether it ended by itself
+   * @return whether it exited by itself
    */
   public final boolean awaitEnd() {
     try {
@@ -260,14 +257,14 @@ public class ServerProcess implements AutoCloseable {
     return process.exitValue();
   }
 
-  /** Ends it at once, paused or not. */
+  /** Kills the process, even if it is paused. */
   @Override
   public void close() {
     kill(process);
   }
 
   private static void kill(Process process) {
-    // A snapshot's process, for one, would go on writing.
+    // A child, such as a forked snapshot process, would otherwise keep writing.
     process.children().forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly();
     try {

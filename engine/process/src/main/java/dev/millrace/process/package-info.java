@@ -1,4 +1,4 @@
-/** Any server as a process of its own, for the demo, the benchmarks and the tests. */
+/** Runs any server as a child process, for the demo, the benchmarks and the tests. */
 @NullMarked
 package dev.millrace.process;
 

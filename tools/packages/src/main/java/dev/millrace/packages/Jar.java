@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
-/** A jar file, as far as the SBOM needs it. */
+/** Reads the parts of a jar file that the SBOM needs. */
 record Jar(Path file) {
   private static final Pattern NATIVE = Pattern.compile(".*\\.(so|dll|dylib|jnilib)");
 

@@ -4,7 +4,7 @@ import java.io.PrintWriter;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** {@code millrace aof}: the group of commands that look at a log, and mend it. */
+/** {@code millrace aof}: the commands that inspect and repair an AOF. */
 @Command(
     name = "aof",
     description = "Inspect, verify, dump, analyze or truncate an append-only log (AOF).",

@@ -17,8 +17,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a base: against the ledger's length and checksum where it has them, else as the RDB file it
- * is, whose own checksum stands at its end.
+ * Verifies a base against the ledger's length and checksum if recorded, or else by parsing the RDB
+ * and checking its trailing checksum.
  */
 final class BaseCheck {
   private static final int PIECE_BYTES = 1 << 20;
@@ -26,7 +26,7 @@ final class BaseCheck {
 
   private BaseCheck() {}
 
-  /** What is wrong with the base; empty when nothing is. */
+  /** The problem found in the base; empty if it is intact. */
   static Optional<Finding> of(BaseInfo base, List<LedgerRecord> records) throws IOException {
     LedgerRecord.@Nullable BaseAdopted noted = null;
     for (LedgerRecord record : records) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the {@link CopyMarks} in a base, without loading it. */
 final class BaseMarks implements RdbVisitor {
-  /** More than servers have: a base does not say how many its server had. */
+  /** A generous upper bound, because a base does not record its server's database count. */
   private static final int DATABASES = 1000;
 
   private static final long WINDOW_BYTES = 8 << 20;
@@ -63,7 +63,10 @@ final class BaseMarks implements RdbVisitor {
     return false;
   }
 
-  /** Whether the name of a mark occurs in these bytes. It has no repetition that LZF compresses. */
+  /**
+   * Whether the marker key prefix occurs in these bytes. It has no repetition, so LZF leaves it
+   * intact.
+   */
   static boolean mayBeIn(MemorySegment bytes) {
     int matched = 0;
     for (long at = 0; at < bytes.byteSize() && matched < PREFIX.length; at++) {

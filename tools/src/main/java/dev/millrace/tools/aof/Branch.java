@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.NavigableMap;
 
 /**
- * One history, as it was when it was opened: a server's AOF, or a part of a backup between two
- * divergences. Only reads; a server or a backup may be writing meanwhile. A subclass knows where
- * the bytes are.
+ * A read-only view of one history as of the time it was opened: a server's AOF, or the part of a
+ * backup between two divergence points. A server or backup may be writing concurrently. Subclasses
+ * provide the storage.
  *
  * <p>Owned by: one thread.
  */
@@ -25,9 +25,9 @@ public abstract class Branch {
   /** The name of the directory that a server looks for. */
   public static final String DIRECTORY = "appendonlydir";
 
-  /** What keeps its checksums and times. */
+  /** Where a branch stores its checksums and timestamps. */
   public enum Kind {
-    /** A ledger, if anything: a server's AOF, or a backup of an earlier release. */
+    /** In a ledger, if at all: a server's AOF, or a backup of an earlier release. */
     AOF,
 
     /** An index for each file or object. */
@@ -41,7 +41,6 @@ public abstract class Branch {
    * @param problem why it is incomplete; empty if it is not
    */
   public record Segment(long start, long end, String problem) {
-    /** Its file's name. */
     public String fileName() {
       return new SegmentName(start).fileName();
     }
@@ -53,7 +52,6 @@ public abstract class Branch {
    * @param millis when it was stored
    */
   public record Base(long offset, long bytes, long millis) {
-    /** Its file's name. */
     public String fileName() {
       return new BaseName(offset).fileName();
     }
@@ -61,19 +59,19 @@ public abstract class Branch {
 
   Branch() {}
 
-  /** Where it is, for messages. */
+  /** The branch's path or URL, for messages. */
   public abstract String address();
 
-  /** The name of the directory or prefix that holds it: in a cluster's backup, the shard's. */
+  /** The name of the enclosing directory or prefix, which is the shard name in a cluster backup. */
   abstract String shard();
 
-  /** What keeps its checksums and times. */
+  /** Where the branch stores its checksums and timestamps. */
   public abstract Kind kind();
 
-  /** Its number, which is greater for a later branch; 0 without indexes. */
+  /** The branch number, which increases with each new branch; 0 without indexes. */
   public abstract long identity();
 
-  /** The offset before which it only repeats an earlier branch. */
+  /** The offset where this branch's own writes start. Earlier bytes duplicate a previous branch. */
   public abstract long ownFrom();
 
   /** The segments, oldest first. */
@@ -82,13 +80,13 @@ public abstract class Branch {
   /** The bases, oldest first. */
   public abstract List<Base> bases();
 
-  /** The replication IDs, each by the offset from which the stream was received under it. */
+  /** The replication IDs, keyed by the offset at which each took effect. */
   public abstract NavigableMap<Long, ReplicationId> ids();
 
   /** Why the branch is known to continue beyond {@link #end}; empty if it is not. */
   public abstract String missingEnd();
 
-  /** When files were last added to it, for lack of any time mark. */
+  /** When files were last added; a fallback if there are no time marks. */
   public abstract long modifiedMillis() throws IOException;
 
   /** Its time marks, in order. */
@@ -111,17 +109,17 @@ public abstract class Branch {
     Files.copy(fileOf(base), target);
   }
 
-  /** The {@code appenddirname} of the server that it is from. */
+  /** The source server's {@code appenddirname}. */
   String directoryName() {
     return DIRECTORY;
   }
 
-  /** The {@code appendfilename} of the server that it is from. */
+  /** The source server's {@code appendfilename}. */
   String logName() {
     return LogOptions.DEFAULTS.name();
   }
 
-  /** What a reader should know, although it prevents nothing. */
+  /** Non-fatal warnings for the user. */
   public List<String> notes() {
     return List.of();
   }
@@ -186,7 +184,7 @@ public abstract class Branch {
     }
   }
 
-  /** When which part of it was written. */
+  /** The mapping between this branch's offsets and times. */
   public BranchTimes times() throws IOException {
     return new BranchTimes(this, timePages());
   }

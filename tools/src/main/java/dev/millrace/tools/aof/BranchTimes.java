@@ -85,9 +85,9 @@ public final class BranchTimes {
   }
 
   /**
-   * The first mark after an earlier branch has ended, or with a write of this branch's own; null
-   * when there is none. A master that restarted from an older copy of its data reports that copy's
-   * marks, as if it had been idle while the earlier branch was written.
+   * The first mark that is later than the earlier branch's end or covers a write of this branch;
+   * null if none. A master restarted from an old copy of its data reports that copy's marks, as if
+   * it had been idle during the earlier branch.
    */
   @Nullable TimeMark firstAfter(long earlierEndMillis) throws IOException {
     long inherited = Math.max(branch.start(), branch.ownFrom());
@@ -165,7 +165,7 @@ public final class BranchTimes {
     if (before == null) {
       throw new IOException("the AOF has no timestamps; restore to an offset");
     }
-    // A master's own AOF lacks nothing that happened later. A backup or a replica may.
+    // A master's own AOF is always up to date, whereas a backup or a replica may lack later writes.
     boolean isComplete =
         isNewest
             && branch.kind() == Branch.Kind.AOF

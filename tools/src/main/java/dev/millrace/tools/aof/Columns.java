@@ -5,15 +5,15 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Rows of text set in columns: numbers to the right, words to the left. */
+/** A text table with right-aligned numbers and left-aligned text. */
 final class Columns {
   private final boolean[] toTheRight;
   private final List<String[]> rows = new ArrayList<>();
 
   /**
-   * Begins with the headings.
+   * Creates a table.
    *
-   * @param headings one for each column; those that begin with {@code >} are set to the right
+   * @param headings one per column; a leading {@code >} right-aligns the column
    */
   Columns(String... headings) {
     toTheRight = new boolean[headings.length];

@@ -1,11 +1,11 @@
 package dev.millrace.tools.aof;
 
 /**
- * Writes a command of the stream as one line a person can read, and type into redis-cli: words with
- * other than plain characters stand in quotes, with {@code \xHH} for bytes that are no character.
+ * Formats a command as one readable line that redis-cli accepts. Arguments with special characters
+ * are quoted, with {@code \xHH} for unprintable bytes.
  */
 final class CommandText {
-  /** Longer words are cut to {@link #SHOWN_BYTES}, unless everything is asked for. */
+  /** Longer arguments are truncated to {@link #SHOWN_BYTES}, unless full output is requested. */
   private static final int WHOLE_BYTES_MAX = 64;
 
   private static final int SHOWN_BYTES = 40;

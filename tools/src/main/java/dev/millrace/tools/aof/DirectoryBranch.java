@@ -55,7 +55,7 @@ public final class DirectoryBranch extends Branch {
   DirectoryBranch(LogDirectory log) throws IOException {
     this.log = log;
     List<String> names = log.store().list();
-    // A server that was started in a backup has written on without the indexes.
+    // A ledger means that a server was started on this backup, so the indexes are stale.
     boolean indexed =
         names.stream().anyMatch(name -> name.endsWith(BackupIndex.SUFFIX))
             && !Files.exists(log.path().resolve("ledger"));
@@ -121,7 +121,8 @@ public final class DirectoryBranch extends Branch {
     String name = new SegmentName(start).fileName();
     try {
       BackupIndex index = BackupIndex.read(log.store(), name);
-      // A copy made without deleting can still hold files of the branch that had this name before.
+      // An incremental copy without deletion may still hold files of an earlier branch with this
+      // name.
       if (index.branch() < identity) {
         return;
       }
@@ -352,7 +353,7 @@ public final class DirectoryBranch extends Branch {
     }
   }
 
-  /** Checks what no checksum of the ledger covers, as a start does. */
+  /** Checks the tail that has no ledger checksum, as a server does at startup. */
   private void verifyTail(SegmentFile file, Segment segment, long upTo) throws IOException {
     long from = checksums(segment).stream().mapToLong(Checksum::to).max().orElse(segment.start());
     if (from >= upTo) {

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A data directory, a backup's directory, or one AOF directory. */
 public record DirectoryLocation(Path path) implements Location {
-  /** What the name of a file or directory begins with until it is complete. */
+  /** The name prefix of an incomplete file or directory. */
   public static final String UNFINISHED = "unfinished-";
 
-  /** What a backup puts into the name of a branch that has ended. */
+  /** The marker in the directory name of a branch that has ended. */
   public static final String ENDED = "-up-to-";
 
   @Override
@@ -120,7 +120,8 @@ public record DirectoryLocation(Path path) implements Location {
       return List.of();
     }
     ended.sort(Comparator.comparingLong(Dated::millis));
-    // In a copy of a running backup, the name of the current branch can still hold an earlier one.
+    // In a copy of a running backup, the current branch's directory may still hold an earlier
+    // branch.
     current.removeIf(stale ->
         stale.identity() != 0
             && ended.stream().anyMatch(one -> one.branch.identity() > stale.identity()));
@@ -132,7 +133,7 @@ public record DirectoryLocation(Path path) implements Location {
     return name.startsWith(UNFINISHED) || name.equals("lost+found");
   }
 
-  /** The size of all files below it, but for unfinished ones. */
+  /** The total size of all files in the directory tree, excluding unfinished ones. */
   @Override
   public long bytes() throws IOException {
     long bytes = 0;

@@ -22,8 +22,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code millrace aof dump}: the stream's commands, each with the replication offset of its first
- * byte. Changes nothing. Exit code 1 when it comes to bytes that are no command before the end.
+ * {@code millrace aof dump}: prints the stream's commands with their starting replication offsets.
+ * Read-only. Exits with 1 if it finds malformed bytes before the end.
  */
 @Command(
     name = "dump",
@@ -145,7 +145,7 @@ final class DumpCommand implements Callable<Integer> {
       }
       if (offset >= from) {
         out.println(offset + " " + text.of(command));
-        // Nobody reads on, as with `| head`.
+        // Stop if the reader has closed the pipe, as with `| head`.
         if (++printed % LOOK_PERIOD == 0 && out.checkError()) {
           to = offset;
           return;
@@ -157,7 +157,7 @@ final class DumpCommand implements Callable<Integer> {
     }
     String place = "# " + (segmentStart + command.end());
     if (segmentStart == lastSegment) {
-      // The end of the log: being written just now, or torn by a crash.
+      // The tail of the AOF is either being written or was torn by a crash.
       out.println(place + ": the last command is incomplete");
     } else {
       out.println(place + ": no complete command here; run millrace aof verify");

@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code millrace history}: what happened to a key, as far as the log goes back. */
+/** {@code millrace history}: lists the changes to a key, as far back as the AOF reaches. */
 @Command(
     name = "history",
     description = {
@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
     },
     mixinStandardHelpOptions = true)
 public final class HistoryCommand implements Callable<Integer> {
-  /** These name no key, and change all. */
+  /** Commands that affect every key without naming one. */
   private static final Set<String> ON_ALL = Set.of("flushall", "flushdb", "swapdb");
 
   private final PrintWriter out;
@@ -63,13 +63,13 @@ public final class HistoryCommand implements Callable<Integer> {
   private @Nullable TimeMark before;
   private @Nullable TimeMark after;
 
-  /** Selected in the stream; not known where that does not begin with its first byte. */
+  /** The currently selected database; initially unknown unless the stream starts at offset 0. */
   private String database = "?";
 
   private String migration = "";
   private long commands;
 
-  /** Prints there. */
+  /** Creates the command, which prints to {@code out}. */
   public HistoryCommand(PrintWriter out) {
     this.out = out;
   }
@@ -87,7 +87,7 @@ public final class HistoryCommand implements Callable<Integer> {
           }
           out.println("# the oldest offset to restore to is " + branch.start());
           branch.problems().forEach(problem -> out.println("# incomplete: " + problem));
-          // What a branch repeats is listed with the earlier one, while that exists.
+          // Skip the commands that were already listed with the earlier branch.
           list(branch, branch.equals(timeline.branches().getFirst()) ? 0 : branch.ownFrom(), keys);
         }
       }
@@ -131,7 +131,7 @@ public final class HistoryCommand implements Callable<Integer> {
     return "";
   }
 
-  /** Whether any word is the key's name: nearly all commands are done with by that. */
+  /** Whether any argument equals the key name. This cheap check rules out most commands. */
   private static boolean mentions(StreamCursor command, byte[] name) {
     for (int word = 1; word < command.count(); word++) {
       if (command.length(word) == name.length && isName(command, word, name)) {
@@ -192,7 +192,10 @@ public final class HistoryCommand implements Callable<Integer> {
         });
   }
 
-  /** Commands come in order, and so do times. Where only an upper bound is known, it says so. */
+  /**
+   * The time of the command that ends at {@code end}; calls must be in offset order. An upper bound
+   * is prefixed with "by".
+   */
   private String writtenAt(Iterator<TimeMark> times, long end) {
     while ((after == null || after.offset() < end) && times.hasNext()) {
       before = after;

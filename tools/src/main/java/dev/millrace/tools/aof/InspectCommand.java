@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code millrace aof inspect}: what a log holds, and what happened to it. Changes nothing. */
+/** {@code millrace aof inspect}: shows an AOF's files and history. Read-only. */
 @Command(
     name = "inspect",
     description = "Show an AOF's files, its replication history and its resync decisions.",
@@ -139,7 +139,7 @@ final class InspectCommand implements Callable<Integer> {
     }
     ReplicationHistory history = null;
     long durable = 0;
-    // A stop counts as in order until anything but a replica's question follows it.
+    // The shutdown was clean if only resync records follow its record.
     LedgerRecord.@Nullable StoppedCleanly stopped = null;
     for (LedgerRecord record : notes.records()) {
       if (!(record instanceof LedgerRecord.Resync)

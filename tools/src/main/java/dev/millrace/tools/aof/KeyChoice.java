@@ -16,7 +16,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** The options of {@code restore} that say which keys, and under which names. */
+/** The options of {@code restore} that select and rename keys. */
 final class KeyChoice {
   private static final String ALL = "all";
 
@@ -56,7 +56,7 @@ final class KeyChoice {
       description = "Put this in front of the name of each restored key.")
   private String prefix = "";
 
-  /** Whether anything but all keys under their own names was asked for. */
+  /** Whether any selection or renaming option was given. */
   boolean isGiven() {
     return !selection().isEverything() || database != null || newName != null || !prefix.isEmpty();
   }
@@ -81,7 +81,7 @@ final class KeyChoice {
     return new KeySelection(KeyText.parsePattern(pattern), exact);
   }
 
-  /** For each key that was named, the names that it may have. */
+  /** The possible byte sequences of each explicitly named key. */
   private List<List<byte[]>> exactNames() {
     List<List<byte[]>> exact = new ArrayList<>();
     names.forEach(name -> exact.add(KeyText.meanings(name)));
@@ -99,7 +99,7 @@ final class KeyChoice {
     return ByteBuffer.allocate(front.length + rest.length).put(front).put(rest).array();
   }
 
-  /** Counts what was found, and refuses it if it is probably not what was meant. */
+  /** Counts the matched keys, and rejects an empty or ambiguous selection. */
   final class Matches {
     private final Set<Integer> databases = new TreeSet<>();
     private final Set<ByteBuffer> unmatched =

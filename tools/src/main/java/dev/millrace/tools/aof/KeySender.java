@@ -25,7 +25,7 @@ final class KeySender implements AutoCloseable {
   private static final int BATCH_KEYS = 256;
   private static final int REDIRECTIONS_MAX = 16;
 
-  /** A key and what it is to become. */
+  /** A key with its target name and expiry. */
   private record Item(PastKeys.PastKey key, byte[] name, long expireAtMillis) {}
 
   private final Login login;

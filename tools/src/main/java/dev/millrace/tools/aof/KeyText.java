@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Key names as {@code history} and {@code restore} print them, and back. */
+/** Formats and parses key names for {@code history} and {@code restore}. */
 final class KeyText {
   private static final Pattern HEX_ESCAPE = Pattern.compile("\\\\x(\\p{XDigit}{2})");
   private static final Pattern ESCAPE =
@@ -40,14 +40,17 @@ final class KeyText {
   }
 
   /**
-   * The names that a text may stand for: its own bytes, and those that its escapes give if it has
-   * any. A name can contain what looks like an escape.
+   * The possible interpretations of a typed name: unescaped, if it has escapes, and literal. A real
+   * name can contain text that looks like an escape.
    */
   static List<byte[]> meanings(String text) {
     return ESCAPE.matcher(text).find() ? List.of(unescape(text), utf8(text)) : List.of(utf8(text));
   }
 
-  /** A new name. Without quotes or a {@code \xHH} it has no escapes, as in {@code App\tmp}. */
+  /**
+   * Parses a target name. It is literal, like {@code App\tmp}, unless it has quotes or a {@code
+   * \xHH}.
+   */
   static byte[] parse(String text) {
     return isEscaped(text) ? unescape(text) : utf8(text);
   }

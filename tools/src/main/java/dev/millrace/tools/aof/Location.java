@@ -34,13 +34,13 @@ public interface Location extends Closeable {
     return !shards().isEmpty() || holdsDataset();
   }
 
-  /** What it holds of one server or shard; throws if that is nothing. */
+  /** The timeline of the single server or shard stored here; throws if there is none. */
   Timeline timeline() throws IOException;
 
-  /** The space that it takes. */
+  /** The stored size in bytes. */
   long bytes() throws IOException;
 
-  /** The timeline of each shard if it is the backup of a cluster, or else its one. */
+  /** One timeline per shard for a cluster backup, otherwise the single timeline. */
   default List<Timeline> timelines() throws IOException {
     List<Timeline> all = new ArrayList<>();
     for (ShardList.Shard shard : shards()) {

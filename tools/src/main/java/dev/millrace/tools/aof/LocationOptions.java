@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 
 /** The options of every command that takes a directory or {@code s3://bucket/prefix}. */
 public final class LocationOptions {
-  /** What the parameter's description ends with. */
+  /** The suffix for the help text of a location parameter. */
   public static final String OR_BUCKET = " Or a backup in a bucket, as s3://BUCKET/PREFIX.";
 
   private static final Pattern BRANCH = Pattern.compile("(.*)#(\\d{1,18})");
@@ -39,12 +39,12 @@ public final class LocationOptions {
     return workDirectory;
   }
 
-  /** Opens what a user typed, for one pass over it. */
+  /** Opens a path or URL for a single pass. */
   public Location open(String text) throws IOException {
     return open(text, new Downloads(Downloads.Mode.LATEST, workDirectory, _ -> {}));
   }
 
-  /** Opens what a user typed. Only a bucket uses the downloads. */
+  /** Opens a path or URL. Only a bucket uses the downloads. */
   Location open(String text, Downloads downloads) throws IOException {
     Matcher branch = BRANCH.matcher(text);
     Optional<BucketAddress> address =

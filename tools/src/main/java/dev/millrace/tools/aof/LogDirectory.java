@@ -16,21 +16,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A log's directory, found from the path a person gave: that directory itself, or the server's data
- * directory around it.
+ * An AOF directory, located from a user-supplied path to it or to the enclosing data directory.
  *
  * @param path the directory that holds the segments
- * @param store the same, for the log's own classes
- * @param options with the log's name, as its manifest has it
+ * @param store the segment store on that directory
+ * @param options includes the AOF name, taken from the manifest
  */
 record LogDirectory(Path path, SegmentStore store, LogOptions options) {
   private static final String MANIFEST_SUFFIX = ".manifest";
   private static final String TEMPORARY_PREFIX = "temp";
 
   /**
-   * Finds the log.
+   * Locates the AOF.
    *
-   * @throws IOException when there is none, or more than one
+   * @throws IOException if there is none, or more than one
    */
   static LogDirectory find(Path given) throws IOException {
     if (!Files.isDirectory(given)) {
@@ -52,7 +51,7 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
     }
     found.sort(null);
     if (found.size() > 1) {
-      // In a backup, the branch that is being written.
+      // In a backup, pick the current branch.
       found.removeIf(one -> String.valueOf(one.getFileName()).contains(DirectoryLocation.ENDED));
     }
     if (found.isEmpty()) {
@@ -114,30 +113,30 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
     return new LogDirectory(whole, FileSegmentStore.existing(whole), options);
   }
 
-  /** What the ledger says; empty when it is lost. */
+  /** Reads the ledger; the result is empty if it is missing or unreadable. */
   Notes notes() {
     try {
       List<LedgerRecord> records = LogInspector.ledgerOf(store);
       String complaint = records.isEmpty() ? "the ledger is missing" : "";
       return new Notes(records, complaint);
     } catch (IOException | RuntimeException e) {
-      // A ruined ledger must not hide what the segments themselves can tell.
+      // A corrupt ledger must not prevent inspection of the segments.
       return new Notes(List.of(), "the ledger cannot be read (" + e.getMessage() + ")");
     }
   }
 
-  /** Looks at the log with what the ledger says. */
+  /** Creates an inspector that uses these ledger records. */
   LogInspector inspector(Notes notes) {
     return new LogInspector(store, options, new UnitScanner(), notes.records());
   }
 
-  /** Where the log ends; bytes that a crash has torn count, too. */
+  /** The end offset of the AOF, including any torn tail. */
   long end() throws IOException {
     List<LogInspector.SegmentReport> segments = inspector(notes()).segments();
     return segments.isEmpty() ? 0 : segments.getLast().segment().range().end();
   }
 
-  /** Up to where everything had been written by then. */
+  /** The offset that the stream had reached at the given time. */
   long writtenBy(long millis) throws IOException {
     return new DirectoryBranch(this).times().at(millis, true).offset();
   }

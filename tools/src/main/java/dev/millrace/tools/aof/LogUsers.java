@@ -7,15 +7,15 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 
 /**
- * Tells whether a process has files of a log open, as Linux's {@code /proc} shows it. Another
- * user's processes may be hidden, so this is a guard against a slip, not a lock.
+ * Detects processes that have an AOF's files open, using Linux's {@code /proc}. Other users'
+ * processes may be hidden, so this is a safeguard against mistakes and not a lock.
  */
 final class LogUsers {
   private static final Path PROCESSES = Path.of("/proc");
 
   private LogUsers() {}
 
-  /** One such process other than this one; empty when none is seen. */
+  /** The PID of another process that has a file open in the directory, if one is visible. */
   static OptionalLong of(Path directory) throws IOException {
     Path real = directory.toRealPath();
     long self = ProcessHandle.current().pid();
@@ -35,7 +35,7 @@ final class LogUsers {
       }
       return false;
     } catch (IOException | java.nio.file.DirectoryIteratorException e) {
-      // It ended meanwhile, or belongs to another user.
+      // The process has exited, or belongs to another user.
       return false;
     }
   }

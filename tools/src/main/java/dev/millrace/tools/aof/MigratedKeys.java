@@ -14,13 +14,13 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Decides about the keys that MIGRATE was moving. It has a key on both shards for a moment, and on
- * neither if their clocks differ. Names are strings with one char for each byte.
+ * Resolves the keys that MIGRATE was moving at the restore point. Such a key is briefly on both
+ * shards, or on neither if their clocks differ. Names are strings with one char per byte.
  *
  * <p>Owned by: one thread.
  */
 final class MigratedKeys {
-  /** A key as one shard has it. */
+  /** One shard's version of a key. */
   private record Version(ShardMoves shard, PastKey key) {}
 
   private final List<ShardMoves> shards;
@@ -41,7 +41,9 @@ final class MigratedKeys {
     return name.getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  /** Expects to be told of the selected keys that have just left a shard. */
+  /**
+   * Marks the selected keys that recently left a shard as missing until they are {@link #found}.
+   */
   void expect(ShardMoves source, Predicate<byte[]> selected) {
     source.departures().keySet().stream()
         .filter(name -> selected.test(bytes(name)))
@@ -49,7 +51,7 @@ final class MigratedKeys {
   }
 
   /**
-   * A shard has a key.
+   * Records that a shard has a key.
    *
    * @param isInSharedSlot whether it and another shard own keys of that slot
    */
@@ -116,7 +118,8 @@ final class MigratedKeys {
   }
 
   /**
-   * The source serves a key until it has deleted it, so the version that MIGRATE made last loses.
+   * Keeps the source's version over a migrated copy, because the source serves a key until it
+   * deletes it.
    */
   private void keepOriginal(String name, List<Version> all) throws IOException {
     all.sort(Comparator.comparingLong(version -> arrivalMillis(version, name)));

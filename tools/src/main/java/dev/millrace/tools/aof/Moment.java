@@ -48,9 +48,9 @@ public final class Moment {
   }
 
   /**
-   * The last millisecond that a time includes: one without a fraction includes its whole second.
+   * Parses a time to its last millisecond: without a fraction it covers the whole second.
    *
-   * @throws DateTimeException when it is not a time, or could be two
+   * @throws DateTimeException if it is invalid or ambiguous
    */
   static long lastMillisOf(String typed, ZonedDateTime now) {
     String text = typed.strip();

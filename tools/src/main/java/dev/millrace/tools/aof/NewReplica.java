@@ -68,7 +68,7 @@ record NewReplica(Login login, Address master) {
     }
     long gapBytes = info.number("master_repl_offset") - offset;
     long percent = gapPercentOf(server);
-    // The master compares with the size of its own base, for which ours is an estimate.
+    // The master uses the size of its own base; estimate that from the backup's base.
     long baseBytes = branch.bases().isEmpty() ? 0 : branch.bases().getLast().bytes();
     if (percent > 0 && baseBytes > 0 && gapBytes > baseBytes / 100.0 * percent) {
       throw refusal("the backup is " + gapBytes + " bytes behind, more than its " + GAP_SETTING);
@@ -99,7 +99,7 @@ record NewReplica(Login login, Address master) {
       ledger.append(new LedgerRecord.StoppedCleanly(end, now));
       ledger.sync();
     }
-    // On a nearly full disk a ledger gives up without an error.
+    // On a nearly full disk the ledger fails silently.
     if (LogInspector.ledgerOf(store).isEmpty()) {
       throw new IOException(
           "cannot write the ledger in " + store.directory() + ": is the disk full?");

@@ -19,7 +19,7 @@ import java.util.Set;
  * <p>Owned by: one thread.
  */
 final class OwnedKeys implements AutoCloseable {
-  /** What is loaded of a shard, and the slots in which it owns keys. */
+  /** A shard's loaded keys, and the slots in which it owns keys. */
   private record Shard(ShardMoves moves, PastKeys keys, BitSet slots) {}
 
   private final StreamKeys stream = new StreamKeys();
@@ -115,12 +115,12 @@ final class OwnedKeys implements AutoCloseable {
         && !migrated.isDuplicate(shard.moves, key);
   }
 
-  /** Passes the loaded keys that the shard with this index among the points served. */
+  /** Visits the loaded keys that the shard at this index owned. */
   void forEach(int index, PastKeys.Reader reader) throws IOException {
     forEach(shards.get(index), true, reader);
   }
 
-  /** Passes its other loaded keys: copies, and their marks. */
+  /** Visits the shard's remaining keys: migration copies and their marker keys. */
   void forEachLeftOut(int index, PastKeys.Reader reader) throws IOException {
     if (!shards.isEmpty()) {
       forEach(shards.get(index), false, reader);

@@ -51,7 +51,9 @@ final class Period {
 
   private record Bound(Kind kind, long value) {}
 
-  /** The ranges to read. {@code notes} learns where they cover less than was asked for. */
+  /**
+   * The ranges to read. {@code notes} gets a warning wherever they cover less than was requested.
+   */
   List<StreamRange> rangesIn(List<Timeline> timelines, Consumer<String> notes) throws IOException {
     Bound first = bound("--from", from, fromOffset, timelines.getFirst());
     Bound last = bound("--to", to, toOffset, timelines.getFirst());
@@ -86,7 +88,7 @@ final class Period {
       Timeline timeline, Branch branch, Bound first, Bound last, Consumer<String> notes)
       throws IOException {
     long start = branch.segments().isEmpty() ? 0 : branch.segments().getFirst().start();
-    // What a branch repeats is counted with the earlier one, while that exists.
+    // Skip the part that was already counted with the earlier branch.
     long own =
         branch.equals(timeline.branches().getFirst()) ? start : Math.max(start, branch.ownFrom());
     long from = offsetOf(first, branch, Long.MIN_VALUE);

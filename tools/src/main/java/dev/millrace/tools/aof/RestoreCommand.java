@@ -25,8 +25,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code millrace restore}: the dataset as it was, as a new data directory, or some of its keys
- * into a running server. The AOF is only read; its server or backup may go on writing to it.
+ * {@code millrace restore}: point-in-time recovery into a new data directory, or of selected keys
+ * into a running server. The AOF is only read, so its server or backup may keep writing.
  */
 @Command(
     name = "restore",
@@ -98,7 +98,7 @@ public final class RestoreCommand implements Callable<Integer> {
   @Mixin private final Login login = new Login();
   @Spec private @Nullable CommandSpec spec;
 
-  /** Prints what it does. */
+  /** Creates the command, which prints to {@code out}. */
   public RestoreCommand(PrintWriter out) {
     this.out = out;
   }
@@ -184,7 +184,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** What an interrupted restore has left does not count. */
+  /** Ignores the leftovers of an interrupted restore. */
   private static void requireEmpty(Path root) throws IOException {
     try (Stream<Path> there = Files.isDirectory(root) ? Files.list(root) : Stream.empty()) {
       if (there.anyMatch(
@@ -199,7 +199,7 @@ public final class RestoreCommand implements Callable<Integer> {
     ServerHistory.Shared start = replica.startIn(branch);
     RestorePoint point = RestorePoint.verified(branch, start.offset(), null);
     RestoredDirectory.requireSupported(point);
-    // The master has moved on during the download.
+    // Check again, because the master may have changed during the download.
     if (replica.startIn(branch).offset() < point.offset()) {
       throw new IOException(replica.master() + " has lost writes meanwhile; run this again");
     }

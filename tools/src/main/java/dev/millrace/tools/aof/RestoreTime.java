@@ -13,7 +13,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** The options of {@code restore} that say to which moment. */
+/** The options of {@code restore} that select the point in time. */
 final class RestoreTime {
   private static final long PLAUSIBLE_BEFORE_MILLIS = Duration.ofDays(30).toMillis();
   private static final long PLAUSIBLE_AFTER_MILLIS = Duration.ofDays(1).toMillis();
@@ -37,7 +37,7 @@ final class RestoreTime {
     return moment != null || offset != null;
   }
 
-  /** The time for the backup of a cluster; the greatest possible one for its end. */
+  /** The restore time for a cluster backup; {@code Long.MAX_VALUE} for its end. */
   long clusterMillis(CommandLine line) {
     return moment == null ? Long.MAX_VALUE : millisOf("--to", moment, line);
   }

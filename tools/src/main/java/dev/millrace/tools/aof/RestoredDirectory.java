@@ -49,11 +49,11 @@ final class RestoredDirectory {
   }
 
   /**
-   * Creates it.
+   * Writes the data directory.
    *
    * @param keepExpired whether to remove the TTL of the keys that have expired since the point
-   * @param master the history that a replica is to continue; nothing may be left out then
-   * @return the directives that a server needs for names that are not the default ones
+   * @param master the history that a replica will continue; if set, no key may be left out
+   * @return the directives that a server needs for non-default names
    */
   static String write(
       RestorePoint point,
@@ -65,7 +65,7 @@ final class RestoredDirectory {
     String name = point.branch().directoryName();
     String logName = point.branch().logName();
     Files.createDirectories(data);
-    // Until it is complete no server takes it for an AOF.
+    // Use a temporary name, so that no server loads an incomplete AOF.
     Path unfinished = data.resolve(DirectoryLocation.UNFINISHED + name);
     if (Files.exists(unfinished)) {
       LocalFiles.delete(unfinished);

@@ -10,20 +10,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The histories that a server's stream continues.
+ * A server's current and earlier replication IDs.
  *
- * @param validUpTo for each replication ID, the offset up to which the server's stream is that ID's
+ * @param validUpTo for each ID, the offset up to which the server shares that history
  */
 public record ServerHistory(Map<String, Long> validUpTo) {
   /**
-   * How much a branch has in common with the server.
+   * The history that a branch shares with the server.
    *
-   * @param id the replication ID to ask under
-   * @param offset -1 if they have nothing in common
+   * @param id the replication ID to send in PSYNC
+   * @param offset where it ends; -1 if they have nothing in common
    */
   public record Shared(ReplicationId id, long offset) {}
 
-  /** Asks a server, whose INFO replication is given. */
+  /** Reads a server's history, given its INFO replication. */
   public static ServerHistory of(RespConnection server, InfoText info) throws IOException {
     Map<String, Long> validUpTo = new HashMap<>();
     validUpTo.put(info.text("master_replid"), info.number("master_repl_offset"));
@@ -42,7 +42,7 @@ public record ServerHistory(Map<String, Long> validUpTo) {
     return new ServerHistory(validUpTo);
   }
 
-  /** Compares it with a branch that has a replication ID. */
+  /** Finds the history shared with a branch, which must have a replication ID. */
   public Shared sharedWith(Branch branch) {
     Shared shared = new Shared(branch.ids().lastEntry().getValue(), -1);
     long end = branch.end();

@@ -34,7 +34,10 @@ record ServerTimes(DirectoryBranch branch) {
     return marks;
   }
 
-  /** For what an earlier release wrote. A master added a checkpoint within a second of a write. */
+  /**
+   * Derives marks for data from an earlier release, whose masters wrote a checkpoint within a
+   * second of a write.
+   */
   private List<TimeMark> marksOfLedger(long upTo) {
     ReplicationHistory history = branch.inspector().history();
     TimeMark.Origin origin =

@@ -19,11 +19,11 @@ import java.util.stream.Collectors;
  * </pre>
  */
 public final class ShardList {
-  /** Its name. */
+  /** The file name. */
   public static final String FILE = "shards";
 
   /**
-   * The file with each time, in Unix milliseconds, at which a cluster of other nodes continued the
+   * The file that lists the times, in Unix milliseconds, at which a different cluster took over the
    * backup.
    */
   public static final String REPLACED = "replaced";
@@ -54,7 +54,10 @@ public final class ShardList {
     return Files.isRegularFile(file) ? parse(Files.readAllBytes(file), file.toString()) : List.of();
   }
 
-  /** Says when, up to a time, all shards were replaced, as after a restore into a new cluster. */
+  /**
+   * Returns a note for each replacement of all shards up to a time, as after a restore into a new
+   * cluster.
+   */
   public static List<String> replacementsUpTo(Location backup, long millis) throws IOException {
     return Objects.requireNonNullElse(backup.text(REPLACED), "")
         .lines()
@@ -68,7 +71,7 @@ public final class ShardList {
         .toList();
   }
 
-  /** Reads the content of the file at this address. */
+  /** Parses the file's content; {@code file} is used in error messages. */
   public static List<Shard> parse(byte[] content, String file) throws IOException {
     List<Shard> shards = new ArrayList<>();
     for (String line : new String(content, StandardCharsets.UTF_8).lines().toList()) {

@@ -19,13 +19,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What slot migrations had done to one shard by a {@link RestorePoint}, read from its {@link
- * CopyMarks} and from the commands of MIGRATE. Times are upper bounds, by that shard's clock.
+ * One shard's slot migration state at a {@link RestorePoint}, derived from its {@link CopyMarks}
+ * and MIGRATE commands. Times are upper bounds on that shard's clock.
  *
  * <p>Owned by: one thread.
  */
 final class ShardMoves {
-  /** Events on two shards that are further apart than this are taken to be in the right order. */
+  /** The assumed maximum clock skew. Events further apart can be ordered across shards. */
   static final long CLOCK_SKEW_MILLIS = 5000;
 
   private static final byte[] MSET = ascii("mset");
@@ -95,7 +95,7 @@ final class ShardMoves {
 
   private void take(Request request, long millis) {
     if (request.is(0, PING)) {
-      // The proof of a long command is a PING too.
+      // Keep the current label, because a long command's checksum is also a PING.
       label = label == null ? MigrationLabel.of(request) : label;
     } else if (request.is(0, EXEC)) {
       label = null;
@@ -154,7 +154,7 @@ final class ShardMoves {
       copies.set(slot, label == MigrationLabel.IN);
     }
     if (request.is(0, RESTORE_ASKING)) {
-      // IMPORTING has emptied the slot, but a mark of several slots stays for the others.
+      // IMPORTING has emptied this slot, but a range marker remains valid for its other slots.
       marks.values().forEach(slots -> slots.clear(slot));
       note(slot, Event.KEY_ARRIVED, millis);
     } else if (label == MigrationLabel.OUT && request.is(0, DEL)) {
@@ -260,7 +260,10 @@ final class ShardMoves {
     return copies.get(slot);
   }
 
-  /** Whether the shard later became the owner of its copy of a slot, just as it is at the point. */
+  /**
+   * Whether the shard later took ownership of its copy of a slot, unchanged since the restore
+   * point.
+   */
   boolean isFinalCopy(int slot) {
     return finalCopies.get(slot);
   }

@@ -14,10 +14,10 @@ final class SlotOwners {
   private SlotOwners() {}
 
   /**
-   * The owners of a slot.
+   * Finds the owners of a slot.
    *
-   * @param holders those of the shards that have keys in it
-   * @throws IOException when the backup does not show who owned the keys
+   * @param holders the shards that have keys in it
+   * @throws IOException if the backup does not show which shard owned the keys
    */
   static List<ShardMoves> of(int slot, List<ShardMoves> shards, List<ShardMoves> holders)
       throws IOException {

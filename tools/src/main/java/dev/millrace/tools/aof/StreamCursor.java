@@ -27,8 +27,8 @@ final class StreamCursor {
   }
 
   /**
-   * Goes to the next command; false, and the last call, at the end or at bytes that are no whole
-   * command.
+   * Advances to the next command. Returns false at the end or at an incomplete command, and must
+   * not be called again then.
    */
   boolean next() {
     if (commands.scan(bytes, end) != CommandScanner.Found.COMMAND) {
@@ -53,22 +53,22 @@ final class StreamCursor {
     return start;
   }
 
-  /** Where it ends, which is also how far the cursor came. */
+  /** The end of the current command, which is the cursor's position. */
   long end() {
     return end;
   }
 
-  /** How many words it has, its name included. */
+  /** The number of arguments, including the command name. */
   int count() {
     return commands.count();
   }
 
-  /** The length of one word. */
+  /** The length of an argument. */
   int length(int word) {
     return lengths[word];
   }
 
-  /** Whether it is the command of this name, which is given in lower case. */
+  /** Whether the command has this name, which must be given in lower case. */
   boolean isNamed(String name) {
     boolean same = lengths[0] == name.length();
     for (int i = 0; same && i < name.length(); i++) {
@@ -77,7 +77,7 @@ final class StreamCursor {
     return same;
   }
 
-  /** One byte of one word. */
+  /** One byte of an argument. */
   byte at(int word, int index) {
     return bytes.get(BYTE, positions[word] + index);
   }

@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a {@link Location} holds of one server or shard: its {@link Branch}es, oldest first. A
- * backup begins a branch whenever the master's stream does not continue the one before.
+ * The {@link Branch}es of one server or shard in a {@link Location}, oldest first. A backup starts
+ * a new branch whenever the master's stream does not continue the previous one.
  *
- * @param name the location's
+ * @param name the location's name
  */
 public record Timeline(String name, List<Branch> branches) {
   /** Opens a data directory, a backup, or one AOF directory; throws when it holds no AOF. */
@@ -84,7 +84,7 @@ public record Timeline(String name, List<Branch> branches) {
     return millis;
   }
 
-  /** The point that the master was at, at a time. Of two concurrent masters, the later counts. */
+  /** The restore point for a time. If two masters overlapped, the newer one wins. */
   public RestorePoint atTime(long millis) throws IOException {
     Branch chosen = branches.getFirst();
     for (Branch branch : branches.reversed()) {

@@ -16,8 +16,8 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 
 /**
- * Reads the values of an RDB file as a server would, and keeps none: whatever a server could not
- * load shows here. Needs memory for the largest value.
+ * Loads and discards each value of an RDB file, to detect anything that a server could not load.
+ * Needs memory for the largest value.
  *
  * <p>Owned by: one thread.
  */
@@ -48,7 +48,7 @@ final class TrialLoad implements RdbVisitor, AutoCloseable {
         rdbType, source, database, entry.keyAddress(), entry.keyLength(), hash, Database.NO_EXPIRY);
     database.delete(entry.keyAddress(), entry.keyLength(), hash);
     while (keyspace.lazyFreeSlice(FREE_NANOS)) {
-      // Until it is gone.
+      // Repeat until the value is freed.
     }
   }
 

@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code millrace aof truncate}: gives up the end of a log, for the server will not start from a
- * damaged one and never decides that by itself. Refused while a process has the log open.
+ * {@code millrace aof truncate}: discards the end of an AOF. A server refuses to start from a
+ * corrupt AOF and leaves this decision to the operator. Refused while a process has the AOF open.
  */
 @Command(
     name = "truncate",
@@ -80,8 +80,7 @@ final class TruncateCommand implements Callable<Integer> {
       throw new IOException(
           "process " + user.getAsLong() + " has " + log.path() + " open: stop the server first");
     }
-    // Beside the look into /proc, which shows nothing of other users' processes or other
-    // containers.
+    // Also take the lock, because /proc does not show other users' processes or other containers.
     String owner = "process " + ProcessHandle.current().pid() + " (millrace aof truncate)";
     try (DirectoryLock _ =
         DirectoryLock.take(Environment.SYSTEM, log.path(), owner, Duration.ZERO)) {

@@ -21,9 +21,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code millrace aof verify}: reads every byte of a log and compares it with the ledger's
- * checksums. Changes nothing. Exit code 1 when there is damage; a torn tail is none, for the next
- * start cuts it.
+ * {@code millrace aof verify}: checks every byte of an AOF against the ledger's checksums.
+ * Read-only. Exits with 1 on corruption. A torn tail does not count, because the next start
+ * truncates it.
  */
 @Command(
     name = "verify",
@@ -89,7 +89,7 @@ final class VerifyCommand implements Callable<Integer> {
     }
 
     try {
-      // Objects without stream bytes still have times.
+      // Also read the time marks, because some objects hold no stream bytes.
       branch.times().from(0).forEachRemaining(_ -> {});
     } catch (IOException | UncheckedIOException e) {
       problems.add(FileTrouble.of(e));

@@ -24,7 +24,7 @@ final class WriteRate {
   private static final int ROWS_MAX = 40;
   private static final int BAR_COLUMNS = 24;
 
-  /** Each divides the next. */
+  /** Interval lengths in seconds; each is a multiple of the previous one. */
   private static final List<Long> STEPS =
       List.of(1L, 5L, 10L, 30L, 60L, 300L, 600L, 1800L, 3600L, 10_800L);
 
@@ -42,7 +42,7 @@ final class WriteRate {
     }
   }
 
-  /** The sum to which the writes of a time are added, valid until the next call. */
+  /** The accumulator for writes at this time, valid until the next call. */
   Sum at(long millis) {
     while (intervals.size() >= INTERVALS_MAX) {
       Map<Long, Sum> finer = intervals;

@@ -32,9 +32,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code millrace backup}: a server's dataset, and its stream from then on, until it is stopped.
- */
+/** {@code millrace backup}: copies a server's dataset, then follows its stream until stopped. */
 @Command(
     name = "backup",
     description = {
@@ -103,13 +101,13 @@ public final class BackupCommand implements Callable<Integer> {
   @Mixin private final Login login = new Login();
   @Spec private @Nullable CommandSpec spec;
 
-  /** By the name of their shard, which is empty outside a cluster. */
+  /** Keyed by shard name, which is empty outside a cluster. */
   private final Map<String, ShardBackup> backups = new ConcurrentHashMap<>();
 
   private final CountDownLatch stop = new CountDownLatch(1);
   private final CountDownLatch ended = new CountDownLatch(1);
 
-  /** Prints how it goes. */
+  /** Creates the command, which prints its progress to {@code out}. */
   public BackupCommand(PrintWriter out) {
     this.out = out;
   }
@@ -264,7 +262,7 @@ public final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  /** The JVM is exiting, which waits until what was received is durable. */
+  /** The shutdown hook: delays the JVM's exit until all received data is durable. */
   private void stopAndWait() {
     stop.countDown();
     try {

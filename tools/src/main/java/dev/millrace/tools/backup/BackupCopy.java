@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a branch to a target as its master once sent it, from where the target ends.
+ * Replays a branch into a backup target, resuming at the target's current end.
  *
  * <p>Owned by: one thread.
  */
@@ -36,7 +36,7 @@ final class BackupCopy {
     advance();
   }
 
-  /** Copies what an acquired target lacks; throws if it holds anything else. */
+  /** Copies the missing data to an acquired target; throws if it holds a different backup. */
   static void copy(Timeline timeline, BackupTarget target, Consumer<String> report)
       throws IOException {
     target.flush();

@@ -40,7 +40,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
     this.partial = new PartialBaseFile(data);
   }
 
-  /** The branch that is written. A server that is started in the backup finds it. */
+  /** The branch being written, named so that a server started in the backup loads it. */
   private Path current() {
     return data.resolve(CURRENT);
   }
@@ -127,7 +127,9 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
         partial);
   }
 
-  /** The name of a branch that is being created or deleted, without what a crash left there. */
+  /**
+   * Returns the temporary path for creating or deleting a branch, after removing crash leftovers.
+   */
   private Path clearedDraft() throws IOException {
     Path draft = data.resolve(DirectoryLocation.UNFINISHED + CURRENT);
     if (Files.exists(draft)) {

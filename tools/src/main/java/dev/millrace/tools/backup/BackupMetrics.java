@@ -69,8 +69,8 @@ final class BackupMetrics implements AutoCloseable {
   }
 
   /**
-   * A shard that has nothing stored yet lags since the start, so that a first base that never
-   * arrives raises an alert.
+   * Renders the metrics. A shard with nothing stored counts its lag from startup, so that a missing
+   * first base raises an alert.
    */
   private String text(long nowMillis) throws IOException {
     Map<String, Long> lags = new TreeMap<>();

@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * What the backups of all shards share.
+ * The settings shared by the backups of all shards.
  *
  * @param once whether to end when caught up, and to fail instead of retrying
  * @param compress whether to offer zstd to the servers
- * @param stop counted down to end them
+ * @param stop counted down to stop the backups
  */
 record BackupPlan(
     Login login, RetentionOptions retention, boolean once, boolean compress, CountDownLatch stop) {

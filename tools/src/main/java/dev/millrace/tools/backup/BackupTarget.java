@@ -12,13 +12,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the backup of one server or shard is written: a {@link BackupDirectory} or a bucket. It
- * stores what it is told to; {@link ShardBackup} and {@link Pruning} decide.
+ * The storage for the backup of one server or shard: a {@link BackupDirectory} or a bucket. The
+ * policy is in {@link ShardBackup} and {@link Pruning}.
  *
  * <p>Owned by: one thread.
  */
 interface BackupTarget extends AutoCloseable {
-  /** Becomes the only writer, before any other call. */
+  /** Acquires exclusive write access. Must be called first. */
   void acquire() throws IOException;
 
   /** Waits until all that was committed is stored, so that {@link #branches} shows it. */
@@ -30,26 +30,29 @@ interface BackupTarget extends AutoCloseable {
   /** The local directory that it writes to. */
   Path localDirectory();
 
-  /** What is stored, oldest first. Any thread. */
+  /** The stored branches, oldest first. Any thread. */
   List<? extends Branch> branches() throws IOException;
 
   /** Whether a writer can append to the newest branch as it is. */
   boolean isContinuable(Branch branch);
 
-  /** What it has kept of a base whose transfer broke, or null. Not while a base is being stored. */
+  /**
+   * The partial base kept from a broken transfer, or null. Do not call while a base is being
+   * stored.
+   */
   @Nullable BasePart heldPart();
 
-  /** Discards that part. */
+  /** Discards the partial base. */
   void dropHeldPart();
 
   /** Begins a branch with a dataset. See {@link Branch#ownFrom}. */
   void begin(ReplicationId id, long offset, long ownFrom, NewBase.Dataset dataset)
       throws IOException;
 
-  /** Begins a branch with what the newest one holds up to the divergence point. */
+  /** Starts a new branch from the newest one's data up to the divergence point. */
   void fork(RestorePoint divergence, ReplicationId id) throws IOException;
 
-  /** Continues the newest branch at its end, with a stream that goes under this ID. */
+  /** Opens the newest branch for appending a stream with this replication ID. */
   BranchWriter append(ReplicationId id) throws IOException;
 
   /** Applies {@link Pruning}, now or after the uploads that are waiting. */
@@ -66,14 +69,14 @@ interface BackupTarget extends AutoCloseable {
     return 0;
   }
 
-  /** Stores what is left, and lets the next writer in. */
+  /** Stores any pending data and releases write access. */
   @Override
   void close() throws IOException;
 
   /**
-   * The mark after which the master's marks are wanted, for a stream that starts at an offset. A
-   * new branch takes no idle time from before the end of the previous one, because the master may
-   * have restarted from an older copy of its data.
+   * The last known time mark for a stream that starts at this offset; only later marks are fetched.
+   * A new branch ignores idle time before the previous branch's end, because the master may have
+   * restarted from an older copy of its data.
    *
    * @param continued whether the stream continues the newest branch
    */

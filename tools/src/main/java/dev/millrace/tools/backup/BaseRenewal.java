@@ -59,8 +59,7 @@ final class BaseRenewal implements AutoCloseable {
   void startIfDue(Address master, ReplicationId id, ReplicationLink.Pulse pulse)
       throws IOException {
     long now = System.currentTimeMillis();
-    // On a link that barely carries the stream, one base after another would keep it from catching
-    // up.
+    // On a slow link, back-to-back bases would keep the stream from catching up.
     boolean isBehind = writer.received() - writer.committed() > BranchWriter.SEGMENT_BYTES;
     if (download != null || now < notBeforeMillis || isBehind) {
       return;
@@ -103,7 +102,7 @@ final class BaseRenewal implements AutoCloseable {
     }
   }
 
-  /** What the target holds of a base that this branch can still take; drops any other part. */
+  /** Returns the target's partial base if this branch can still use it; otherwise discards it. */
   private @Nullable BasePart usablePart() throws IOException {
     BasePart held = target.heldPart();
     if (held != null && !prepareBaseAt(held.base().offset())) {
@@ -113,7 +112,10 @@ final class BaseRenewal implements AutoCloseable {
     return held;
   }
 
-  /** Whether a base there would be the newest, and a segment begins there or will. */
+  /**
+   * Ensures a segment boundary at the offset; false if that is impossible or the base would not be
+   * the newest.
+   */
   private boolean prepareBaseAt(long offset) throws IOException {
     return offset > baseOffset && (writer.hasCutAt(offset) || writer.cutAt(offset));
   }
@@ -126,7 +128,8 @@ final class BaseRenewal implements AutoCloseable {
     }
     try {
       if (ready.file.state() == Future.State.FAILED) {
-        // Resuming costs the master no snapshot, unless it has just refused to.
+        // Retry soon, because resuming needs no new snapshot, unless the master just refused to
+        // resume.
         BasePart held = target.heldPart();
         if (held != null && (offered == null || offered.base().equals(held.base()))) {
           notBeforeMillis = System.currentTimeMillis() + RESUME_MILLIS;

@@ -44,7 +44,7 @@ abstract class BranchWriter implements AutoCloseable {
   /** Makes all complete units and these times durable, at once or with the next upload. */
   abstract void commit(List<TimeMark> marks) throws IOException;
 
-  /** Up to where the stream is durable. */
+  /** The offset up to which the stream is durable. */
   abstract long committed();
 
   /** Whether a segment begins at this offset already, by this writer or an earlier one. */
@@ -75,7 +75,7 @@ abstract class BranchWriter implements AutoCloseable {
     }
     write(segmentFile(), ByteBuffer.wrap(bytes, from, length - from));
     written += length - from;
-    // Only now: after a failed write, what is committed must still be in the file.
+    // Advance only after the write, so that a failed write is never committed.
     unitEnd = lastEnd;
   }
 
@@ -93,7 +93,7 @@ abstract class BranchWriter implements AutoCloseable {
     }
   }
 
-  /** Also true when the clock has been set back by that much, so that nothing waits for it. */
+  /** Whether the period has elapsed. A clock set back by that much counts too, to avoid a stall. */
   final boolean hasPassed(Duration period, long sinceMillis) {
     return Math.abs(clock.millis() - sinceMillis) >= period.toMillis();
   }

@@ -159,7 +159,7 @@ final class BucketDestination implements Destination {
   @Override
   public void saveShards(List<ShardList.Shard> list) throws IOException {
     String before = storedShards().version;
-    // After a failure it is read again.
+    // Invalidate the cache, so that the list is read again after a failure.
     shards = null;
     String version = bucket.replace(ShardList.FILE, before, ShardList.encode(list));
     if (version == null) {

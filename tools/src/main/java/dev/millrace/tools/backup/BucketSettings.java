@@ -6,11 +6,11 @@ import java.time.InstantSource;
 import java.util.random.RandomGenerator;
 
 /**
- * What the writers of all shards in a bucket share.
+ * The settings shared by all shard writers of a bucket.
  *
  * @param uploadEvery how often the newest bytes are uploaded
  * @param deleteAfter how long objects stay after the catalog has dropped them
- * @param spoolBytesMax how much may wait for its upload, per shard, besides the open segment
+ * @param spoolBytesMax the per-shard limit on pending uploads, excluding the open segment
  * @param random thread-safe
  */
 record BucketSettings(

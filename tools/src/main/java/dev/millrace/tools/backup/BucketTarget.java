@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The backup of one server or shard in a bucket. Every change goes through the {@link UploadQueue},
- * which an uploader thread works off, so the stream and its times are read while the store is slow.
+ * which an uploader thread drains, so a slow store does not delay reading the stream and its times.
  *
  * <p>Owned by: one thread; the catalog by the thread that runs the queue.
  */
@@ -105,12 +105,15 @@ final class BucketTarget implements BackupTarget {
     }
   }
 
-  /** Does the next write or chore; returns false if there was none. Any thread. */
+  /** Runs the next upload or maintenance step; returns false if there was none. Any thread. */
   boolean work() throws IOException {
     return queue.step(() -> checkOwner() || sweeper.step());
   }
 
-  /** Tails are written without a condition, so they do not show that this writer was replaced. */
+  /**
+   * Checks ownership periodically, because tail uploads are unconditional and cannot detect a
+   * takeover.
+   */
   private boolean checkOwner() throws IOException {
     if (Math.abs(clock.millis() - ownerCheckedMillis) < OWNER_CHECK_MILLIS) {
       return false;
@@ -187,13 +190,16 @@ final class BucketTarget implements BackupTarget {
     return new BucketWriter(catalog, queue, spool, settings, newest().end(), this::newBase);
   }
 
-  /** The adoption is given the stored base, and returns whether the backup takes it. */
+  /**
+   * Creates a base upload. {@code adoption} gets the stored base and returns whether it was
+   * accepted.
+   */
   private NewBase newBase(long offset, Predicate<StoredFile> adoption) {
     TimeMark taken = new TimeMark(offset, clock.millis(), TimeMark.Origin.RECEIPT);
     int number = ++bases;
     Supplier<BaseUpload> fresh = () -> new BaseUpload(catalog.contents(), number, taken, report);
     return new NewBase() {
-      // Null while it is incomplete and can be resumed, and once it is adopted.
+      // The upload to discard on close. Null while it is resumable, and after adoption.
       private @Nullable BaseUpload own;
 
       @Override
@@ -275,7 +281,7 @@ final class BucketTarget implements BackupTarget {
     }
   }
 
-  /** Also deletes what is due, because the runs of {@code --once} have no other time for it. */
+  /** Also deletes expired objects, because a {@code --once} run has no other chance to. */
   @Override
   public void close() throws IOException {
     closed.countDown();

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Appends to a branch in a bucket. The open segment grows in a local file. Its newest units go up
- * as tails, and the finished segment then replaces them.
+ * Appends to a branch in a bucket. The open segment grows in a local file. Its newest units are
+ * uploaded as tail objects, which the finished segment later replaces.
  *
  * <p>Owned by: one thread.
  */
@@ -61,7 +61,7 @@ final class BucketWriter extends BranchWriter {
     return segment;
   }
 
-  /** While the store is slow this waits, and if it fails with a full spool this throws. */
+  /** Blocks while the spool is full, and throws if an upload fails meanwhile. */
   @Override
   void append(byte[] bytes, int length) throws IOException {
     super.append(bytes, length);

@@ -36,7 +36,7 @@ public final class CopyCommand implements Callable<Integer> {
 
   @Mixin private final DestinationOptions options = new DestinationOptions();
 
-  /** Prints how it goes. */
+  /** Creates the command, which prints its progress to {@code out}. */
   public CopyCommand(PrintWriter out) {
     this.out = out;
   }

@@ -33,7 +33,7 @@ interface Destination extends Closeable {
   /** A view of what is stored now, which the caller does not close. */
   Location stored();
 
-  /** Replaces a small file or object of a shard, or for an empty name at the root. */
+  /** Replaces a small file or object of a shard, or at the root if {@code shard} is empty. */
   void save(String shard, String name, String text) throws IOException;
 
   /** The shards; none unless it is the backup of a cluster. */

@@ -48,7 +48,7 @@ final class DestinationOptions {
     return location.store();
   }
 
-  /** Opens what a user typed, without acquiring it. */
+  /** Opens a path or URL without acquiring it. */
   Destination open(String text, Consumer<String> report) throws IOException {
     Optional<BucketAddress> address = BucketAddress.parse(text);
     if (address.isEmpty()) {

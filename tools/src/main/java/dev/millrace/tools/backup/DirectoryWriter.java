@@ -31,10 +31,10 @@ import java.util.zip.CheckedOutputStream;
  * replaced, and restore does not need it.
  *
  * <pre>
- * 1. write the bytes, fsync       crash: bytes without a checksum, which the next run cuts off
+ * 1. write the bytes, fsync       crash: bytes without a checksum, which the next run truncates
  * 2. append their checksum, fsync from here on they are part of the backup
  * 3. create the next index        crash: an empty last segment
- * 4. seal the index before it     so that a copy which lacks the next segment knows that it does
+ * 4. seal the previous index      so that a missing next segment can be detected in a copy
  * </pre>
  *
  * <p>Owned by: one thread.

@@ -17,10 +17,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a deployment's servers say about the origin of their data.
+ * Identifies the dataset of a deployment.
  *
- * @param ids those of a cluster's nodes; none outside a cluster
- * @param history the master's; null for a cluster
+ * @param ids the cluster's node IDs; empty outside a cluster
+ * @param history the master's replication history; null for a cluster
  */
 record Lineage(Set<String> ids, @Nullable ServerHistory history) {
   /** A failover loses less than this; a server that diverged earlier is a copy. */
@@ -30,7 +30,7 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
     InfoText info = server.info("replication");
     Map<String, Long> validUpTo = new HashMap<>(ServerHistory.of(server, info).validUpTo());
     if (info.text("role").equals("slave")) {
-      // It has not diverged, however far behind it is.
+      // A replica has not diverged, however far behind it is.
       validUpTo.put(info.text("master_replid"), Long.MAX_VALUE);
     }
     return new Lineage(Set.of(), new ServerHistory(validUpTo));
@@ -49,7 +49,7 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
             .toList();
   }
 
-  /** Whether the servers hold the dataset that a backup has under these IDs, up to its end. */
+  /** Whether the servers continue the backed-up dataset with these IDs from its end. */
   boolean continues(Location backup, List<String> dataset) throws IOException {
     if (history == null || !backup.shards().isEmpty()) {
       return !Collections.disjoint(ids, dataset);

@@ -16,9 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Learns when the master wrote what, on a connection beside the stream. Millrace reports its own
- * record by MILLRACE TIMES, also for the past. Any server's offset is sampled with its clock, which
- * is all that a stock server offers, and shows that an idle master had no writes.
+ * Maps the master's offsets to times, using a separate connection. Millrace reports its recorded
+ * times, including past ones, by MILLRACE TIMES. Every server's offset and clock are also sampled;
+ * that is all a stock server offers, and it proves that an idle master had no writes.
  *
  * <p>Owned by: one thread.
  */
@@ -127,9 +127,9 @@ final class MasterClock implements AutoCloseable {
   }
 
   /**
-   * Adds a mark of the server's record. Those from its time as a replica date the last writes
-   * before a failover. They count only while they follow closely, because across a pause the
-   * replica may have been disconnected.
+   * Adds a mark recorded by the server. Marks from its time as a replica give the times of the last
+   * writes before a failover. They are ignored after a gap, when the replica may have been
+   * disconnected.
    */
   void addRecorded(TimeMark mark) {
     long pauseMillis = mark.millis() - last.millis();

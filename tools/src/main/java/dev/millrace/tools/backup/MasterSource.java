@@ -3,7 +3,7 @@ package dev.millrace.tools.backup;
 import dev.millrace.tools.resp.Address;
 import org.jspecify.annotations.Nullable;
 
-/** Says which server a backup is to follow at the moment. Any thread. */
+/** Supplies the server that a backup should currently follow. Any thread. */
 @FunctionalInterface
 interface MasterSource {
   /** The server, as last known; null if its shard has left the cluster. Does not wait. */

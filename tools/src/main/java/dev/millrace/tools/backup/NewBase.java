@@ -6,7 +6,7 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base on its way into a branch that is being written.
+ * A base that is being added to the current branch.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -17,8 +17,8 @@ interface NewBase extends AutoCloseable {
     void writeTo(OutputStream out) throws IOException;
 
     /**
-     * The master's announcement if the transfer can be resumed, and otherwise null. Only the bytes
-     * after this part are written, and the target keeps what it has if the connection breaks.
+     * The resume position announced by the master, or null if the transfer is not resumable. Only
+     * the bytes after it are written, and the target keeps a partial base if the connection breaks.
      */
     default @Nullable BasePart start() {
       return null;

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Decides what a backup no longer keeps. */
+/** Applies the retention limits to a backup. */
 final class Pruning {
   /** A backup that can be pruned. */
   interface Subject {
@@ -23,7 +23,7 @@ final class Pruning {
 
   private Pruning() {}
 
-  /** Drops the oldest bases with their segments while the limits say so; never the newest. */
+  /** Drops the oldest bases and their segments while a limit is exceeded, but never the newest. */
   static void apply(
       Subject backup, RetentionOptions limits, long nowMillis, Consumer<String> report)
       throws IOException {

@@ -19,9 +19,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection on which a backup is a replica. Whenever it waits, it calls a {@link Pulse} a few
- * times per second. While its owner waits for the store instead, a thread sends empty lines, as a
- * replica does that is loading.
+ * The replication connection of a backup, which acts as a replica. While waiting for the server it
+ * calls a {@link Pulse} a few times per second. While its owner is blocked on the store, a thread
+ * sends keepalive newlines, like a loading replica.
  *
  * <p>Owned by: one thread at a time; any may close it.
  */
@@ -105,8 +105,8 @@ final class ReplicationLink implements AutoCloseable {
       configure("capa", "eof");
     }
     configure("capa", "psync2");
-    // Only Millrace knows sync-less. Valkey keeps its frames open, and a backup cannot take back
-    // what it has stored when their checksum turns out to be wrong.
+    // Only Millrace accepts sync-less. Avoid Valkey's compression: its frames stay open, and stored
+    // data cannot be retracted if the checksum later fails.
     if (compress && configure("sync-less", "0")) {
       configure("capa", "zstd");
       configure("capa", "millrace");
@@ -162,7 +162,7 @@ final class ReplicationLink implements AutoCloseable {
       throw e;
     }
     BasePart start = BasePart.announcedBy(first, sync.offset(), offered);
-    // Any other master closes its socket early, and would answer an empty line with a reset.
+    // A master without resumable bases closes its socket early, so a keepalive would cause a reset.
     if (isDatasetOnly && start != null) {
       keepAlive();
     }
@@ -199,7 +199,7 @@ final class ReplicationLink implements AutoCloseable {
     }
   }
 
-  /** The bytes after a header: as many as it says, or those up to the end mark that it names. */
+  /** Reads an RDB payload, delimited by the length or the EOF mark in its header. */
   private final class Payload implements ReadableByteChannel {
     private final Pulse pulse;
     private final byte[] mark;
@@ -276,7 +276,7 @@ final class ReplicationLink implements AutoCloseable {
     return line.toString();
   }
 
-  /** Reads what has arrived of the stream; 0 if nothing does before the next pulse is due. */
+  /** Reads available stream bytes; returns 0 if none arrive before the next pulse is due. */
   synchronized int read(byte[] into, int offset, int length) throws IOException {
     return stream.read(into, offset, length);
   }

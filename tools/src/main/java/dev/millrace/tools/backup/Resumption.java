@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Where a master's stream can continue a backup: at its end, or at the divergence point.
  *
- * @param id the replication ID to ask under
- * @param divergence what a new branch must begin with; null if the branch itself is continued
+ * @param id the replication ID to send in PSYNC
+ * @param divergence the point to fork a new branch from; null if the branch itself is continued
  */
 record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergence) {
 

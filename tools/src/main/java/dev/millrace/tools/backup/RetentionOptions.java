@@ -69,7 +69,7 @@ final class RetentionOptions {
     }
   }
 
-  /** Reads a size with the units of redis.conf. A small number without one is a mistake. */
+  /** Parses a size with the units of redis.conf. A small number without a unit is rejected. */
   static final class SizeText implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Backs up one master into one target, connection after connection. It keeps no dataset and
- * executes no command.
+ * Backs up one master into one target, reconnecting as needed. It keeps no dataset and executes no
+ * command.
  *
  * <p>Owned by: one thread.
  */
@@ -48,9 +48,9 @@ final class ShardBackup {
   }
 
   /**
-   * How much the stored backup lacks of its master's writes. Any thread.
+   * How far the stored backup lags behind its master. Any thread.
    *
-   * @param startMillis counts as its end while nothing is stored
+   * @param startMillis the reference time while nothing is stored
    */
   long lagMillis(long nowMillis, long startMillis) throws IOException {
     long complete = target.completeUntilMillis();
@@ -88,7 +88,10 @@ final class ShardBackup {
     }
   }
 
-  /** Whether an attempt has brought more of one base, so that even {@code --once} goes on. */
+  /**
+   * Whether the attempt made progress on a resumable base, in which case even {@code --once}
+   * retries.
+   */
   private static boolean hasAdvanced(
       @Nullable BasePart before, @Nullable BasePart after, @Nullable BasePart ofEarlierRun) {
     if (after == null) {

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The local files that hold segments until they are uploaded. They have no names, so a crash leaves
- * nothing: the master sends their bytes again. Thread-safe.
+ * Local files that hold segments until they are uploaded. They are unlinked, so a crash leaves
+ * nothing behind, and the master resends the data. Thread-safe.
  */
 final class Spool implements Closeable {
   private final Path directory;

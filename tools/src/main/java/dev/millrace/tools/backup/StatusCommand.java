@@ -61,7 +61,7 @@ public final class StatusCommand implements Callable<Integer> {
   private long gaps;
   private long problems;
 
-  /** Prints there. */
+  /** Creates the command, which prints to {@code out}. */
   public StatusCommand(PrintWriter out) {
     this.out = out;
   }
@@ -126,7 +126,7 @@ public final class StatusCommand implements Callable<Integer> {
     return status.equals("ok") ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
   }
 
-  /** Returns when the timeline ends; 0 if that is not known. */
+  /** Describes a timeline and returns its end time, or 0 if that is unknown. */
   private long describe(Timeline timeline) throws IOException {
     long endMillis = 0;
     for (Branch branch : timeline.branches()) {

@@ -97,7 +97,7 @@ final class Topology {
         });
   }
 
-  /** Asks where the data comes from, and writes nothing. */
+  /** Queries the lineage of the servers' dataset, without writing anything. */
   Lineage lineage(Login ofMaster) throws IOException {
     return askAny((contact, server) -> {
       requireSameKind(destination.stored().shards());
@@ -157,8 +157,8 @@ final class Topology {
   }
 
   /**
-   * While a master is unreachable, a replica of it that has been promoted takes its place, also if
-   * the old master has become its replica first.
+   * Follows a plain server. If it becomes unreachable, switches to a replica that was promoted,
+   * even if the old master was demoted first.
    */
   private Address askServer(Address contact, RespConnection server) throws IOException {
     InfoText info = server.info("replication");

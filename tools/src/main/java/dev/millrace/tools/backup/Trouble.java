@@ -37,7 +37,7 @@ final class Trouble {
     }
   }
 
-  /** Returns whether there was any. */
+  /** Clears the failure, and returns whether there was one. */
   synchronized boolean end() {
     boolean existed = !last.isEmpty();
     last = "";

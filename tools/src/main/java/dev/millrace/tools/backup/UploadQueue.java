@@ -10,16 +10,16 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes to a bucket that are waiting. They run one at a time and in order, and one that fails
- * stays the first, so no range is ever skipped.
+ * The queue of pending writes to a bucket. They run one at a time and in order, and a failed write
+ * stays at the head, so no range is ever skipped.
  *
- * <p>Threads: one adds; that one and the uploader run them.
+ * <p>Threads: one producer; the producer and the uploader both run writes.
  */
 final class UploadQueue {
-  /** Bounds the number of writes, and so of open files, as well. */
+  /** The minimum charge per entry, which also bounds the number of writes and open files. */
   private static final long ENTRY_BYTES_MIN = 1 << 20;
 
-  /** Work that waits for an empty queue. */
+  /** Background work that runs only when the queue is empty. */
   @FunctionalInterface
   interface Chore {
     /** Returns false if there was nothing to do. */
@@ -44,7 +44,7 @@ final class UploadQueue {
     return entries.isEmpty();
   }
 
-  /** Runs writes on this thread until they hold at most that much; throws if one fails. */
+  /** Runs writes on this thread until at most {@code bytesMax} are pending; throws if one fails. */
   void shrinkTo(long bytesMax) throws IOException {
     while (bytes.get() > bytesMax) {
       step(() -> false);

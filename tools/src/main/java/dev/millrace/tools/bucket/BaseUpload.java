@@ -27,9 +27,9 @@ public final class BaseUpload extends OutputStream {
   private long position;
 
   /**
-   * Begins one for the catalog's writer.
+   * Starts an upload for the catalog's writer.
    *
-   * @param number differs from that of the writer's other bases
+   * @param number unique among the writer's bases
    */
   public BaseUpload(Contents contents, int number, TimeMark taken, Consumer<String> report) {
     this.contents = contents;

@@ -20,7 +20,7 @@ public record Bucket(ObjectStore store, String prefix, Transfers transfers, bool
     this(store, "", transfers, true);
   }
 
-  /** The objects of a cluster's shard; these for an empty name. */
+  /** The objects of a cluster's shard; this bucket itself if the name is empty. */
   public Bucket resolve(String shard) {
     return shard.isEmpty() ? this : new Bucket(store, prefix + shard + "/", transfers, conditional);
   }

@@ -11,14 +11,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the backup of one server or shard consists of, but for its tails. It is the only data that
- * is ever replaced, always by a conditional write, and it is never deleted. Immutable.
+ * The manifest of one server's or shard's backup, excluding its tails. It is the only data that is
+ * ever replaced, always by a conditional write, and it is never deleted. Immutable.
  *
- * @param writer the only one that may change it: its generation, a dash and its random ID
- * @param sequence names the tails that continue this catalog, so that a reader with an older
- *     catalog never takes later tails for its own
+ * @param writer the only writer that may change it: its generation, a dash and its random ID
+ * @param sequence identifies the tails that continue this catalog, so that a reader with an older
+ *     catalog ignores later tails
  * @param branches oldest first
- * @param trash prefixes of objects that are no longer needed, each with the time since when
+ * @param trash prefixes of obsolete objects, each with the time it was dropped
  * @param deleteFailure why the last attempt to delete them failed; empty if it did not
  */
 public record Catalog(
@@ -34,7 +34,7 @@ public record Catalog(
     return Long.parseLong(writer.substring(0, writer.indexOf('-')));
   }
 
-  /** What the names of its tails begin with. */
+  /** The name prefix of this catalog's tails. */
   String tailPrefix() {
     return writer + "/tail-" + sequence + "-";
   }
@@ -43,7 +43,9 @@ public record Catalog(
     return branches.stream().flatMap(StoredBranch::files);
   }
 
-  /** A number for a new branch: the time, but greater than that of any other. */
+  /**
+   * The number for a new branch: the current time, raised above all existing numbers if necessary.
+   */
   public long nextIdentity(long nowMillis) {
     return Math.max(nowMillis, branches.isEmpty() ? 0 : branches.getLast().identity() + 1);
   }
@@ -56,24 +58,24 @@ public record Catalog(
     return new Catalog(writer, sequence + 1, branches, trash, deleteFailure);
   }
 
-  /** Has a new branch. */
+  /** Returns a copy with the branch appended. */
   public Catalog withBranch(StoredBranch branch) {
     return with(Stream.concat(branches.stream(), Stream.of(branch)).toList());
   }
 
-  /** Has the newest branch changed. */
+  /** Returns a copy with the change applied to the newest branch. */
   public Catalog withNewest(UnaryOperator<StoredBranch> change) {
     List<StoredBranch> all = new ArrayList<>(branches);
     all.add(change.apply(all.removeLast()));
     return with(all);
   }
 
-  /** Lacks the oldest branch. */
+  /** Returns a copy without the oldest branch. */
   public Catalog withoutOldestBranch(long nowMillis) {
     return pruned(branches.subList(1, branches.size()), nowMillis);
   }
 
-  /** Lacks the oldest base, and the stream up to the next one. */
+  /** Returns a copy without the oldest base and the stream up to the next base. */
   public Catalog withoutOldestBase(long nowMillis) {
     List<StoredBranch> all = new ArrayList<>(branches);
     all.addFirst(all.removeFirst().withoutOldestBase());
@@ -98,7 +100,7 @@ public record Catalog(
     return new Catalog(writer, sequence, branches, all, deleteFailure);
   }
 
-  /** Lacks these entries of the trash; an entry that was renewed meanwhile stays. */
+  /** Returns a copy without the swept trash entries. An entry renewed meanwhile is kept. */
   Catalog afterSweep(Map<String, Long> emptied, String failure) {
     Map<String, Long> left = new TreeMap<>(trash);
     emptied.forEach(left::remove);

@@ -34,7 +34,7 @@ final class CatalogText {
 
   private CatalogText() {}
 
-  /** What the text of every catalog of this writer begins with. */
+  /** The leading bytes of every catalog that this writer writes. */
   static byte[] head(String writer) {
     return (VERSION + "\nwriter " + writer + "\n").getBytes(StandardCharsets.UTF_8);
   }

@@ -19,8 +19,7 @@ import java.util.stream.Stream;
 
 /**
  * One generation's writes to the backup of a server or shard. Two writers cannot corrupt it,
- * because each names its objects after itself, and only the one in the catalog can replace the
- * catalog.
+ * because each uses its own object prefix, and only the writer named in the catalog can replace it.
  *
  * <pre>
  * 1. upload the objects       crash: orphans, which a later generation deletes
@@ -31,7 +30,7 @@ import java.util.stream.Stream;
  * <p>A call that fails may have taken effect. It must be repeated until it succeeds, before any
  * other call.
  *
- * <p>Owned by: one thread at a time; {@link #contents} by any.
+ * <p>Owned by: one thread at a time; any thread may call {@link #contents}.
  */
 public final class CatalogWriter {
   private final Bucket bucket;
@@ -48,7 +47,7 @@ public final class CatalogWriter {
     contents = new Contents(bucket, Catalog.EMPTY, null, List.of(), "", Map.of(), Map.of());
   }
 
-  /** What is known to be stored. */
+  /** The last known contents of the bucket. */
   public Contents contents() {
     return contents;
   }
@@ -80,7 +79,7 @@ public final class CatalogWriter {
     return CatalogText.encode(catalog, ++revision);
   }
 
-  /** Changes the catalog in a way that the tails still continue it. */
+  /** Updates the catalog and keeps its tails valid. */
   public void update(UnaryOperator<Catalog> change) throws IOException {
     replace(change.apply(contents.catalog()), contents.tails());
   }
@@ -125,7 +124,10 @@ public final class CatalogWriter {
     }
   }
 
-  /** Stores the stream from its stored end up to {@code end}; the source begins at that end. */
+  /**
+   * Uploads a tail from the stored end offset up to {@code end}; the source starts at the stored
+   * end.
+   */
   public void putTail(ByteSource bytes, long end, List<TimeMark> marks) throws IOException {
     Contents before = contents;
     StoredFile tail =
@@ -170,7 +172,7 @@ public final class CatalogWriter {
     bucket.transfers().runAll(uploads);
   }
 
-  /** Has the objects of a base deleted that did not become part of the backup. */
+  /** Schedules the deletion of a base that did not become part of the backup. */
   public void discard(BaseUpload base) throws IOException {
     update(catalog -> catalog.withTrash(List.of(base.file().prefix()), clock.millis()));
   }

@@ -13,13 +13,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a bucket holds of one server or shard at one moment. Thread-safe.
+ * A snapshot of one server's or shard's objects in a bucket. Thread-safe.
  *
- * @param version the catalog's; null if there is none yet
- * @param tails those that continue the catalog's newest branch without a gap
- * @param missingTail what is missing before further tails; empty if there are none
- * @param objects the size of each object that exists, by its name
- * @param unreadable what the listing showed to be wrong with an object, by its name
+ * @param version the catalog's version; null if there is none yet
+ * @param tails the tails that continue the catalog's newest branch without a gap
+ * @param missingTail describes the gap before any further tails; empty if there is none
+ * @param objects the size of each object, by name
+ * @param unreadable the problems that the listing revealed, by object name
  */
 public record Contents(
     Bucket bucket,
@@ -30,7 +30,7 @@ public record Contents(
     Map<String, Long> objects,
     Map<String, String> unreadable) {
 
-  /** Reads the catalog and then lists the objects, so that the listing has all that it names. */
+  /** Reads the catalog before listing, so that the listing includes every object in the catalog. */
   public static Contents read(Bucket bucket) throws IOException {
     ObjectStore.Content stored = bucket.find(Catalog.NAME);
     Map<String, Long> objects = new ConcurrentHashMap<>();
@@ -65,7 +65,7 @@ public record Contents(
         break;
       }
       if (part.isPresent()) {
-        // The last one may still be on its way.
+        // The last tail may still be uploading.
         missing = tail.equals(listed.getLast()) ? "" : part.get();
         break;
       }
@@ -81,7 +81,7 @@ public record Contents(
         unreadable);
   }
 
-  /** A new catalog would make orphans of what is there. */
+  /** Fails if backup objects exist without a catalog, because a new catalog would orphan them. */
   private static void requireNoBackup(Bucket bucket, Map<String, Long> objects) throws IOException {
     for (String name : objects.keySet()) {
       if (StoredFile.ObjectName.parse(name).isPresent()) {
@@ -113,7 +113,7 @@ public record Contents(
     return tails.isEmpty() ? catalog : catalog.withNewest(branch -> branch.withStream(tails));
   }
 
-  /** What is missing of a file; empty if nothing is. */
+  /** Describes a file's first missing object; empty if the file is complete. */
   public String problemOf(StoredFile file) {
     return file.missingIn(objects).map(name -> bucket.addressOf(name) + " is missing").orElse("");
   }

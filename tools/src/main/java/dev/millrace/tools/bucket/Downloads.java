@@ -34,7 +34,7 @@ public final class Downloads implements Closeable {
     /** Until it is closed: for a restore, which reads its base and stream several times. */
     ALL,
 
-    /** As {@link #ALL}, and until {@link #clear}: a later process downloads only the rest. */
+    /** Kept until {@link #clear}, so that a later process downloads only the rest. */
     RESUMABLE
   }
 
@@ -51,7 +51,7 @@ public final class Downloads implements Closeable {
   /**
    * Creates nothing before the first download.
    *
-   * @param place the directory of resumable copies; otherwise that of a new temporary directory
+   * @param place the directory for resumable copies; otherwise the parent of a temporary directory
    */
   public Downloads(Mode mode, Path place, Consumer<String> report) {
     this.mode = mode;
@@ -80,7 +80,7 @@ public final class Downloads implements Closeable {
     return fetch(contents, name, List.of(whole), 0, base.bytes());
   }
 
-  /** Returns a copy of consecutive files, which is valid between two offsets. */
+  /** Returns one local copy of consecutive files, valid between the two offsets. */
   public Path fetch(Contents contents, String name, List<StoredFile> files, long from, long to)
       throws IOException {
     Path path = pathOf(name);

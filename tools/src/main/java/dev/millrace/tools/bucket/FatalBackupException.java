@@ -6,7 +6,7 @@ import java.io.IOException;
 public final class FatalBackupException extends IOException {
   private static final long serialVersionUID = 1;
 
-  /** Creates one whose message stands alone. */
+  /** The message must be understandable without further context. */
   public FatalBackupException(String message) {
     super(message);
   }

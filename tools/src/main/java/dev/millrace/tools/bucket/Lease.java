@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The object {@code lease}, which makes a second process wait while the first one lives. It only
- * keeps them from taking turns. Safety rests on the catalogs, so a wrong clock does no harm.
+ * The {@code lease} object, which makes a second process wait while the first is alive. It only
+ * prevents repeated takeovers. Safety depends on the catalogs, so a wrong clock does no harm.
  *
  * <pre>
  *   HOLDER REVISION RENEWED-MILLIS TERM-MILLIS
@@ -23,7 +23,7 @@ public final class Lease {
   private static final String NAME = "lease";
   private static final Pattern TEXT = Pattern.compile("(\\S+) \\d+ (\\d{1,18}) (\\d{1,15})\n");
 
-  /** What an attempt to acquire it found. */
+  /** The result of an attempt to acquire the lease. */
   public enum Outcome {
     ACQUIRED,
     /** It has not expired, but its holder may have crashed. */
@@ -40,7 +40,7 @@ public final class Lease {
   private long seenMillis;
   private long revision;
 
-  /** The holder is a random word. */
+  /** {@code holder} is a random token that identifies this process. */
   public Lease(Bucket bucket, String holder, Duration term, InstantSource clock) {
     this.bucket = bucket;
     this.holder = holder;
@@ -48,7 +48,7 @@ public final class Lease {
     this.clock = clock;
   }
 
-  /** Takes it if it has expired, or has not changed for its term. */
+  /** Acquires the lease if it has expired or has been unchanged for a full term. */
   public Outcome tryAcquire() throws IOException {
     ObjectStore.Content found = bucket.find(NAME);
     String before = version;
@@ -65,7 +65,7 @@ public final class Lease {
     return write(term) ? Outcome.ACQUIRED : Outcome.RENEWED;
   }
 
-  /** Takes it from the holder that the last attempt found, unless that has renewed it since. */
+  /** Takes the lease by force, unless it was renewed since the last attempt. */
   public boolean seize() throws IOException {
     return write(term);
   }
@@ -85,7 +85,7 @@ public final class Lease {
     var _ = write(term);
   }
 
-  /** Lets the next process begin at once, unless it already has. */
+  /** Releases the lease, unless another process has already taken it. */
   public void release() throws IOException {
     var _ = write(Duration.ZERO);
   }

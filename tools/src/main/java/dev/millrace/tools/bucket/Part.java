@@ -83,7 +83,7 @@ record Part(String name, long position, int length) {
     return new Checksum(position, end, (int) crc.getValue());
   }
 
-  /** Downloads and verifies it. What the sink got is valid only if this returns. */
+  /** Downloads and verifies the part. The sink's data is valid only if this returns normally. */
   void download(Bucket bucket, Sink sink) throws IOException {
     HeapGrowth.limit();
     String address = bucket.addressOf(name);

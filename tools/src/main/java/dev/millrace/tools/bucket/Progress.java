@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/** Reports every few seconds how far a transfer is; a short one reports nothing. Thread-safe. */
+/** Reports a transfer's progress every few seconds; short transfers stay silent. Thread-safe. */
 public final class Progress {
   private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(5);
 

@@ -9,10 +9,10 @@ import java.util.stream.Stream;
 
 /**
  * A branch in the {@link Catalog}. It has at least one base and one ID. Its stream begins at the
- * first base and has no gap (L2), and a file of the stream begins or ends at every base.
+ * first base, has no gap (L2), and has a file boundary at every base.
  *
- * @param ownFrom the offset before which it only repeats an earlier branch
- * @param ids the replication IDs, each by the offset from which the stream was received under it
+ * @param ownFrom the offset before which it duplicates an earlier branch
+ * @param ids the replication IDs, keyed by the offset at which each took effect
  */
 public record StoredBranch(
     long identity,
@@ -37,14 +37,14 @@ public record StoredBranch(
     return Stream.concat(bases.stream(), stream.stream());
   }
 
-  /** Goes on under this ID. */
+  /** Returns a copy that continues under this replication ID. */
   public StoredBranch withId(ReplicationId id) {
     NavigableMap<Long, ReplicationId> all = new TreeMap<>(ids);
     all.put(end(), id);
     return new StoredBranch(identity, ownFrom, all, bases, stream);
   }
 
-  /** Has a newer base. */
+  /** Returns a copy with a newer base added. */
   public StoredBranch withBase(StoredFile base) {
     return new StoredBranch(
         identity, ownFrom, ids, Stream.concat(bases.stream(), Stream.of(base)).toList(), stream);
@@ -55,7 +55,7 @@ public record StoredBranch(
         identity, ownFrom, ids, bases, Stream.concat(stream.stream(), files.stream()).toList());
   }
 
-  /** Begins at its second base. */
+  /** Returns a copy that starts at the second base. */
   public StoredBranch withoutOldestBase() {
     long start = bases.get(1).start();
     return new StoredBranch(

@@ -27,7 +27,7 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
   private static final Pattern TAIL =
       Pattern.compile(".*/tail-\\d+-(\\d{1,9})-(\\d{1,18})-(\\d{1,18})-([\\w-]+)");
 
-  /** What the name of a data object says. */
+  /** The fields encoded in a data object's name. */
   record ObjectName(String stem, long generation) {
     /** Empty for any other object, which a backup never touches. */
     static Optional<ObjectName> parse(String name) {
@@ -42,7 +42,7 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
     return new StoredFile(stem, start, end, end - start, times);
   }
 
-  /** A tail's name is its catalog entry, so that a listing describes it. */
+  /** Creates a tail. Its name encodes all its metadata, so a listing is enough to describe it. */
   static StoredFile tail(String prefix, int index, long start, long end, @Nullable TimeSpan times) {
     return stream(prefix + index + "-" + start + "-" + end + "-" + text(times), start, end, times);
   }
@@ -65,12 +65,12 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
     return tail.matches() ? Integer.parseInt(tail.group(1)) : 0;
   }
 
-  /** What the names of its objects, and no others, begin with. */
+  /** The name prefix that matches exactly this file's objects. */
   String prefix() {
     return stem + ".";
   }
 
-  /** At least one, because a file without bytes can have marks. */
+  /** The file's parts. There is always at least one, because an empty file can have time marks. */
   List<Part> parts() {
     List<Part> parts = new ArrayList<>();
     for (long at = 0; at == 0 || at < bytes; at += Part.BYTES_MAX) {

@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the objects that have been in the catalog's trash for a grace period, which lets running
- * restores finish, and the orphans of earlier generations. That is safe even for a writer that has
- * been replaced: what one catalog has dropped, no later one names again.
+ * Deletes the orphans of earlier generations, and objects that have been in the catalog's trash for
+ * a grace period, which lets running restores finish. This is safe even for a replaced writer,
+ * because no later catalog references a dropped object.
  *
  * <p>Owned by: the thread that owns the {@link CatalogWriter}.
  */
@@ -35,7 +35,7 @@ public final class Sweeper {
   private @Nullable Sweep sweep;
   private long notBeforeMillis;
 
-  /** Reports failed deletes. */
+  /** Creates a sweeper that passes failed deletes to {@code report}. */
   public Sweeper(
       CatalogWriter writer, Duration grace, InstantSource clock, Consumer<String> report) {
     this.writer = writer;
@@ -44,7 +44,9 @@ public final class Sweeper {
     this.report = report;
   }
 
-  /** Does a little, so that uploads never wait long; returns false if there was nothing to do. */
+  /**
+   * Runs one short step, so that uploads never wait long; returns false if there was nothing to do.
+   */
   public boolean step() throws IOException {
     Sweep current = sweep;
     if (current == null) {
@@ -74,7 +76,7 @@ public final class Sweeper {
     return true;
   }
 
-  /** If the update fails, the next sweep finds nothing to delete, and repeats it. */
+  /** Records the sweep in the catalog. If that fails, the next sweep retries the update. */
   private void finish(Map<String, Long> emptied, String failure, Duration pause)
       throws IOException {
     sweep = null;

@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.AtomicReference;
 public final class Transfers {
   private static final int PARALLEL = 4;
 
-  /** Some I/O. */
+  /** An I/O task. */
   @FunctionalInterface
   public interface Task {
-    /** Does it. */
+    /** Runs the task. */
     void run() throws IOException;
   }
 

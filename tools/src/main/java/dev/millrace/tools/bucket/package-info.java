@@ -8,8 +8,8 @@
  *   GENERATION-ID/tail-N-INDEX-FROM-TO-TIMES.PART.zst
  * </pre>
  *
- * <p>{@link Contents} is what a reader sees, and {@link CatalogWriter} is the only class that
- * changes it. Nothing here knows a server, or decides what is kept.
+ * <p>{@link Contents} is the reader's view, and only {@link CatalogWriter} changes it. This package
+ * neither talks to servers nor decides on retention.
  */
 @NullMarked
 package dev.millrace.tools.bucket;

@@ -18,9 +18,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code millrace compare}: asks two servers of one history for their digests at one replication
- * offset to come. Exit code 0 when they are equal; 1 when they differ, with a key that does, or
- * when they could not be compared.
+ * {@code millrace compare}: compares the digests of two servers with the same history at a future
+ * replication offset. Exits with 0 if they are equal, and with 1 if they differ (naming a differing
+ * key) or cannot be compared.
  */
 @Command(
     name = "compare",
@@ -67,7 +67,7 @@ public final class CompareCommand implements Callable<Integer> {
         return compareWithStock(new StockComparison(first, second).compare());
       }
       Pair all = ask(first, second, "PARTS");
-      // Parts take in more than the digest of all: when keys expire, and the groups of streams.
+      // The part digests also cover expiry times and stream groups, which the overall digest omits.
       if (all.one.digest().equals(all.other.digest())
           && all.one.parts().equals(all.other.parts())) {
         out.printf(
@@ -124,8 +124,8 @@ public final class CompareCommand implements Callable<Integer> {
   private record Pair(DatasetDigest one, DatasetDigest other) {}
 
   /**
-   * Asks both for the same offset, a little ahead of where they stand while they are written to:
-   * the further, the more often they had passed it before they were asked.
+   * Requests both digests at the same offset. Under writes the offset must be slightly ahead of
+   * both servers, so the lead grows each time one has already passed it.
    */
   private static Pair ask(RespConnection one, RespConnection other, String... detail)
       throws IOException, InterruptedException {
@@ -157,7 +157,7 @@ public final class CompareCommand implements Callable<Integer> {
     throw last;
   }
 
-  /** Passes on what asking again would not help against. */
+  /** Returns the failure if a retry may help, and throws otherwise. */
   private static IOException requirePassing(IOException failure, long offset) throws IOException {
     if (failure instanceof SocketTimeoutException) {
       throw new IOException(

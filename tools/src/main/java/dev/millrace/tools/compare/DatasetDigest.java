@@ -6,16 +6,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a server answered to {@code MILLRACE DIGEST}.
+ * A reply to {@code MILLRACE DIGEST}.
  *
- * @param offset where its dataset stood
- * @param digest of all of it
- * @param parts digests by part, when they were asked for
- * @param keys digests by database and key of one part, when they were asked for
+ * @param offset the replication offset of the digest
+ * @param digest the digest of the whole dataset
+ * @param parts digests by part, if requested
+ * @param keys digests by database and key for one part, if requested
  */
 record DatasetDigest(
     long offset, long keyCount, String digest, Map<Long, String> parts, Map<Key, String> keys) {
-  /** A key of some database. */
+  /** A key name with its database number. */
   record Key(long database, String name) implements Comparable<Key> {
     @Override
     public int compareTo(Key other) {
@@ -59,7 +59,7 @@ record DatasetDigest(
           }
         }
         default -> {
-          // A later version tells more.
+          // Ignore fields added by later versions.
         }
       }
     }

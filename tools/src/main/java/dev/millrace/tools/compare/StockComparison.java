@@ -6,15 +6,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares two servers of which one at least is no Millrace. Such a one tells the digest of its
- * dataset (DEBUG DIGEST) only as it is now, so both are asked until they stand at one offset before
- * and after.
+ * Compares two servers, at least one of which is stock. DEBUG DIGEST covers only the current
+ * dataset, so this retries until both are at the same offset before and after the digests.
  */
 final class StockComparison {
   private static final int ATTEMPTS = 20;
   private static final long PAUSE_MILLIS = 500;
 
-  /** What was found; the digests were taken at the same offset. */
+  /** The two digests, taken at the same offset. */
   record Result(long offset, String one, String other) {}
 
   private final RespConnection one;
@@ -25,7 +24,7 @@ final class StockComparison {
     this.other = other;
   }
 
-  /** Whether a server has no command of ours. */
+  /** Whether a server lacks the MILLRACE command. */
   static boolean isStock(RespConnection server) throws IOException {
     try {
       server.ask("MILLRACE");
@@ -38,7 +37,7 @@ final class StockComparison {
   /**
    * Takes both digests.
    *
-   * @throws IOException when DEBUG is not allowed, or the two never stand at one offset
+   * @throws IOException if DEBUG is not allowed, or the offsets never match
    */
   Result compare() throws IOException, InterruptedException {
     requireDebug(one);

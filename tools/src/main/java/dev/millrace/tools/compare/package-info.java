@@ -1,4 +1,6 @@
-/** {@code millrace compare}: two servers are shown equal at one replication offset, or not. */
+/**
+ * {@code millrace compare}: checks that two servers hold the same data at one replication offset.
+ */
 @NullMarked
 package dev.millrace.tools.compare;
 

@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A client of a cluster, as small as the demo needs it: it remembers which node has an account,
- * goes where a node sends it, and tries again for as long as a node is gone.
+ * A minimal cluster client for the demo. It caches each account's node, follows redirects, and
+ * retries while a node is down.
  *
  * <p>Owned by: one thread.
  */
 final class Accounts implements AutoCloseable {
-  /** What replicas are given to say that they have a deposit, before it counts as unconfirmed. */
+  /** The WAIT timeout, after which a deposit counts as unacknowledged. */
   private static final String CONFIRM_MILLIS = "100";
 
   private static final int REPLY_MILLIS_MAX = 5_000;
@@ -26,10 +26,10 @@ final class Accounts implements AutoCloseable {
   private final Map<Integer, RespConnection> connections = new HashMap<>();
 
   /**
-   * Knows where no account is yet.
+   * Creates a client with no routing information yet.
    *
-   * @param count of the accounts
-   * @param ports of the nodes
+   * @param count the number of accounts
+   * @param ports the nodes' ports
    */
   Accounts(int count, int[] ports) {
     this.ports = ports.clone();
@@ -39,7 +39,7 @@ final class Accounts implements AutoCloseable {
     }
   }
 
-  /** Asks one thing of the node that has an account. */
+  /** A request to the node that owns an account. */
   @FunctionalInterface
   private interface Question {
     String ask(RespConnection node) throws IOException;
@@ -77,7 +77,7 @@ final class Accounts implements AutoCloseable {
     }
   }
 
-  /** Any node can say where an account is. */
+  /** The next node to try. Any node can redirect to the owner. */
   private int after(int port) {
     for (int i = 0; i < ports.length; i++) {
       if (ports[i] == port) {
@@ -91,18 +91,18 @@ final class Accounts implements AutoCloseable {
     return "balance:{" + account + "}";
   }
 
-  /** Gives an account a history, so that there is something to move. */
+  /** Stores filler data for an account, so that the migration has something to move. */
   void history(int account, String text) throws InterruptedException {
     String key = "history:{" + account + "}";
     askWhoHas(account, node -> node.ask("SET", key, text));
   }
 
-  /** Adds one to an account; returns what it has then. */
+  /** Increments an account and returns the new balance. */
   long deposit(int account) throws InterruptedException {
     return Long.parseLong(askWhoHas(account, node -> node.ask("INCR", balance(account))));
   }
 
-  /** Whether a replica has the last deposit, which was to this account. */
+  /** Whether a replica has acknowledged the last deposit, which must have been to this account. */
   boolean isConfirmed(int account) {
     RespConnection node = connections.get(places[account]);
     try {
@@ -113,7 +113,6 @@ final class Accounts implements AutoCloseable {
     }
   }
 
-  /** What an account has. */
   long balanceOf(int account) throws InterruptedException {
     String balance = askWhoHas(account, node -> node.ask("GET", balance(account)));
     return balance.isEmpty() ? 0 : Long.parseLong(balance);
@@ -123,7 +122,7 @@ final class Accounts implements AutoCloseable {
     try {
       connection.close();
     } catch (IOException e) {
-      // It is gone, which is what was wanted.
+      // The connection is being discarded anyway.
       return;
     }
   }

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * The cluster's demo, step by step: clients deposit into accounts while slots move from one master
- * to another, and while that one is killed; in the end every confirmed deposit must be there.
+ * The steps of the cluster demo. Clients deposit into accounts while slots migrate and the target
+ * master is then killed. Every acknowledged deposit must survive.
  *
  * <p>Owned by: one thread.
  */
@@ -35,7 +35,7 @@ final class ClusterDemo {
   private final List<Depositor> depositors = new ArrayList<>();
   private final List<Phase> phases = new ArrayList<>();
 
-  /** A part of the demo, and how long deposits took in it. */
+  /** A phase of the demo, with its deposit latencies. */
   private record Phase(String name, List<Histogram> latencies) {
     Histogram all() {
       Histogram all = new Histogram(latencies.getFirst());
@@ -53,12 +53,12 @@ final class ClusterDemo {
     this.calmSeconds = calmSeconds;
   }
 
-  /** What the logs of masters and replicas may need, with what moves twice. */
+  /** The disk space for all nodes' AOFs, counting migrated data twice. */
   static long diskBytes(long datasetBytes) {
     return 5 * datasetBytes + SPARE_BYTES;
   }
 
-  /** Shows everything; true when nothing confirmed was lost. */
+  /** Runs the demo; returns true if no acknowledged write was lost. */
   boolean run() throws IOException, InterruptedException {
     screen.say("Millrace cluster demo: slot migration and failover while clients write.");
     screen.say("");
@@ -111,7 +111,7 @@ final class ClusterDemo {
     screen.progressDone();
   }
 
-  /** Text that no compression makes much smaller. */
+  /** Random text that compresses poorly. */
   private String text(int length) {
     StringBuilder text = new StringBuilder(length);
     while (text.length() < length) {
@@ -132,7 +132,7 @@ final class ClusterDemo {
                 + " acknowledgement (%d s).",
             CLIENTS,
             calmSeconds));
-    // What only the first writes pay for is not what is measured.
+    // Warm up before measuring.
     TimeUnit.SECONDS.sleep(1);
     begin("before");
     TimeUnit.SECONDS.sleep(calmSeconds);
@@ -176,7 +176,7 @@ final class ClusterDemo {
     return String.valueOf(fields.get(fields.indexOf(name) + 1));
   }
 
-  /** Kills the master that has got the slots, and has it come back. */
+  /** Kills the master that received the slots, then restarts it. */
   private void replaceMaster(DemoCluster cluster) throws IOException, InterruptedException {
     DemoCluster.Node master = cluster.master(1);
     DemoCluster.Node replica = cluster.replica(1);

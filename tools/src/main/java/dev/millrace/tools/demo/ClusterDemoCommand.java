@@ -12,8 +12,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /**
- * {@code millrace cluster-demo}. Exit code 0 when every confirmed write was there in the end; 1
- * when not.
+ * {@code millrace cluster-demo}. Exits with 0 if every acknowledged write survived, otherwise with
+ * 1.
  */
 @Command(
     name = "cluster-demo",
@@ -51,7 +51,7 @@ public final class ClusterDemoCommand implements Callable<Integer> {
 
   @CommandLine.Spec private CommandLine.Model.@Nullable CommandSpec spec;
 
-  /** A demo that prints to {@code out}, drawing bars in their place on a terminal. */
+  /** Creates a demo that prints to {@code out}, redrawing progress bars in place on a terminal. */
   public ClusterDemoCommand(PrintWriter out, boolean terminal) {
     this.out = out;
     this.terminal = terminal;

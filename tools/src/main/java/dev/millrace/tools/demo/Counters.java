@@ -5,14 +5,14 @@ import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;
 
 /**
- * The master's own counters, as INFO gives them.
+ * The master's counters from INFO.
  *
- * @param fullSyncs replicas copied whole
- * @param partialSyncs replicas that continued
+ * @param fullSyncs the number of full syncs
+ * @param partialSyncs the number of partial resyncs
  * @param backlogBytes stream bytes sent to replicas from memory
  * @param logBytes stream bytes sent to replicas from segment files
- * @param compressedBytes what compressed links have sent
- * @param lastResync the last decision in words
+ * @param compressedBytes bytes sent on compressed links
+ * @param lastResync the description of the last resync decision
  */
 record Counters(
     long fullSyncs,

@@ -17,12 +17,11 @@ import java.util.regex.Pattern;
 import org.HdrHistogram.Histogram;
 
 /**
- * The demo, step by step: a master with a dataset, a stock replica that follows it, goes away, and
- * comes back after far more was written than memory holds.
+ * The steps of the replication demo. A stock replica syncs with a master, disconnects, and
+ * reconnects after far more was written than the backlog holds.
  *
- * <p>The replica goes away by being stopped where it stands (SIGSTOP) while the master drops its
- * connection: when it may go on, it finds its connection dead and asks to continue by itself, as
- * after a network failure.
+ * <p>To simulate a network failure, the replica is paused with SIGSTOP while the master drops its
+ * connection. When resumed, it notices the dead connection and requests a partial resync.
  *
  * <p>Owned by: one thread.
  */
@@ -32,7 +31,7 @@ final class Demo {
   private static final int POLL_MILLIS = 25;
   private static final int REPLY_MILLIS_MAX = 120_000;
 
-  /** How often the servers are asked while the writer is measured: the master before as well. */
+  /** The INFO polling interval during latency measurements, including the baseline. */
   private static final int WATCH_MILLIS = 200;
 
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
@@ -42,13 +41,13 @@ final class Demo {
   private static final Pattern LAG_SECONDS = Pattern.compile("lag_seconds=(\\d+)");
 
   /**
-   * How big everything is.
+   * The demo's parameters.
    *
-   * @param datasetBytes values of the dataset
-   * @param missedBytes stream bytes written while the replica is away, at least
+   * @param datasetBytes the total size of the values
+   * @param missedBytes the minimum stream bytes written while the replica is disconnected
    * @param segmentBytes the master's {@code aof-segment-size}
-   * @param writesPerSecond the load that goes on while the replica catches up
-   * @param calmSeconds how long that load is measured before
+   * @param writesPerSecond the write load while the replica catches up
+   * @param calmSeconds the duration of the baseline measurement
    * @param transferBytesPerSecond the master's {@code repl-transfer-max-rate}
    */
   record Sizes(
@@ -64,7 +63,7 @@ final class Demo {
       return Math.max(1, datasetBytes / Writes.VALUE_BYTES);
     }
 
-    /** The log, its base, and the replica's copy of that, with room to spare. */
+    /** The disk space for the AOF, its base and the replica's RDB, plus a margin. */
     long diskBytes() {
       return 4 * datasetBytes + 2 * missedBytes + SPARE_BYTES;
     }
@@ -95,7 +94,7 @@ final class Demo {
     this.writes = new Writes(new SplittableRandom(), program.compresses());
   }
 
-  /** Shows everything; true when all that was claimed came true. */
+  /** Runs the demo; returns true if all checks passed. */
   boolean run() throws IOException, InterruptedException {
     screen.say("Millrace demo: after an outage, a replica catches up from the AOF on disk");
     screen.say("by a partial resync instead of a full sync.");
@@ -257,7 +256,7 @@ final class Demo {
     }
   }
 
-  /** The first synchronization, which is a full one: the replica has nothing yet. */
+  /** Waits for the empty replica's initial full sync. */
   private void follow(RespConnection toMaster, RespConnection toReplica)
       throws IOException, InterruptedException {
     long began = System.nanoTime();
@@ -285,7 +284,7 @@ final class Demo {
     }
   }
 
-  /** Returns the offset the replica stands at. */
+  /** Disconnects the replica and returns its offset. */
   private long leave(ServerProcess replica, RespConnection toMaster, RespConnection toReplica)
       throws IOException, InterruptedException {
     long offset = toReplica.info("replication").number("slave_repl_offset");
@@ -317,7 +316,8 @@ final class Demo {
   }
 
   /**
-   * A replica gains on its master in time only if the stream is sent faster than it was written.
+   * Throttles writes to half the transfer rate, so that the replica's lag in seconds shrinks as it
+   * catches up.
    */
   private void pace(long writtenBytes, long beganNanos) throws InterruptedException {
     if (sizes.transferBytesPerSecond() > 0) {
@@ -349,12 +349,12 @@ final class Demo {
         new WriteLoad(
             connect(master), writes, sizes.keys(), sizes.writesPerSecond(), betweenTimes)) {
       load.start();
-      // What the bulk load before left to do is not the writer's to show.
+      // Let the bulk load's background work finish, so that it does not skew the baseline.
       TimeUnit.SECONDS.sleep(SETTLE_SECONDS);
       load.recordInto(calm);
       long calmEnd = System.nanoTime() + TimeUnit.SECONDS.toNanos(sizes.calmSeconds());
       while (System.nanoTime() < calmEnd) {
-        // What watching costs the writer belongs to both measurements.
+        // Poll here too, so that both measurements include the polling overhead.
         toMaster.info("replication");
         TimeUnit.MILLISECONDS.sleep(WATCH_MILLIS);
       }
@@ -386,13 +386,13 @@ final class Demo {
     return System.nanoTime();
   }
 
-  /** Draws how the replica comes nearer; returns the offset at which it was level. */
+  /** Shows the replica's progress; returns the offset at which it caught up. */
   private long watch(RespConnection toMaster, RespConnection toReplica, long leftAt, long began)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + PATIENCE_NANOS;
     long seen = leftAt;
     while (true) {
-      // The master's end first: the replica is level when it has all that was there before.
+      // Read the master's offset first: the replica has caught up once it reaches that value.
       InfoText master = toMaster.info("replication");
       long end = master.number("master_repl_offset");
       InfoText replica = toReplica.info("replication");

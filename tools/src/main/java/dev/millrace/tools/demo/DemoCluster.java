@@ -11,15 +11,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Six nodes of a cluster on this machine: three masters that share the slots, and then the replica
- * of each.
+ * A local six-node cluster: three masters that share the slots, each with one replica.
  *
  * <p>Owned by: the demo's thread.
  */
 final class DemoCluster {
   static final int MASTERS = 3;
 
-  /** So many slots has the first master. */
+  /** The number of slots of the first master. */
   static final int SLOTS_OF_FIRST = firstSlot(1);
 
   private static final int SLOTS = 16_384;
@@ -28,7 +27,7 @@ final class DemoCluster {
   private static final int POLL_MILLIS = 20;
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
 
-  /** A node, its process the present one. */
+  /** A node and its current process. */
   static final class Node {
     final String name;
     final int port = ServerProcess.freePort();
@@ -61,7 +60,6 @@ final class DemoCluster {
       this.process = directory.start(name, port, command);
     }
 
-    /** Connects to it. */
     RespConnection connect() throws IOException {
       return new RespConnection(port, REPLY_MILLIS_MAX);
     }
@@ -84,13 +82,13 @@ final class DemoCluster {
       }
     }
 
-    /** Ends it as a machine ends that loses its power. */
+    /** Kills the node with SIGKILL, to simulate a crash. */
     void kill() {
       process.close();
     }
   }
 
-  /** Something that becomes true while one waits. */
+  /** A condition to poll for. */
   @FunctionalInterface
   interface Condition {
     boolean holds() throws IOException;
@@ -130,7 +128,7 @@ final class DemoCluster {
     return master * SLOTS / MASTERS;
   }
 
-  /** Makes the nodes one cluster: what {@code redis-cli --cluster create} does. */
+  /** Forms the cluster, like {@code redis-cli --cluster create}. */
   void join() throws IOException, InterruptedException {
     for (int i = 0; i < MASTERS; i++) {
       Node master = master(i);
@@ -178,7 +176,7 @@ final class DemoCluster {
     return true;
   }
 
-  /** Waits until a replica has all that its master has now. */
+  /** Waits until a replica reaches its master's current offset. */
   static void awaitLevel(Node master, Node replica) throws IOException, InterruptedException {
     long end = master.replication().number("master_repl_offset");
     await(
@@ -190,16 +188,16 @@ final class DemoCluster {
         });
   }
 
-  /** Starts a node again that was killed. */
+  /** Restarts a killed node. */
   void restart(Node node) throws IOException, InterruptedException {
     node.process = directory.start(node.name, node.port, node.command);
     node.process.awaitAnswer();
   }
 
   /**
-   * Waits for something for two minutes.
+   * Waits up to two minutes for a condition.
    *
-   * @param otherwise what is said when it does not come true
+   * @param otherwise the error message on timeout
    */
   static void await(String otherwise, Condition condition)
       throws IOException, InterruptedException {
@@ -216,12 +214,12 @@ final class DemoCluster {
     try {
       return condition.holds();
     } catch (ErrorReply notYet) {
-      // A node that is loading, or has not heard of another one, says so.
+      // A node replies with an error while it is loading or does not know another node yet.
       return false;
     }
   }
 
-  /** The last words of each node, for whoever has to find out what went wrong. */
+  /** Prints the tail of each node's output, for troubleshooting. */
   void lastWords(Screen screen) {
     for (Node node : nodes) {
       screen.say("");

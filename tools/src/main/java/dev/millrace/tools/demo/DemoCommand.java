@@ -14,8 +14,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /**
- * {@code millrace demo}. Exit code 0 when the replica caught up from the log, without a full sync
- * and with an equal dataset; 1 when not, or when there is no redis-server to show it with.
+ * {@code millrace demo}. Exits with 0 if the replica caught up from the AOF without a full sync and
+ * has an equal dataset; otherwise, or if the given redis-server is unusable, with 1.
  */
 @Command(
     name = "demo",
@@ -88,7 +88,7 @@ public final class DemoCommand implements Callable<Integer> {
 
   @CommandLine.Spec private CommandLine.Model.@Nullable CommandSpec spec;
 
-  /** A demo that prints to {@code out}, drawing bars in their place on a terminal. */
+  /** Creates a demo that prints to {@code out}, redrawing progress bars in place on a terminal. */
   public DemoCommand(PrintWriter out, boolean terminal) {
     this(out, terminal, StockRedis.usualPlaces());
   }

@@ -9,8 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The demo's files and processes, all of which end with it, also when it is interrupted. Owned by:
- * the demo's thread; {@link #close} also by the JVM's shutdown.
+ * Owns the demo's files and processes, and cleans them up even if the demo is interrupted.
+ *
+ * <p>Owned by: the demo's thread; the JVM's shutdown hook also does the work of {@link #close}.
  */
 final class DemoDirectory implements AutoCloseable {
   private final Path path;
@@ -20,9 +21,9 @@ final class DemoDirectory implements AutoCloseable {
   private boolean ended;
 
   /**
-   * Makes a directory inside {@code parent}.
+   * Creates a directory inside {@code parent}.
    *
-   * @param kept leave the files when all is over
+   * @param kept whether to keep the files afterwards
    */
   DemoDirectory(Path parent, boolean kept) throws IOException {
     this.path = Files.createTempDirectory(parent, "millrace-demo-");
@@ -38,7 +39,7 @@ final class DemoDirectory implements AutoCloseable {
     return Files.createDirectory(path.resolve(name));
   }
 
-  /** Starts a server that ends with this directory, its output in {@code <name>.log}. */
+  /** Starts a server that logs to {@code <name>.log} and is killed on close. */
   synchronized ServerProcess start(String name, int port, List<String> command) throws IOException {
     if (ended) {
       throw new IOException("the demo was interrupted");
@@ -56,7 +57,7 @@ final class DemoDirectory implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(atShutdown);
     } catch (IllegalStateException e) {
-      // The JVM is ending, which called end() as well: once is enough.
+      // The JVM is already shutting down. Its hook calls end() too, which is idempotent.
       return;
     }
   }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine.Option;
 
-/** Where a demo has its files, as its command line says. */
+/** The command-line options for a demo's directory. */
 final class DemoPlace {
   @Option(
       names = "--dir",
@@ -16,15 +16,15 @@ final class DemoPlace {
   @Option(names = "--keep", description = "Keep the files, for use with `aof inspect`.")
   private boolean keep;
 
-  /** Whether the files stay. */
+  /** Whether the files are kept after the demo. */
   boolean isKept() {
     return keep;
   }
 
   /**
-   * Makes the directory.
+   * Creates the directory.
    *
-   * @throws IOException also when there is no room for so much
+   * @throws IOException on an I/O error, or if there is too little free space
    */
   DemoDirectory open(long neededBytes) throws IOException {
     long room = parent.toFile().getUsableSpace();

@@ -5,10 +5,10 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * A client that adds to accounts of its own, one after the other, and remembers what was confirmed.
+ * A client that makes sequential deposits into its own accounts and records the acknowledged ones.
  *
- * <p>Owned by: its own thread; {@link #recordInto} and {@link #end} are for the thread that began
- * it, which reads the rest after that.
+ * <p>Owned by: its own thread. The creating thread calls {@link #recordInto} and {@link #end}, and
+ * then reads the results.
  */
 final class Depositor {
   private static final long LATENCY_NANOS_MAX = TimeUnit.SECONDS.toNanos(120);
@@ -23,10 +23,10 @@ final class Depositor {
   private long deposits;
 
   /**
-   * Begins to deposit.
+   * Starts depositing.
    *
-   * @param first of its accounts
-   * @param count of them
+   * @param first the number of its first account
+   * @param count how many accounts it uses
    */
   Depositor(Accounts accounts, int first, int count, SplittableRandom random) {
     this.accounts = accounts;
@@ -36,7 +36,7 @@ final class Depositor {
     this.thread = Thread.ofPlatform().name("depositor").daemon(true).start(this::run);
   }
 
-  /** Latencies go into another histogram from now on, which is returned. */
+  /** Switches to a new latency histogram and returns it. */
   Histogram recordInto() {
     Histogram next = new Histogram(LATENCY_NANOS_MAX, 3);
     latencies = next;
@@ -61,12 +61,12 @@ final class Depositor {
     }
   }
 
-  /** How many deposits were confirmed. */
+  /** The number of deposits that a replica acknowledged. */
   long deposits() {
     return deposits;
   }
 
-  /** How many confirmed deposits are not there. */
+  /** The number of acknowledged deposits that are missing. */
   long lost() throws InterruptedException {
     long lost = 0;
     for (int i = 0; i < confirmed.length; i++) {
@@ -78,7 +78,7 @@ final class Depositor {
   /** Stops after the deposit under way. */
   void end() throws InterruptedException {
     stopping = true;
-    // It may be waiting for a node that does not come back.
+    // The thread may be waiting for a node that never recovers.
     thread.interrupt();
     thread.join();
   }

@@ -8,17 +8,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The command line of a Millrace server as a process of its own: this process's JVM, flags and
- * class path, with what the launcher says a server has besides.
+ * Builds the command line of a Millrace child process from this process's JVM, flags and class
+ * path, plus the launcher's server flags.
  */
 final class MillraceProgram {
   private MillraceProgram() {}
 
   /**
-   * The command line.
+   * Builds the command line.
    *
-   * @param prefix a program that runs it, with its arguments; empty for none
-   * @param directives those of {@code redis.conf}, as {@code --name value}
+   * @param prefix a wrapper command with its arguments; empty for none
+   * @param directives {@code redis.conf} directives, as {@code --name value}
    */
   static List<String> of(List<String> prefix, List<String> directives) {
     List<String> command = new ArrayList<>(prefix);
@@ -35,14 +35,14 @@ final class MillraceProgram {
     }
     command.add("-cp");
     command.add(System.getProperty("java.class.path", ""));
-    // What is said there holds, a class path too.
+    // The flags in this file override the earlier ones, including the class path.
     String more = System.getProperty("millrace.server.flags", "");
     if (!more.isEmpty()) {
       command.add("@" + more);
     }
     Path kept = Path.of(System.getProperty("millrace.server.cache", ""));
     if (Files.isRegularFile(kept)) {
-      // As the launcher starts a server: with what was learned when it was built.
+      // Use the AOT cache from the build, as the launcher does.
       command.addAll(List.of("-XX:AOTCache=" + kept, "-Xlog:aot=off", "-Xlog:cds=off"));
     }
     command.add(MillraceServer.class.getName());

@@ -7,13 +7,13 @@ import dev.millrace.tools.terminal.Screen;
 import org.HdrHistogram.Histogram;
 
 /**
- * The figures, and whether they are what was promised.
+ * The demo's measurements and verdict.
  *
- * @param leftAt replication offset at which the replica went away
- * @param before the master's counters then
- * @param after the same when both were level and nothing was written any more
- * @param calm the writer's latencies in nanoseconds before the replica came back
- * @param busy the same while it caught up
+ * @param leftAt the offset at which the replica disconnected
+ * @param before the master's counters at that time
+ * @param after the counters after the replica caught up and writes stopped
+ * @param calm the baseline write latencies, in nanoseconds
+ * @param busy the write latencies during the catch-up
  */
 record Outcome(
     long leftAt,
@@ -24,7 +24,7 @@ record Outcome(
     Histogram busy,
     String masterDigest,
     String replicaDigest) {
-  /** Prints everything; true when the promise was kept. */
+  /** Prints the results; returns true if the demo passed. */
   boolean print(Screen screen) {
     long logBytes = after.logBytes() - before.logBytes();
     long backlogBytes = after.backlogBytes() - before.backlogBytes();

@@ -11,18 +11,17 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The processors, dealt out: the last one to the replica, which stands for a server on a machine of
- * its own, the others to the master and its client. Where that cannot be had (one processor, no
- * {@code taskset}), everybody may use all.
+ * Assigns CPU cores: the last one to the replica, to simulate a separate machine, and the rest to
+ * the master and its client. With one core or without {@code taskset}, nothing is pinned.
  *
- * @param all the numbers of those this process may use
+ * @param all the cores that this process may use
  */
 record Processors(List<Integer> all) {
   private static final Path TASKSET = Path.of("/usr/bin/taskset");
   private static final Path STATUS = Path.of("/proc/self/status");
   private static final String ALLOWED = "Cpus_allowed_list:";
 
-  /** Those of this machine that this process may use, by Linux's own list of them. */
+  /** Reads this process's allowed cores from {@code /proc}. */
   static Processors ofThisProcess() throws IOException {
     if (!Files.isExecutable(TASKSET) || !Files.isReadable(STATUS)) {
       return new Processors(List.of());
@@ -37,7 +36,7 @@ record Processors(List<Integer> all) {
     }
   }
 
-  /** For example {@code 0-2,5}: 0, 1, 2 and 5. */
+  /** Parses a CPU list: {@code 0-2,5} gives 0, 1, 2 and 5. */
   static List<Integer> numbers(String list) {
     List<Integer> numbers = new ArrayList<>();
     for (String range : list.split(",", -1)) {
@@ -48,17 +47,17 @@ record Processors(List<Integer> all) {
     return List.copyOf(numbers);
   }
 
-  /** Whether the replica has one of its own. */
+  /** Whether the replica has a dedicated core. */
   boolean areDealtOut() {
     return all.size() > 1;
   }
 
-  /** What comes before the command of a replica. */
+  /** The {@code taskset} prefix for the replica's command line. */
   List<String> ofReplica() {
     return areDealtOut() ? prefix(all.subList(all.size() - 1, all.size())) : List.of();
   }
 
-  /** What comes before the command of a master. */
+  /** The {@code taskset} prefix for the master's command line. */
   List<String> ofMaster() {
     return areDealtOut() ? prefix(ofOthers()) : List.of();
   }
@@ -75,14 +74,14 @@ record Processors(List<Integer> all) {
     return numbers.stream().map(String::valueOf).collect(Collectors.joining(","));
   }
 
-  /** Keeps all threads of this process to the processors of the master. */
+  /** Pins all threads of this process to the master's cores. */
   void confineThisProcess() throws IOException, InterruptedException {
     if (areDealtOut()) {
       keepThisProcessTo(ofOthers());
     }
   }
 
-  /** Ends that. */
+  /** Undoes {@link #confineThisProcess}. */
   void releaseThisProcess() throws IOException, InterruptedException {
     if (areDealtOut()) {
       keepThisProcessTo(all);

@@ -5,13 +5,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What runs as the replica: an unpatched redis-server where there is one, else Millrace itself.
+ * The replica's executable: a stock redis-server if available, otherwise Millrace.
  *
  * @param redis the stock server; null for Millrace
  * @param compresses whether the link uses zstd, which needs Millrace
  */
 record ReplicaProgram(@Nullable StockRedis redis, boolean compresses) {
-  /** What it is, for a person. */
+  /** A description for the demo's output. */
   String title() {
     if (compresses) {
       return "Millrace, with repl-compression zstd and JSON values";
@@ -21,16 +21,16 @@ record ReplicaProgram(@Nullable StockRedis redis, boolean compresses) {
         : "redis-server " + redis.version() + ", " + redis.path() + ", unpatched";
   }
 
-  /** Its name, for a person. */
+  /** A short name for the demo's output. */
   String name() {
     return redis == null ? "another Millrace" : "redis-server";
   }
 
   /**
-   * The command line.
+   * Builds the command line.
    *
-   * @param prefix a program that runs it, with its arguments; empty for none
-   * @param directives those of {@code redis.conf}, as {@code --name value}
+   * @param prefix a wrapper command with its arguments; empty for none
+   * @param directives {@code redis.conf} directives, as {@code --name value}
    */
   List<String> command(List<String> prefix, List<String> directives) {
     if (redis == null) {

@@ -14,14 +14,14 @@ import java.util.stream.Stream;
 /**
  * The redis-server installed on this machine.
  *
- * @param path its program
- * @param version what it says of itself, for example {@code 7.0.15}
+ * @param path the executable
+ * @param version the reported version, for example {@code 7.0.15}
  */
 record StockRedis(Path path, String version) {
   private static final Pattern VERSION = Pattern.compile("\\bv=(\\S+)");
   private static final String PROGRAM = "redis-server";
 
-  /** The directories of the PATH, and those where packages put it. */
+  /** The PATH, followed by the usual installation directories. */
   static List<Path> usualPlaces() {
     String searched = Optional.ofNullable(System.getenv("PATH")).orElse("");
     return Stream.concat(
@@ -32,7 +32,7 @@ record StockRedis(Path path, String version) {
         .toList();
   }
 
-  /** The first one in these directories. */
+  /** Finds the first redis-server in these directories. */
   static Optional<Path> find(List<Path> directories) {
     return directories.stream()
         .map(directory -> directory.resolve(PROGRAM))

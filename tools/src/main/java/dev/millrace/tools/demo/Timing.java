@@ -1,12 +1,12 @@
 package dev.millrace.tools.demo;
 
 /**
- * When the replica did what, in nanoseconds of one clock.
+ * The timing of the replica's catch-up, in nanoseconds of one clock.
  *
- * @param returned it may go on
- * @param linked the master had answered its question
- * @param level it had everything
- * @param bytes how much that was
+ * @param returned when it was resumed
+ * @param linked when the master accepted its PSYNC
+ * @param level when it caught up
+ * @param bytes the stream bytes that it received
  */
 record Timing(long returned, long linked, long level, long bytes) {
   double secondsToLink() {

@@ -9,12 +9,10 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes at a steady rate, one command at a time, and measures how long each took. When the server
- * is slow, the writes that had to wait for it count from when they were due, so that a pause is
- * seen by every write it held up.
+ * Sends one write at a time at a steady rate and measures the latency. A delayed write is timed
+ * from its scheduled start, which avoids coordinated omission.
  *
- * <p>Owned by: its own thread; {@link #recordInto} and {@link #close} are for the thread that began
- * it.
+ * <p>Owned by: its own thread; the creating thread calls {@link #recordInto} and {@link #close}.
  */
 final class WriteLoad implements AutoCloseable {
   private static final long LATENCY_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
@@ -28,7 +26,7 @@ final class WriteLoad implements AutoCloseable {
   private volatile boolean stopping;
   private volatile @Nullable IOException failure;
 
-  /** Begins to write, latencies going into {@code first}. */
+  /** Creates the load, which initially records latencies in {@code first}. */
   WriteLoad(RespConnection server, Writes writes, long keys, int perSecond, Histogram first) {
     this.server = server;
     this.writes = writes;
@@ -47,7 +45,7 @@ final class WriteLoad implements AutoCloseable {
     thread.start();
   }
 
-  /** Latencies go into another histogram from now on; the old one may be read after close. */
+  /** Switches to another latency histogram. The old one may be read after {@link #close}. */
   void recordInto(Histogram next) {
     latencies = next;
   }
@@ -59,7 +57,7 @@ final class WriteLoad implements AutoCloseable {
         long began = System.nanoTime();
         if (began < due) {
           LockSupport.parkNanos(due - began);
-          // Waking late is this machine's doing, not the server's.
+          // A late wake-up is client jitter and does not count as server latency.
           began = System.nanoTime();
           if (began < due) {
             continue;

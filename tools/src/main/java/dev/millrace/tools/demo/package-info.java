@@ -1,6 +1,6 @@
 /**
- * What there is to be shown: {@code millrace demo}, a replica that was away catches up from the log
- * on disk; and {@code millrace cluster-demo}, slots move and a master dies while clients write.
+ * The demos. In {@code millrace demo}, a disconnected replica catches up from the AOF. In {@code
+ * millrace cluster-demo}, slots migrate and a master fails while clients write.
  */
 @NullMarked
 package dev.millrace.tools.demo;

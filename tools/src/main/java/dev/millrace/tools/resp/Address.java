@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a server is, and what a {@code redis://} or {@code rediss://} URL says about logging in.
+ * A server address, with any credentials from a {@code redis://} or {@code rediss://} URL.
  *
  * @param user empty if not given
  * @param password empty if not given

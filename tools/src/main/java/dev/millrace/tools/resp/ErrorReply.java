@@ -13,7 +13,7 @@ public final class ErrorReply extends IOException {
     this.text = text;
   }
 
-  /** What it said, as {@code MOVED 3999 127.0.0.1:6381}. */
+  /** The error text, such as {@code MOVED 3999 127.0.0.1:6381}. */
   public String text() {
     return text;
   }

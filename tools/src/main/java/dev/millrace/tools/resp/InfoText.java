@@ -18,7 +18,7 @@ public final class InfoText {
     }
   }
 
-  /** A field as it stands; empty when there is none of this name. */
+  /** A field's raw value; empty if the field is missing. */
   public String text(String field) {
     return fields.getOrDefault(field, "");
   }

@@ -50,7 +50,7 @@ public final class Login {
       description = "Private key of the client certificate.")
   private @Nullable Path key;
 
-  /** As {@link #connect(Address, int)}, to an address as the command line has it. */
+  /** Like {@link #connect(Address, int)}, with an unparsed address. */
   public RespConnection connect(String address, int replySecondsMax) throws IOException {
     return connect(Address.parse(address), replySecondsMax);
   }
@@ -93,7 +93,9 @@ public final class Login {
     }
   }
 
-  /** The same login with the password of the default user in another file, for Sentinels. */
+  /**
+   * Returns a login for Sentinels: the same TLS options, the default user, and this password file.
+   */
   public Login withPasswordFile(Path file) {
     Login other = new Login();
     other.user = "default";
@@ -114,7 +116,7 @@ public final class Login {
         server.ask("AUTH", secret);
       }
     } catch (ErrorReply e) {
-      // A server that needs no password, as Sentinels often do not, refuses one too.
+      // A server without a password, as is common for Sentinels, also rejects AUTH.
       refusal = e;
     }
     try {

@@ -19,8 +19,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tools' view of a server: UTF-8 texts in, Java values out, and error replies as exceptions.
- * Commands gather in a buffer until {@link #flush}; replies come in the order of the commands.
+ * The tools' RESP client: takes UTF-8 strings, returns Java values, and throws error replies.
+ * Commands are buffered until {@link #flush}, and replies arrive in order.
  *
  * <p>Owned by: one thread.
  */
@@ -78,7 +78,7 @@ public final class RespConnection implements AutoCloseable {
     flush();
   }
 
-  /** Sends one command whose reply is an array: texts, numbers, and lists of such. */
+  /** Sends a command and returns its array reply of strings, numbers and nested lists. */
   public List<?> list(String... words) throws IOException {
     send(words);
     return value() instanceof List<?> items ? items : List.of();
@@ -118,17 +118,17 @@ public final class RespConnection implements AutoCloseable {
     return fields("INFO", section);
   }
 
-  /** Sends one command that is answered by lines of fields, as {@code INFO} is. */
+  /** Sends a command whose reply has the format of {@code INFO}. */
   public InfoText fields(String... words) throws IOException {
     return new InfoText(ask(words));
   }
 
-  /** Adds a command of any bytes to those to be sent. */
+  /** Buffers a command with binary arguments. */
   public void write(byte[]... words) throws IOException {
     client.requests().command(List.of(words));
   }
 
-  /** Adds bytes of a command to those to be sent. */
+  /** Buffers raw bytes of a command. */
   public void write(byte[] bytes, int offset, int length) throws IOException {
     client.requests().raw(bytes, offset, length);
   }
@@ -137,7 +137,7 @@ public final class RespConnection implements AutoCloseable {
     client.requests().endArgument();
   }
 
-  /** Sends what gathered. */
+  /** Sends the buffered commands. */
   public void flush() throws IOException {
     client.requests().flush();
   }
@@ -157,9 +157,9 @@ public final class RespConnection implements AutoCloseable {
   }
 
   /**
-   * The next reply: texts, numbers, and lists of such.
+   * The next reply: a string, a number or a nested list.
    *
-   * @throws IOException when it is an error
+   * @throws IOException if it is an error
    */
   public Object value() throws IOException {
     return valueOf(client.replies().read());

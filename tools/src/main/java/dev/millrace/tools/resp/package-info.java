@@ -1,4 +1,4 @@
-/** A client, as small as the tools need it. */
+/** A minimal RESP client for the tools. */
 @NullMarked
 package dev.millrace.tools.resp;
 

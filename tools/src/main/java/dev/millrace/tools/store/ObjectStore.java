@@ -11,7 +11,7 @@ import java.util.List;
  * <p>Thread-safe. Calls block, and have a deadline.
  */
 public interface ObjectStore extends AutoCloseable {
-  /** The most that one call writes or reads, because it is held in memory. */
+  /** The size limit of one read or write, because the data is held in memory. */
   int OBJECT_BYTES_MAX = 128 << 20;
 
   /** Reads a whole object. */

@@ -29,7 +29,7 @@ public final class RequestCounts {
     return sent.getOrDefault(operation, 0L);
   }
 
-  /** The failed ones. A missing object and a condition that does not hold are not failures. */
+  /** The number of failed requests, not counting missing objects or failed preconditions. */
   public synchronized long failed(Operation operation) {
     return failed.getOrDefault(operation, 0L);
   }

@@ -176,7 +176,8 @@ public final class RetryingStore implements ObjectStore {
       try {
         return request.send();
       } catch (StoreException failure) {
-        // A store that carries other objects meanwhile is throttling, and not down.
+        // If other transfers succeed meanwhile, the store is only throttling, so restart the retry
+        // window.
         if (transfersSeen != bulkTransfers.get() && failures < FAILURES_MAX) {
           transfersSeen = bulkTransfers.get();
           firstFailureNanos = System.nanoTime();

@@ -26,7 +26,7 @@ public final class StoreException extends IOException {
   private final Kind kind;
   private final boolean isReply;
 
-  /** Creates one whose message stands alone. */
+  /** The message must be understandable without further context. */
   public StoreException(Kind kind, String message) {
     this(kind, message, false);
   }
@@ -42,7 +42,7 @@ public final class StoreException extends IOException {
     return new StoreException(kind, message, true);
   }
 
-  /** Whether the store has reported it, so that its address is right. */
+  /** Whether the error came from the store, which proves that its address is correct. */
   boolean isReply() {
     return isReply;
   }

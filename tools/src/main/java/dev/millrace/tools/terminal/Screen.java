@@ -4,8 +4,10 @@ import java.io.PrintWriter;
 import java.util.Locale;
 
 /**
- * Plain lines, and one progress bar at a time: drawn again in its place on a terminal with every
- * percent, a line every fifth of the way elsewhere. Owned by: one thread.
+ * Prints plain lines and one progress bar at a time. On a terminal the bar is redrawn in place at
+ * every percent; otherwise a line is printed every 20 %.
+ *
+ * <p>Owned by: one thread.
  */
 public final class Screen {
   private static final int BAR_CELLS = 30;
@@ -17,16 +19,16 @@ public final class Screen {
   private int lastStep = -1;
 
   /**
-   * Writes there.
+   * Creates a screen that prints to {@code out}.
    *
-   * @param terminal whether somebody looks at a terminal
+   * @param terminal whether {@code out} is an interactive terminal
    */
   public Screen(PrintWriter out, boolean terminal) {
     this.out = out;
     this.terminal = terminal;
   }
 
-  /** One line. */
+  /** Prints one line, erasing any progress bar. */
   public void say(String line) {
     erase();
     out.println(line);
@@ -34,10 +36,10 @@ public final class Screen {
   }
 
   /**
-   * Shows how far something came.
+   * Updates the progress bar.
    *
    * @param done in the same unit as {@code whole}
-   * @param text said behind the bar
+   * @param text printed after the bar
    */
   public void progress(long done, long whole, String text) {
     double share = whole <= 0 ? 1 : Math.clamp((double) done / whole, 0, 1);
@@ -57,7 +59,7 @@ public final class Screen {
             percent,
             text);
     if (terminal) {
-      // Spaces over what was longer before, so that no terminal's own codes are needed.
+      // Pad with spaces to cover a longer previous line, which avoids terminal escape codes.
       out.print('\r' + bar + " ".repeat(Math.max(0, drawn.length() - bar.length())));
       drawn = bar;
     } else if (step > 0) {
@@ -66,7 +68,7 @@ public final class Screen {
     out.flush();
   }
 
-  /** Ends the bar with its last state left standing. */
+  /** Ends the progress bar, leaving its last state visible. */
   public void progressDone() {
     if (!drawn.isEmpty()) {
       out.println();

@@ -1,4 +1,4 @@
-/** What long works show of how far they are. */
+/** Progress output for long-running commands. */
 @NullMarked
 package dev.millrace.tools.terminal;
 

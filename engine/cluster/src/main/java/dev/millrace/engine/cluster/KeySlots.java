@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * In which slot the keys of a request are, and whether they are there; of an EXEC, those of all
- * that it would run. To ask about a request whose keys stand side by side allocates nothing.
+ * Finds the slot of a request's keys, and whether the keys exist. For EXEC it covers all queued
+ * commands. Does not allocate if the keys form a single range of arguments.
  *
  * <p>Owned by: one thread.
  */
@@ -34,9 +34,9 @@ final class KeySlots implements SlotFinder {
   private int absent;
 
   /**
-   * Looks at a request.
+   * Inspects a request's keys.
    *
-   * @param keys where to look whether the keys are there; null not to
+   * @param keys the database in which to check that the keys exist, or null to skip the check
    * @return the slot, {@link #NONE} or {@link #SEVERAL}
    */
   int look(Client client, Request request, Command command, @Nullable Database keys) {
@@ -121,27 +121,27 @@ final class KeySlots implements SlotFinder {
     }
   }
 
-  /** Whether there are several keys, and not one named several times. */
+  /** Whether the request has at least two distinct keys. */
   boolean differ() {
     return differ;
   }
 
-  /** Whether a shard channel is among the names. */
+  /** Whether the request names a shard channel. */
   boolean namesChannels() {
     return channels;
   }
 
-  /** Whether anything would be written. */
+  /** Whether the request includes a write command. */
   boolean writes() {
     return writes;
   }
 
-  /** How many of the keys are there. */
+  /** The number of keys that exist. */
   int present() {
     return present;
   }
 
-  /** How many are not. */
+  /** The number of keys that are missing. */
   int absent() {
     return absent;
   }

@@ -20,9 +20,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a replica from replacing its dataset with that of another node at its master's address, or
- * with that of a master that has restarted with older data or none. What the master's ACL does not
- * let the replica ask is not checked.
+ * Prevents a replica from syncing with a different node at its master's address, or with a master
+ * that restarted with older data or no data. Checks that the master's ACL denies are skipped.
  *
  * <p>Runs on: the link's thread.
  */
@@ -31,15 +30,15 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
   private static final Pattern KEYS = Pattern.compile("db0:keys=(\\d{1,18})");
 
   /**
-   * What this replica has of its master.
+   * The state that this replica has replicated from its master.
    *
-   * @param keys those in the master's slots
+   * @param keys the number of keys in the master's slots
    */
   record Held(
       String masterId, boolean hasSlots, ReplicationHistory history, long offset, long keys) {
     /**
-     * Without a common history only the keys tell, because a stock master begins a new history
-     * after loading its AOF.
+     * Falls back to key counts if there is no common history, because a stock master starts a new
+     * history after loading its AOF.
      */
     Finding compare(MasterHistory master, long masterKeys) {
       if (master.isReplica()) {

@@ -12,10 +12,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * The file in which a node keeps what it knows ({@code cluster-config-file}), and which no other
- * node may have.
+ * The node's {@code cluster-config-file}, locked against use by other nodes.
  *
- * <p>Threads: the one that starts the server, then one that writes.
+ * <p>Threads: the startup thread, then one writer thread.
  */
 final class NodeFile implements AutoCloseable {
   private final Path path;
@@ -27,10 +26,10 @@ final class NodeFile implements AutoCloseable {
   }
 
   /**
-   * Has a file belong to this node.
+   * Locks the file for this node.
    *
-   * @param owner what others are told of this node
-   * @throws IOException when it is another's
+   * @param owner describes this node to others that try to take the lock
+   * @throws IOException if another node holds the lock
    */
   static NodeFile take(Path path, String owner) throws IOException {
     try {
@@ -47,7 +46,7 @@ final class NodeFile implements AutoCloseable {
     }
   }
 
-  /** What it holds; empty when there is none. */
+  /** Returns the content, or an empty string if the file does not exist. */
   String read() throws IOException {
     try {
       return Files.readString(path, StandardCharsets.UTF_8);
@@ -56,7 +55,7 @@ final class NodeFile implements AutoCloseable {
     }
   }
 
-  /** Rewrites it, as {@link RewrittenFile} does. */
+  /** Replaces the content using {@link RewrittenFile}. */
   Path write(String content) throws IOException {
     Path fresh = path.resolveSibling(path.getFileName() + ".tmp");
     RewrittenFile.write(path, fresh, content.getBytes(StandardCharsets.UTF_8));

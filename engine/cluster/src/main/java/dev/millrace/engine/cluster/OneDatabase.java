@@ -9,8 +9,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node of a cluster refuses of any command, in Redis's words: other databases than the
- * first, another master than the cluster names, and keys that only a pattern tells of.
+ * Rejects requests that cluster mode does not allow, with Redis's error messages: using a database
+ * other than 0, changing the master outside CLUSTER, and SORT patterns that may cross slots.
  */
 final class OneDatabase {
   private static final String OTHER_SLOTS =
@@ -35,7 +35,7 @@ final class OneDatabase {
 
   private OneDatabase() {}
 
-  /** Whether there are requests of a command that cannot be served. */
+  /** Whether some forms of this command are rejected in cluster mode. */
   static boolean mayRefuse(Command command) {
     return JUDGED.contains(command.name());
   }
@@ -44,7 +44,7 @@ final class OneDatabase {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Why a request cannot be served in a cluster, or null. */
+  /** Returns the error if the request is not allowed in cluster mode, otherwise null. */
   static @Nullable String refusal(Request request, Command command) {
     return switch (command.name()) {
       case "select" -> isZero(request, 1) ? null : "ERR SELECT is not allowed in cluster mode";
@@ -64,7 +64,7 @@ final class OneDatabase {
   private static boolean isZero(Request request, int argument) {
     long address = request.address(argument);
     int length = request.length(argument);
-    // What is no number is refused by the command itself.
+    // The command itself rejects a non-numeric argument.
     return !Decimal.isLong(address, length) || Decimal.parse(address, length) == 0;
   }
 
@@ -98,7 +98,7 @@ final class OneDatabase {
     return null;
   }
 
-  /** Whether a pattern forms no keys, or has the sorted key's hash tag before its wildcard. */
+  /** Whether a pattern has no wildcard, or has the sorted key's hash tag before its wildcard. */
   private static boolean staysInSlot(Request request, int argument) {
     String pattern = request.text(argument);
     int star = pattern.indexOf('*');

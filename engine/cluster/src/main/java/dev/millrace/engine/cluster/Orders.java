@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What users change by CLUSTER, read from what they type.
+ * Parses and runs the CLUSTER subcommands that change the configuration.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,7 +34,7 @@ final class Orders {
     this.clients = clients;
   }
 
-  /** The work of a subcommand that changes something; null for what is none. */
+  /** Returns the handler of a mutating subcommand, or null for any other name. */
   @Nullable CommandHandler to(String order) {
     return switch (order) {
       case "addslots" -> does(call -> changes.slots().addSlots(slots(call)));
@@ -55,7 +55,7 @@ final class Orders {
     };
   }
 
-  /** Wraps a change, so that OK follows once it is on disk. */
+  /** Wraps a change so that OK is sent once the change is on disk. */
   CommandHandler does(CommandHandler change) {
     return call -> {
       change.run(call);
@@ -64,8 +64,8 @@ final class Orders {
   }
 
   /**
-   * Answers once the change is on disk. Who moves a slot tells the next node to give it up then,
-   * and nobody would have it if this one had forgotten in a crash.
+   * Replies once the change is on disk. After the reply, a resharding tool makes the other node
+   * release the slot, which would be left without an owner if this node lost the change in a crash.
    */
   private void answer(Call call, Consumer<ReplyWriter> done) {
     if (call.client().connection() == null) {

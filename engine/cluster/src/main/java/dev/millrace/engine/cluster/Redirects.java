@@ -21,18 +21,18 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends clients to the node that has their keys. A command with one key in a slot that is wholly
- * here costs one look into a table.
+ * Redirects clients to the node that owns their keys. A single-key command on a stable local slot
+ * costs one table lookup.
  *
  * <pre>
- *   the slot is …                          the keys are …    answer
- *   another's                                                MOVED
- *   ours                                                     runs
- *   ours, on its way to another            all here          runs
- *                                          some here         TRYAGAIN
- *                                          none here         ASK
- *   another's, on its way here, ASKING     one, or all here  runs
- *                                          some missing      TRYAGAIN
+ *   slot                      keys                   result
+ *   owned by another node                            MOVED
+ *   owned by this node                               runs
+ *   MIGRATING                 all present            runs
+ *                             some present           TRYAGAIN
+ *                             none present           ASK
+ *   IMPORTING, after ASKING   one, or all present    runs
+ *                             some missing           TRYAGAIN
  * </pre>
  *
  * <p>Owned by: executor thread.
@@ -60,7 +60,7 @@ final class Redirects implements SlotCheck {
   private final BooleanSupplier readsAreLinearizable;
   private final BitSet readAsReplica = new BitSet();
 
-  /** By its number, whether a command has one key and nothing that a node refuses. */
+  /** Indexed by command number: whether the command has one key and no cluster restrictions. */
   private @Nullable Boolean[] simple = new @Nullable Boolean[COMMANDS];
 
   private @Nullable Database database;
@@ -80,7 +80,7 @@ final class Redirects implements SlotCheck {
     this.slots = cluster.slots();
   }
 
-  /** There are keys by now. */
+  /** Sets the database once the keyspace exists. */
   void settle(Database only) {
     database = only;
   }
@@ -117,7 +117,10 @@ final class Redirects implements SlotCheck {
     nodeLocal = nodeLocal.or(requests);
   }
 
-  /** A node-local request never leaves its shard, but a replica may send it to its master. */
+  /**
+   * A node-local request is never redirected to another shard, but a replica may redirect it to its
+   * master.
+   */
   private boolean isAnsweredHere(Client client, Request request, Command command) {
     if (!nodeLocal.test(request, command)) {
       return false;
@@ -142,7 +145,7 @@ final class Redirects implements SlotCheck {
     return known;
   }
 
-  /** What was asked for holds for one command, or for one transaction. */
+  /** ASKING applies to one command, or to one transaction. */
   private static boolean endsAsking(Client client, Command command) {
     return client.transaction().isOpen()
         ? command.has(Trait.ENDS_TRANSACTION)
@@ -196,7 +199,7 @@ final class Redirects implements SlotCheck {
       return null;
     }
     if (cluster.openSlots().isMigratedByMaster(slot)) {
-      // Only the master can tell a key that has moved from one that does not exist.
+      // Only the master can distinguish a migrated key from a nonexistent one.
       return moved(slot, owner, client);
     }
     readAsReplica.set(slot);
@@ -240,7 +243,7 @@ final class Redirects implements SlotCheck {
     return isWrite ? READS_ONLY : null;
   }
 
-  /** Whether this replica answers for its master. */
+  /** Whether this replica may serve the read on behalf of its master. */
   private boolean mayReadHere(Client client, Node owner, boolean forListeners) {
     return cluster.nodes().self().master() == owner
         && !keys.writes()
@@ -296,7 +299,7 @@ final class Redirects implements SlotCheck {
     };
   }
 
-  /** The error for a client that waits for a key which this node has no more, or null. */
+  /** The error for a client blocked on a key that this node no longer serves, or null. */
   @Nullable String whileWaiting(Client client, Request request, Command command) {
     if (!cluster.isOk()) {
       return DOWN;
@@ -316,7 +319,10 @@ final class Redirects implements SlotCheck {
     return here ? null : moved(slot, owner, client);
   }
 
-  /** Serving it with a key that has migrated would create that key on two nodes. */
+  /**
+   * Also redirects if a key has migrated, because serving the client would create the key on two
+   * nodes.
+   */
   @Override
   public @Nullable String redirectionOfBlocked(Client client, Request request, Command command) {
     String elsewhere = whileWaiting(client, request, command);

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server whose node it is.
+ * Implements {@link Host} on top of the real server.
  *
  * <p>Owned by: executor thread.
  */
@@ -38,10 +38,10 @@ final class ServerHost implements Host {
   private Consumer<BitSet> whenLeft = gone -> {};
 
   /**
-   * There is a server by now.
+   * Completes the wiring once the server exists.
    *
    * @param others copies of other masters' keys
-   * @param left told of slots that this shard has no more
+   * @param left notified of slots that have left this shard
    */
   void settle(PartContext server, Copies others, Consumer<BitSet> left) {
     surroundings = server;
@@ -79,7 +79,7 @@ final class ServerHost implements Host {
     if (link.isConnected()) {
       return TimeUnit.SECONDS.toMillis(Math.max(0, link.silentSeconds()));
     }
-    // Never connected: it has nothing of this master.
+    // A replica that never connected has no data from this master.
     long since = link.downSinceMillis();
     return since == 0 ? Long.MAX_VALUE / 2 : System.currentTimeMillis() - since;
   }
@@ -111,7 +111,9 @@ final class ServerHost implements Host {
     return isLedByVoters() || server().role().link() != null;
   }
 
-  /** Then the cluster is told who is a master, and makes none. */
+  /**
+   * With voters, the cluster only follows their choice of master and never changes roles itself.
+   */
   private boolean isLedByVoters() {
     return server().config().consensus.isOn();
   }
@@ -132,7 +134,7 @@ final class ServerHost implements Host {
 
   @Override
   public long keys() {
-    // A follower has its leader's, before the cluster knows that it is a replica.
+    // A follower holds its leader's keys even before the cluster knows that it is a replica.
     boolean hasOwn = !isLedByVoters() || server().role().link() == null;
     return hasOwn ? server().keyspace().slots().keys() : 0;
   }
@@ -145,13 +147,13 @@ final class ServerHost implements Host {
   @Override
   public void drop(int slot) {
     if (lost.isEmpty()) {
-      // Once for all slots that go with it.
+      // Schedule one task for all slots that are lost together.
       server().executor().execute(this::markLost);
     }
     lost.set(slot);
   }
 
-  /** By ranges, so that a few marks do for many slots. */
+  /** Marks the keys of lost slots as copies, by range to keep the number of markers small. */
   private void markLost() {
     BitSet copied = new BitSet();
     for (SlotRange range : SlotRange.of(lost)) {
@@ -183,7 +185,7 @@ final class ServerHost implements Host {
   @Override
   public void leftShard(int slot) {
     if (left.isEmpty() && surroundings != null) {
-      // Once for all slots that go with it.
+      // Schedule one task for all slots that leave together.
       server().executor().execute(this::tellListeners);
     }
     left.set(slot);

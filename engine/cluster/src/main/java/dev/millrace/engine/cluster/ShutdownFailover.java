@@ -30,7 +30,7 @@ record ShutdownFailover(Cluster cluster, PartContext server) {
   private static final Duration REPLY_TIME = Duration.ofSeconds(2);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-  /** Together a little longer than a manual failover may take. */
+  /** The total polling time slightly exceeds the manual failover timeout. */
   private static final int POLLS = 120;
 
   void run() throws InterruptedException {

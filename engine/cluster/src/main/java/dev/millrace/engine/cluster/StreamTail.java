@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the end of a replica's stream that its master lacks. An idle master sends PINGs, and their
- * loss is no reason for a failover or for calling an operator.
+ * Inspects the tail of a replica's stream that its master lacks. If it holds only an idle master's
+ * PINGs, the loss needs neither a failover nor an operator.
  *
  * <p>Runs on: the link's thread.
  */

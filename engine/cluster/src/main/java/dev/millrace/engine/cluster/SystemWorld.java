@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The world as it is: the system's clock, sockets, and the node's file.
+ * The production {@link World}: system clock, real sockets and the cluster config file.
  *
  * <p>Owned by: executor thread.
  */
@@ -27,7 +27,7 @@ final class SystemWorld implements World {
     this.file = file;
   }
 
-  /** There is a server by now. */
+  /** Completes the wiring once the server exists. */
   void settle(Bus sockets, OffExecutor writer) {
     bus = sockets;
     files = writer;

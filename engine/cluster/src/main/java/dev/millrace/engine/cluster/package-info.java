@@ -1,10 +1,10 @@
 /**
- * Redis Cluster: makes the server a node of one.
+ * The plugin that makes the server a Redis Cluster node.
  *
- * <p>Begin with the package {@code state}, which makes all decisions. {@code Bus} has the sockets,
- * on virtual threads, but everything is decided on the executor, so the owner of a slot never
- * changes while a command runs. {@code Redirects} checks before each command that its keys are
- * here; the hash of a key carries its slot, so for one key that is one table lookup.
+ * <p>Start with the package {@code state}, which makes all decisions. {@code Bus} runs the sockets
+ * on virtual threads, but decisions are made on the executor, so a slot's owner never changes while
+ * a command runs. {@code Redirects} checks before each command that its keys are local. A key's
+ * hash includes its slot, so this is one table lookup for a single key.
  */
 @NullMarked
 package dev.millrace.engine.cluster;

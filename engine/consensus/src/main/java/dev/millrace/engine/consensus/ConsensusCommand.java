@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * MILLRACE CONSENSUS: shows the group, and changes who votes and who leads.
+ * MILLRACE CONSENSUS: shows the group, and changes the voters or the leader.
  *
  * <p>Runs on: executor thread.
  */

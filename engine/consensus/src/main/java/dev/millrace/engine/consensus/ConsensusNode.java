@@ -32,7 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This server as a node of a group: reads who it is, then does what its {@link Member} says.
+ * Runs this server as a node of a consensus group: loads its identity, then carries out the
+ * decisions of its {@link Member}.
  *
  * <p>Owned by: executor thread.
  */
@@ -86,7 +87,9 @@ final class ConsensusNode
     server.executor().execute(this::begin);
   }
 
-  /** A blocked read would resume without the confirmation that it was promised. */
+  /**
+   * Disconnects blocked clients, whose reads would otherwise resume without leader confirmation.
+   */
   private void followerReadsChanged() {
     if (!leads() && !config.consensus.followerReads.value()) {
       clients.disconnectBlocked();
@@ -126,8 +129,8 @@ final class ConsensusNode
   }
 
   /**
-   * Some time has gone by. What follows from it is done between two rounds: so no reply is written
-   * and not held back yet.
+   * Periodic tick. The work runs between two rounds, when every written reply has reached the reply
+   * gate.
    */
   void tick() {
     ticks++;
@@ -156,7 +159,8 @@ final class ConsensusNode
     busy.ticked(now, present.peers().busyNotices());
     abilities.update(present.peers().awaited());
     clients.update(named(present.group()), present.isServing() || present.hearsLeader());
-    // Publishes it also while no reply waits, so that stock replicas get the leader's pings.
+    // Publish the commit offset even if no reply is waiting, so that stock replicas get the
+    // leader's pings.
     long _ = server.replication().commit().refresh();
     Group group = present.group();
     if (group != null && present.state() == Member.State.LEADING) {
@@ -175,7 +179,7 @@ final class ConsensusNode
         : LeaderClients.Named.ANOTHER;
   }
 
-  /** Whether another node leads, or may. */
+  /** Whether this node is in any state other than LEADING. */
   boolean isFollower() {
     return member == null || member.state() != Member.State.LEADING;
   }
@@ -216,13 +220,13 @@ final class ConsensusNode
       }
     } else if (message instanceof Message.Reads reads
         && present.peers().mustCommitFirst(reads, verdict)) {
-      // The reply gate then holds the verdict until the commit, and under the lease.
+      // The reply gate then holds the verdict until the commit, which requires a valid lease.
       from.client().sawData(true);
     }
     return verdict.name();
   }
 
-  /** Finds out what a follower can apply whose greeting does not say. */
+  /** Derives a follower's supported commands from its version if its hello does not list them. */
   private void learnRelease(Member present, Message.Hello hello, int tries) {
     Profiles profiles = present.peers().profiles();
     host.peers()
@@ -260,7 +264,10 @@ final class ConsensusNode
     return abilities;
   }
 
-  /** Throws unless this client's messages reach those that it means: PUBLISH runs on any node. */
+  /**
+   * Rejects a PUBLISH that may miss its subscribers because the client mistakes this node for the
+   * leader. PUBLISH otherwise runs on any node.
+   */
   void requireAudience(Client client) {
     Member present = member;
     if (present == null || present.isServing() || config.cluster.enabled.value()) {
@@ -318,7 +325,7 @@ final class ConsensusNode
     return host.name();
   }
 
-  /** What decides; null until it is known who this is. */
+  /** The consensus state machine; null until the node's identity is loaded. */
   @Nullable Member member() {
     return member;
   }
@@ -334,7 +341,7 @@ final class ConsensusNode
       return null;
     }
     if (command.has(CommandFlag.PUBSUB)) {
-      // A leader holds the reply until the message is committed, which it may not be able to do.
+      // A leader holds the reply until the message is committed, so check that it can commit.
       return present != null && present.leads() ? present.refusal(false, 0, false) : null;
     }
     if (present == null) {
@@ -348,7 +355,7 @@ final class ConsensusNode
         : abilities.refusal(command.fullName());
   }
 
-  /** Its section of INFO. */
+  /** Writes the Consensus section of INFO. */
   void write(InfoWriter out) {
     Member present = member;
     Group group = present == null ? null : present.group();

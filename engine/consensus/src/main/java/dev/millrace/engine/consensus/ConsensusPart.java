@@ -18,12 +18,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a server a node of a group whose leader is named by voters, where {@code consensus-voters}
- * names them. Every server that keeps data makes one of these; what it takes more than that is made
- * when it is wanted.
+ * The plugin that makes a server a node of a consensus group if {@code consensus-voters} is set.
+ * Every data server instantiates it, so everything else is created only when it is enabled.
  */
 public final class ConsensusPart implements ServerPart {
-  /** What would make a master of this server, or a replica, by another's word than the voters'. */
+  /** Commands that would change the server's role without the voters. */
   private static final Set<String> ROLE_CHANGES =
       Set.of("replicaof", "slaveof", "failover", "cluster|failover", "cluster|replicate");
 
@@ -85,7 +84,10 @@ public final class ConsensusPart implements ServerPart {
         : applicable(command, handler);
   }
 
-  /** The gatekeeper is not asked after a script's first write, nor about a payload or an import. */
+  /**
+   * Checks that all followers can apply a command. The gatekeeper does not cover commands after a
+   * script's first write, RESTORE payloads or imports.
+   */
   private CommandHandler applicable(String command, CommandHandler handler) {
     if (EarlierReleases.OLDEST.contains(command) && !command.startsWith("restore")) {
       return handler;
@@ -103,7 +105,7 @@ public final class ConsensusPart implements ServerPart {
     return isOn ? List.of(new Guard()) : List.of();
   }
 
-  /** Is needed before the node exists. */
+  /** Delegates lazily, because gatekeepers are registered before the node exists. */
   private final class Guard implements Gatekeeper {
     @Override
     public @Nullable String refusal(Command command, Asked asked) {

@@ -33,7 +33,7 @@ final class NodeIdentityFile {
   }
 
   /**
-   * The identity of the incarnation that begins; it is on disk when this returns.
+   * Starts a new incarnation and returns its identity once that is on disk.
    *
    * @param isWhole whether the AOF has everything that was ever fsynced to this disk
    * @param leaseMillis the lease that this incarnation will grant

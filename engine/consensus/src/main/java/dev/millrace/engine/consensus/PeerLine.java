@@ -24,7 +24,7 @@ final class PeerLine {
 
   private static final Pattern VERSION = Pattern.compile("millrace_version:(\\S+)");
 
-  /** The reply to a message of a later release. */
+  /** The reply to an unknown message, such as one from a later release. */
   static final String INVALID_MESSAGE = "ERR invalid consensus message";
 
   private interface Errand<T> {
@@ -42,7 +42,7 @@ final class PeerLine {
     visit(address, to -> ask(to, message), Verdict.UNREACHABLE, then);
   }
 
-  /** Asks a node for its version, which is empty if it does not tell. */
+  /** Asks a node for its version; the result is empty if it reports none. */
   void askVersion(String address, Consumer<String> then) {
     visit(address, PeerLine::version, "", then);
   }
@@ -92,7 +92,7 @@ final class PeerLine {
     if (!reply.startsWith(UNKNOWN_OPTION)) {
       return reply.startsWith("+") ? Verdict.of(reply) : Verdict.NOT_LEADER;
     }
-    // During a rolling upgrade the leader may not know the message. Its INFO says who it is.
+    // During a rolling upgrade the leader may not know the message, so verify it by INFO.
     String info = master.askForText(INFO_BYTES_MAX, "INFO", "consensus");
     List<String> expected =
         List.of(

@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server as a {@link dev.millrace.engine.consensus.member.Member} steers it.
+ * Lets a {@link dev.millrace.engine.consensus.member.Member} control the real server.
  *
  * <p>Owned by: executor thread.
  */
@@ -50,7 +50,7 @@ final class ServerHost implements Host {
   private final LeaderClients clients;
   private final Supplier<Set<String>> abilities;
 
-  /** How each follower opened its link; an entry goes with its connection. */
+  /** Each follower's hello message. An entry disappears with its connection. */
   private final Map<Replica, Message.Hello> greetings = new WeakHashMap<>();
 
   private long heardByEarlierLinks;
@@ -66,9 +66,9 @@ final class ServerHost implements Host {
   private volatile Message.@Nullable Hello hello;
 
   /**
-   * A host.
+   * Creates the host.
    *
-   * @param localHost the address by which others reach this machine, where none is announced
+   * @param localHost this machine's address, used if none is announced
    * @param tick calls the member
    */
   ServerHost(
@@ -104,7 +104,7 @@ final class ServerHost implements Host {
     groupId = identity.group();
   }
 
-  /** What opens the link to the leader; null while none is followed. Any thread. */
+  /** The handshake message for the leader; null while no leader is followed. Any thread. */
   Message.@Nullable Hello hello() {
     return hello;
   }
@@ -149,7 +149,7 @@ final class ServerHost implements Host {
     }
   }
 
-  /** Empty for a follower of a release that does not tell. */
+  /** Empty for a follower of an older release, which does not send it. */
   private static String clusterNode(Message.@Nullable Hello greeting) {
     return greeting == null ? "" : greeting.profile().clusterNode();
   }
@@ -246,7 +246,7 @@ final class ServerHost implements Host {
     tick.run();
   }
 
-  /** What another node has acknowledged, as the server knows it. */
+  /** Adapts a connected replica and its acknowledged offsets to {@link Follower}. */
   private record Acknowledged(Replica replica, Message.@Nullable Hello hello) implements Follower {
     @Override
     public String node() {
@@ -343,7 +343,7 @@ final class ServerHost implements Host {
     LinkStatus before = server.role().link();
     server.role().follow(leader);
     if (before != null) {
-      // It is closed by now, so nothing that it receives later is acknowledged.
+      // The old link is closed by now, so nothing that it receives later is acknowledged.
       heardByEarlierLinks = Math.max(heardByEarlierLinks, heard(before));
     }
   }

@@ -15,16 +15,16 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Asks the voters what {@link VoterTrust} needs to know, before a node uses a connection.
+ * Verifies a voter with {@link VoterTrust} before a node uses the connection.
  *
- * <p>Threads: any that may wait.
+ * <p>Threads: any that may block.
  */
 final class VoterCheck {
-  /** Why a voter is believed. */
+  /** Why a voter is trusted. */
   enum Basis {
-    /** It knows this node's group, which holds for as long as the connection. */
+    /** The voter knows this node's group. Valid for the lifetime of the connection. */
     PROOF,
-    /** A majority is of its deployment at the moment. */
+    /** A majority of the voters currently belongs to the same deployment as this voter. */
     MAJORITY
   }
 
@@ -40,9 +40,9 @@ final class VoterCheck {
   }
 
   /**
-   * Checks the voter at the other end of a connection.
+   * Verifies the voter at the other end of a connection.
    *
-   * @throws IOException also if it is not believed
+   * @throws IOException on an I/O error, or if the voter is not trusted
    */
   Basis verify(ReplicaOf voter, VoterConnection open) throws IOException, InterruptedException {
     VoterIdentity identity = identityOf(open);
@@ -88,7 +88,7 @@ final class VoterCheck {
     if (identity != null) {
       return identity;
     }
-    // An earlier release, or an ACL user that was made for one.
+    // Fallback for a voter of an earlier release, or an ACL user set up for such a release.
     Set<String> voters = Set.copyOf(open.ask(List.of("VOTER", "LIST")));
     Group group = Answer.of(open.ask(List.of("VOTER", "ASK", name))).group();
     return new VoterIdentity("", group == null ? "" : group.id(), voters);

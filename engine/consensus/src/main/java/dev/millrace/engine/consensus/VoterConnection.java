@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class VoterConnection implements AutoCloseable {
   private static final int CONNECT_SECONDS = 1;
 
-  /** Voters may have to find a leader among them before they answer. */
+  /** The voters may have to elect a Raft leader before they can reply. */
   private static final int ANSWER_SECONDS = 3;
 
   private final MasterConnection connection;
@@ -37,7 +37,7 @@ public final class VoterConnection implements AutoCloseable {
             new ReplicationCounters());
   }
 
-  /** Connects, and says who we are. */
+  /** Connects and authenticates. */
   public static VoterConnection to(ReplicaOf voter, PartContext server) throws IOException {
     VoterConnection made = new VoterConnection(voter, server);
     boolean done = false;
@@ -56,10 +56,10 @@ public final class VoterConnection implements AutoCloseable {
   }
 
   /**
-   * Sends a request whose reply is an array. For a change of the voters, returns the one line of
-   * its final outcome: {@code +OK} or {@code -ERR …}.
+   * Sends a request whose reply is an array. For ADD and REMOVE, returns the final status line:
+   * {@code +OK} or {@code -ERR …}.
    *
-   * @throws IOException also when it is refused: why
+   * @throws IOException on an I/O error, or with the reason if the request is refused
    */
   public List<String> ask(List<String> words) throws IOException {
     String[] command = words.toArray(String[]::new);
@@ -73,7 +73,7 @@ public final class VoterConnection implements AutoCloseable {
     return List.of(reply);
   }
 
-  /** From now on a reply is awaited until {@link #close}, or for a day. */
+  /** Raises the reply timeout to a day, so that in practice only {@link #close} ends a wait. */
   void waitUntilClosed() {
     patienceSeconds = (int) TimeUnit.DAYS.toSeconds(1);
   }
@@ -88,9 +88,9 @@ public final class VoterConnection implements AutoCloseable {
     return connection.ask(words);
   }
 
-  /** The address of this side, by which other machines may reach it. */
+  /** The local address of the connection, at which other machines can reach this one. */
   String localHost() {
-    // An address of the sixth version may name the network card, which means nothing elsewhere.
+    // Strip the IPv6 zone ID, which is meaningless on other machines.
     return connection.localHost().replaceFirst("%.*", "");
   }
 

@@ -19,7 +19,7 @@ public record VoterIdentity(String deployment, String groupId, Set<String> voter
     voters = Set.copyOf(voters);
   }
 
-  /** As one line of words. */
+  /** Encodes this as one space-separated line. */
   public String line() {
     List<String> words = new ArrayList<>();
     words.add(deployment.isEmpty() ? NONE : deployment);
@@ -28,7 +28,7 @@ public record VoterIdentity(String deployment, String groupId, Set<String> voter
     return String.join(" ", words);
   }
 
-  /** What {@link #line} gave; null for something else. */
+  /** Parses the output of {@link #line}; null if it is malformed. */
   static @Nullable VoterIdentity of(String line) {
     List<String> words = List.of(line.split(" ", -1));
     return words.size() < 2
@@ -39,7 +39,7 @@ public record VoterIdentity(String deployment, String groupId, Set<String> voter
             Set.copyOf(words.subList(2, words.size())));
   }
 
-  /** Whether both are of one deployment. Without IDs, only their lists of voters can tell. */
+  /** Whether both voters belong to the same deployment. Without IDs, compares their voter lists. */
   boolean isWith(VoterIdentity other) {
     return deployment.isEmpty() || other.deployment.isEmpty()
         ? voters.equals(other.voters)

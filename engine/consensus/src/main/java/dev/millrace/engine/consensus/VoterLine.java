@@ -31,15 +31,15 @@ final class VoterLine implements Voters, AutoCloseable {
   private static final long HEDGE_MILLIS = 150;
   private static final long MAJORITY_VALID_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** Told what a voter answered, or why none did. */
+  /** Callback for a voter's reply, or for the failure to get one. */
   interface Told {
-    /** One of both is null. */
+    /** Exactly one of the arguments is null. */
     void answered(@Nullable List<String> words, @Nullable IOException failure);
   }
 
   private record Question(List<String> words, long hedgeMillis, Told then) {}
 
-  /** A reply, or with null words the failure. */
+  /** A reply, or a failure if {@code words} is null. */
   private record Result(Lane from, @Nullable List<String> words, String failure) {}
 
   private final PartContext server;
@@ -48,7 +48,7 @@ final class VoterLine implements Voters, AutoCloseable {
   private final BlockingQueue<Question> questions = new ArrayBlockingQueue<>(QUESTIONS_MAX);
   private final Thread thread;
 
-  // The thread's own.
+  // Accessed only by the request thread.
   private int preferred;
   private String lastFailure = "";
 
@@ -61,7 +61,7 @@ final class VoterLine implements Voters, AutoCloseable {
     thread = Thread.ofPlatform().daemon().name("to-voters").start(this::run);
   }
 
-  /** The address by which this machine reaches the voters; empty before it did. */
+  /** The local address of the connections to the voters; empty before the first one. */
   String localHost() {
     return localHost;
   }

@@ -6,9 +6,9 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Decides whether a node believes the voter that answers at one of its {@code consensus-voters}. A
- * voter of another deployment would send a new node to that deployment's leader, keep a running one
- * from its elections, and apply {@code TAKEOVER FORCE} to that deployment's group.
+ * Decides whether a node trusts the voter at one of its {@code consensus-voters} addresses. A voter
+ * of another deployment would send a new node to that deployment's leader, keep a running node out
+ * of its own elections, and apply {@code TAKEOVER FORCE} to the wrong group.
  *
  * <p>Threads: any.
  */
@@ -19,7 +19,7 @@ final class VoterTrust {
   /** The voters' own names for each other, which may differ from those that the node uses. */
   private volatile Set<String> lastKnown = Set.of();
 
-  /** For a node with these voters, whose group has that ID; the ID is empty before it joins. */
+  /** Takes the configured voters and the node's group ID, which is empty before it joins. */
   VoterTrust(Set<String> named, Supplier<String> groupId) {
     this.named = named;
     this.groupId = groupId;
@@ -35,10 +35,10 @@ final class VoterTrust {
   }
 
   /**
-   * Whether a majority is of that voter's deployment. That must do for a new node, and after all
-   * voters have lost their disks.
+   * Whether a majority belongs to the voter's deployment. This is the only evidence for a new node,
+   * or after all voters have lost their disks.
    *
-   * @param replies of the named voters so far, including that one
+   * @param replies the configured voters' replies so far, including this voter's
    * @param isComplete whether no further reply will come
    */
   boolean isBacked(VoterIdentity voter, List<VoterIdentity> replies, boolean isComplete) {

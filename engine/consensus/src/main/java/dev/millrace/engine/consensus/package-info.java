@@ -1,9 +1,9 @@
 /**
- * Writes that are not lost: voters name the node that leads, and clients are told nothing before
- * every node that may lead next has it on its disk.
+ * Synchronous replication with leader election. The voters elect the leader, and a write is
+ * acknowledged only after every electable node has fsynced it.
  *
- * <p>Begin with {@link dev.millrace.engine.consensus.member.Member}, which decides all of it;
- * {@link dev.millrace.engine.consensus.ConsensusPart} joins it to a server.
+ * <p>Start with {@link dev.millrace.engine.consensus.member.Member}, which makes all decisions;
+ * {@link dev.millrace.engine.consensus.ConsensusPart} connects it to a server.
  */
 @NullMarked
 package dev.millrace.engine.consensus;

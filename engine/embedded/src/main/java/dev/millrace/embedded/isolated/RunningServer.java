@@ -105,7 +105,7 @@ final class RunningServer implements IntSupplier, Runnable {
     return server.port();
   }
 
-  /** Synchronized, so that a caller who comes during a SHUTDOWN waits until the files are free. */
+  /** Synchronized, so that a call during a SHUTDOWN waits until the files are released. */
   @Override
   public synchronized void run() {
     if (stopped) {

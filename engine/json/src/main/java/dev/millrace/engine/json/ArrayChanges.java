@@ -35,7 +35,7 @@ final class ArrayChanges {
     this.results = work.results.text;
   }
 
-  /** The element that is nearest to an index, which counts from the end if it is negative. */
+  /** Clamps an index to the array's bounds. A negative index counts from the end. */
   static int nearestIndex(long index, int size) {
     return Math.clamp(index < 0 ? size + index : index, 0, Math.max(0, size - 1));
   }
@@ -62,7 +62,7 @@ final class ArrayChanges {
   }
 
   /**
-   * The new text has a comma before and after each value, and an edit takes one of the outer two.
+   * Joins the values with commas, plus a leading and a trailing one; each edit uses one of the two.
    */
   private void parse(Call call, int firstValue) {
     work.parsePath(call, 2);

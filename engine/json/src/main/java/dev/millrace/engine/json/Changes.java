@@ -11,11 +11,11 @@ import dev.millrace.engine.json.text.Rows;
  */
 final class Changes implements AutoCloseable {
 
-  /** What is done, and what the two numbers of a change mean. */
+  /** The kind of change, which determines the meaning of its {@code from} and {@code to}. */
   enum Action {
-    /** The value becomes the text. */
+    /** Replaces the value with the text. */
     SET,
-    /** The object gets the member in the text. */
+    /** Adds the member in the text to the object. */
     ADD,
     DELETE,
     /** The array keeps the elements from one index to another. */

@@ -26,7 +26,7 @@ final class Commit {
     this.sorted = work.sorted;
   }
 
-  /** Begins the changes to the matches that were just found. */
+  /** Sorts the latest matches into document order. */
   void sortMatches() {
     sorted.clear();
     for (int i = 0; i < work.matches.count(); i++) {
@@ -48,7 +48,7 @@ final class Commit {
     return false;
   }
 
-  /** Plans a change for each value that is not inside another match; false if one is. */
+  /** Plans a change for each outermost match. Returns false if any match is nested in another. */
   boolean planOutermost(IntConsumer change) {
     sortMatches();
     boolean areApart = true;

@@ -165,7 +165,7 @@ final class Inspection {
     reply(call);
   }
 
-  /** The start is moved into the array; the stop is exclusive, and 0 means the end. */
+  /** The start is clamped to the array; the stop is exclusive, and 0 means the end. */
   private void indexOf(int array) {
     int size = document.size(array);
     int index = ArrayChanges.nearestIndex(start, size);

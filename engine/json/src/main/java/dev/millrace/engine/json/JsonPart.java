@@ -6,7 +6,7 @@ import dev.millrace.engine.part.ServerPart;
 import dev.millrace.engine.part.SharedParts;
 import java.util.List;
 
-/** Brings the JSON commands to the server. */
+/** The plugin that registers the JSON commands. */
 public final class JsonPart implements ServerPart {
   private List<CommandGroup> commands = List.of();
 

@@ -28,7 +28,7 @@ final class KindChange {
     this.change = change;
   }
 
-  /** Changes the document by the path in this argument, which is parsed already. */
+  /** Applies the change at the already parsed path; {@code path} is its argument index. */
   KindChange run(Call call, int path) {
     long entry = work.findForWrite(call, 1);
     if (entry == 0) {
@@ -65,7 +65,10 @@ final class KindChange {
     return this;
   }
 
-  /** valkey-json changes an array while it still points to the elements. */
+  /**
+   * Detects a match of both an array and its elements, where valkey-json uses stale element
+   * pointers.
+   */
   private void checkElementsOfMatches() {
     for (int i = 0; i < work.matches.count(); i++) {
       int parent = work.matches.valueOf(work.matches.parentOf(work.matches.node(i)));

@@ -32,7 +32,7 @@ final class MergePatch {
 
   /** Merges the parsed value into every match. */
   void plan() {
-    // The new text grows while the patch is read, and may move.
+    // Read the patch from a copy, because the values buffer may be reallocated as it grows.
     work.scratch.append(values, 0, values.length());
     patch.open(work.scratch.address(), work.scratch.length());
     work.budget.allowFor(patch.length());
@@ -84,7 +84,7 @@ final class MergePatch {
     }
   }
 
-  /** Appends what a patch makes of a value that is not an object. */
+  /** Appends the result of patching a non-object: the patch without its null members. */
   private void appendWithoutNulls(int change) {
     if (patch.kind(change) != Kind.OBJECT) {
       patch.copy(change, values);

@@ -29,7 +29,7 @@ final class Removal {
     this.document = work.document;
   }
 
-  /** As in Redis 8.8, the key is also deleted with the last child of the root. */
+  /** As in Redis 8.8, deleting the root's last child also deletes the key. */
   void delete(Call call) {
     Words.requireAtMost(call, 3);
     work.parsePath(call, 2);

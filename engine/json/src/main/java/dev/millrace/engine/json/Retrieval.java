@@ -30,7 +30,7 @@ final class Retrieval {
   private final Workspace work;
   private final Text out;
 
-  // The arguments of the JSON.GET that runs; 0 for an option that it does not have.
+  // The argument indexes of the current JSON.GET's options; 0 if absent.
   private int indent;
   private int newline;
   private int space;
@@ -43,7 +43,7 @@ final class Retrieval {
     this.out = work.results.text;
   }
 
-  /** The form that the argument after FORMAT names. */
+  /** Parses the value of the FORMAT option. */
   static Results.Form form(Call call, int argument) {
     if (call.is(argument, STRING) || call.is(argument, STRINGS)) {
       return Results.Form.TEXT;
@@ -106,7 +106,7 @@ final class Retrieval {
     return call.is(i, INDENT) || call.is(i, NEWLINE) || call.is(i, SPACE) || call.is(i, FORMAT);
   }
 
-  /** The first path from this argument on; beyond the arguments if there is none. */
+  /** The index of the next path argument; past the last argument if there is none. */
   private static int nextPath(Call call, int from) {
     int i = from;
     while (i < call.argc() && (takesValue(call, i) || call.is(i, NOESCAPE))) {

@@ -116,7 +116,7 @@ final class ScalarChanges {
     results.append(values, from, values.length());
   }
 
-  /** False where valkey-json's result is another: it multiplies, and overflows, as doubles. */
+  /** Returns false if valkey-json would differ: it uses doubles for products and on overflow. */
   private boolean appendExact(Operation operation, long left, long right) {
     try {
       long result = operation.exact(left, right);
@@ -207,7 +207,7 @@ final class ScalarChanges {
     work.changes.add(hasNul ? Action.REWRITE : Action.REPEAT, node);
   }
 
-  /** Whether the string that was just measured has U+0000, where valkey-json would cut it. */
+  /** Whether the last decoded string contains U+0000, at which valkey-json would truncate it. */
   private boolean decodedHasNul(int quotedBytes) {
     int bytes = work.scratch.length();
     return bytes + 2 < quotedBytes && work.scratch.hasAnyOf("\0", 0, bytes);

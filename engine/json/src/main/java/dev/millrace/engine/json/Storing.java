@@ -157,7 +157,7 @@ final class Storing {
     }
   }
 
-  /** The source has checked NX and XX. */
+  /** Plans a JSON.SET replicated from valkey-json, which has already checked NX and XX. */
   private Plan planAsValkey() {
     planReplacements();
     Order sorted = commit.sorted;
@@ -317,8 +317,8 @@ final class Storing {
   }
 
   /**
-   * Resolves all triplets against the documents as they are, and then applies them in order. One
-   * that an earlier triplet of the same key has made impossible is left out, and the reply is null.
+   * Resolves all triplets against the unchanged documents, then applies them in order. A triplet
+   * invalidated by an earlier one on the same key is skipped, and the reply is then null.
    */
   void setMany(Call call) {
     if (call.argc() % 3 != 1) {
@@ -329,7 +329,7 @@ final class Storing {
       work.clear();
       checkOne(call, key);
     }
-    // The second pass repeats the work of the first, so it must not get less than that had.
+    // The second pass repeats the work of the first, so it needs a fresh budget.
     work.beginBudget(call);
     boolean isComplete = true;
     for (int key = 1; key < call.argc(); key += 3) {

@@ -13,7 +13,7 @@ final class Words {
     return word.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Refuses a command that has more arguments, its name included. */
+  /** Rejects a command with more than this many arguments, counting its name. */
   static void requireAtMost(Call call, int arguments) {
     if (call.argc() > arguments) {
       throw wrongArity(call);

@@ -23,7 +23,7 @@ import dev.millrace.engine.json.text.Text;
 import dev.millrace.engine.keyspace.JsonDialect;
 
 /**
- * What the JSON commands work with, reused from one command to the next.
+ * The parsers and buffers of the JSON commands, reused from one command to the next.
  *
  * <p>Owned by: executor thread.
  */
@@ -56,7 +56,7 @@ final class Workspace implements AutoCloseable {
   /** The matches of a write by position, or the paths of JSON.GET by hash. */
   final Order sorted = new Order();
 
-  /** For what is needed only within one step of a command. */
+  /** A temporary buffer, valid within one step of a command. */
   final Text scratch = new Text();
 
   private final JsonParser parser = new JsonParser(numbers, values);
@@ -77,7 +77,7 @@ final class Workspace implements AutoCloseable {
       try {
         handler.run(call);
       } catch (CommandError error) {
-        // JSON.MSET has asked for each of its keys.
+        // JSON.MSET has already made this check for each of its keys.
         if (Storing.isMany(call) || !skipped.covers(call, 1, error)) {
           throw skipped.withHint(call, error);
         }
@@ -155,14 +155,14 @@ final class Workspace implements AutoCloseable {
     }
   }
 
-  /** Refuses the command if its values would be nested too deeply inside so many containers. */
+  /** Rejects the command if inserting its values at this depth would exceed the nesting limit. */
   void requireRoomAt(int depth) {
     if (depth + valueDepth > JsonParser.DEPTH_MAX) {
       throw skipped.ofValue(TOO_DEEP);
     }
   }
 
-  /** Turns to a document. */
+  /** Opens a document and extends the budget by its size. */
   void open(long entry) {
     document.open(entry);
     budget.allowFor(document.length());
@@ -193,14 +193,15 @@ final class Workspace implements AutoCloseable {
   }
 
   /**
-   * Plans to add the member with which the {@link #values} end, from its comma on, to an object.
+   * Plans to add a member to an object. Its text runs from {@code comma} to the end of {@link
+   * #values}.
    */
   void addMember(int node, int closer, int comma) {
     edits.append(closer, comma, values.length());
     changes.add(Changes.Action.ADD, node, comma + 1, values.length());
   }
 
-  /** The length in bytes of what a canonical string stands for. */
+  /** The decoded length of a canonical string, in bytes. */
   int stringLength(long address, int bytes) {
     scratch.clear();
     Strings.decode(address, address + bytes, scratch);

@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Bytes that grow at their end, used again and again by one library.
+ * A growable byte buffer, reused by one library.
  *
  * <p>Owned by: the thread that runs the state.
  */
@@ -15,7 +15,7 @@ final class ByteBuilder {
   private byte[] bytes = new byte[256];
   private int length;
 
-  /** Bytes for that state, whose bound of memory holds here too. */
+  /** Creates a buffer that is subject to the state's memory limit. */
   ByteBuilder(LuaState state) {
     this.state = state;
   }
@@ -66,7 +66,7 @@ final class ByteBuilder {
     bytes = Arrays.copyOf(bytes, (int) wanted);
   }
 
-  /** Pushes all of it as one string. */
+  /** Pushes the content as a Lua string. */
   void push(long lua) {
     LuaValues.push(lua, bytes, length);
   }

@@ -6,8 +6,8 @@ import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Numbers as C reads and writes them: {@code strtod(3)} takes the longest beginning of a text that
- * is one, {@code printf("%g")} rounds to so many digits.
+ * C-compatible number conversion: {@code strtod(3)}, which parses the longest numeric prefix, and
+ * {@code printf("%g")}.
  */
 final class CNumbers {
   private CNumbers() {}
@@ -54,7 +54,7 @@ final class CNumbers {
     return Character.digit(c, 16) >= 0 && c < 128;
   }
 
-  /** Whether a word in lower case stands there, in any mixture of cases. */
+  /** Whether the text at {@code from} matches a lowercase word, ignoring case. */
   static boolean isWord(byte[] text, int from, String word) {
     for (int i = 0; i < word.length(); i++) {
       if ((at(text, from + i) | 0x20) != word.charAt(i)) {
@@ -116,7 +116,7 @@ final class CNumbers {
     return p;
   }
 
-  /** The number between two positions that {@link #end} gave. */
+  /** Parses a number whose extent was found by {@link #end}. */
   static double parse(byte[] text, int from, int end) {
     boolean minus = at(text, from) == '-';
     int p = minus || at(text, from) == '+' ? from + 1 : from;

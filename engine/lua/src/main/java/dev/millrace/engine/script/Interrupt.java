@@ -1,9 +1,9 @@
 package dev.millrace.engine.script;
 
 /**
- * Looks now and then whether a script that runs must end.
+ * Polled periodically to decide whether to abort the running script.
  *
- * <p>Runs on: the thread that runs the state, in the midst of the script.
+ * <p>Runs on: the thread that runs the state, during the script.
  */
 @FunctionalInterface
 public interface Interrupt {

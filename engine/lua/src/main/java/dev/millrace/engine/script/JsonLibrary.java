@@ -63,7 +63,7 @@ final class JsonLibrary {
     return module;
   }
 
-  /** {@code cjson.new}: a table of its own, though with the settings that all share. */
+  /** {@code cjson.new}: returns a new module table, which still uses the shared settings. */
   private int another(long lua) {
     module.push(state, lua);
     return 1;
@@ -248,7 +248,7 @@ final class JsonLibrary {
     }
     int arrayMetatable = 0;
     if (markArrays != 0) {
-      // One for each call, so that no script can change what another one gets.
+      // Create a new metatable per call, so that one script cannot affect another.
       LuaApi.createTable(lua, 0, 1);
       arrayMetatable = LuaApi.top(lua);
       LuaApi.pushBoolean(lua, 1);

@@ -3,9 +3,9 @@ package dev.millrace.engine.script;
 import java.util.Arrays;
 
 /**
- * Reads one JSON text and leaves its value on the Lua stack. It takes what lua-cjson takes, which
- * is more than JSON: hexadecimal numbers, infinities, leading zeros and a plus sign (unless told
- * not to), control characters inside strings; a zero byte ends the text.
+ * Parses one JSON text onto the Lua stack. Like lua-cjson, it accepts a superset of JSON:
+ * hexadecimal numbers, infinities, leading zeros and a plus sign (unless disabled), and control
+ * characters inside strings. A zero byte ends the text.
  *
  * <p>Owned by: the thread that runs the state.
  */
@@ -214,7 +214,7 @@ final class JsonParser {
     return true;
   }
 
-  /** True for numbers that JSON does not know: signs, hexadecimal, leading zeros, infinities. */
+  /** Whether the number is non-standard JSON: a plus sign, hex, leading zeros, infinity or NaN. */
   private boolean isOddNumber() {
     if (peek(at) == '+') {
       return true;
@@ -294,7 +294,7 @@ final class JsonParser {
     return value;
   }
 
-  /** Appends the code point of the escape here; its length is returned, 0 when it is none. */
+  /** Decodes and appends a Unicode escape. Returns the escape's length, or 0 if it is invalid. */
   private int unicode() {
     int point = hex(at + 2);
     if (point < 0) {

@@ -8,12 +8,11 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.invoke.MethodHandle;
 
 /**
- * The functions of Lua's C interface that Millrace calls, one to one; pointers are plain addresses.
- * What each does stands in the reference manual of Lua 5.1, chapter 3.
+ * One-to-one bindings of the Lua C API functions that Millrace uses; pointers are raw addresses.
+ * See chapter 3 of the Lua 5.1 reference manual.
  *
- * <p>Some of them raise Lua errors when misused (a nil key, a stack that was not reserved). Such an
- * error jumps over the Java frames between here and the protected call, which ends the process, so
- * that callers make sure beforehand.
+ * <p>Some raise Lua errors when misused (a nil key, unreserved stack space). Such an error would
+ * longjmp across Java frames and crash the process, so callers must validate first.
  *
  * <p>Owned by: the thread that runs the state.
  */

@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The C library of PUC Lua 5.1 as the class path holds it (the jar of {@code lua51-platform} has
- * one for each platform), and how it comes into the process.
+ * Loads the native PUC Lua 5.1 library from the class path ({@code lua51-platform} has one per
+ * platform).
  *
- * <p>The system's loader wants a file that it may map as code. The best one has no name and lies in
- * memory: no mount option, full disk or other user gets in its way, and a crash leaves nothing
- * behind. Where there is none, it is a file in a folder, for as long as the loader takes.
+ * <p>The dynamic loader needs a file that it can map as executable. An anonymous in-memory file is
+ * preferred: it is unaffected by mount options, full disks and other users, and a crash leaves
+ * nothing behind. The fallback is a temporary file, which is deleted after loading.
  *
  * <p>Any thread.
  */
@@ -29,10 +29,10 @@ final class LuaBinary {
   private LuaBinary() {}
 
   /**
-   * Loads it for the rest of the process's life.
+   * Loads the library for the lifetime of the process.
    *
-   * @param folders where a file may be put if there can be none in memory, best first
-   * @throws IOException when it can be loaded from nowhere: what was tried, and why not
+   * @param folders fallback directories for a temporary file, in order of preference
+   * @throws IOException if all attempts fail, with the reason for each
    */
   static SymbolLookup load(List<Path> folders) throws IOException {
     byte[] library = read();
@@ -85,19 +85,19 @@ final class LuaBinary {
     }
   }
 
-  /** Bound when they are called, for not every system has them. */
+  /** Bound lazily, because not every OS has these calls. */
   private static final class Calls {
     static final SystemCall MEMFD_CREATE = SystemCall.returningInt("memfd_create");
     static final SystemCall CLOSE = SystemCall.returningInt("close");
   }
 
-  /** Tries one folder after the other; {@code refusals} has what was tried before. */
+  /** Tries each directory in turn; {@code refusals} lists the earlier failures. */
   static SymbolLookup loadFromFolder(byte[] library, List<Path> folders, List<String> refusals)
       throws IOException {
     List<String> all = new ArrayList<>(refusals);
     for (Path folder : folders) {
       try {
-        // Made anew, and for nobody else to read or write.
+        // Always a new file, accessible only to its owner.
         Path file = Files.createTempFile(folder, "millrace-lua-", null);
         try {
           Files.write(file, library);

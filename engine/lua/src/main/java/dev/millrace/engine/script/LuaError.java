@@ -7,19 +7,19 @@ package dev.millrace.engine.script;
 public final class LuaError extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** What Lua code that catches it gets. */
+  /** The form in which Lua code receives the error. */
   enum Kind {
-    /** A text behind the place of the call, as {@code luaL_error} makes it. */
+    /** A message prefixed with the source position, as from {@code luaL_error}. */
     POSITIONED,
-    /** The text alone. */
+    /** A message without a source position. */
     PLAIN,
     /** A table whose field {@code err} holds the text. */
     TABLE,
-    /** As a table, of an error that a command replied and that was counted then. */
+    /** An error table for a command's error reply, which the error stats have already counted. */
     REPLIED,
-    /** A text that says which argument is wrong, as {@code luaL_argerror} makes it. */
+    /** A bad-argument message, as from {@code luaL_argerror}. */
     ARGUMENT,
-    /** Whatever a C function raises that is given the same arguments. */
+    /** The error that a C function raises when called with the same arguments. */
     NATIVE
   }
 
@@ -32,12 +32,12 @@ public final class LuaError extends RuntimeException {
     this.detail = detail;
   }
 
-  /** A text behind the place of the call, {@code user_script:1: text}. */
+  /** An error prefixed with the source position: {@code user_script:1: text}. */
   public static LuaError positioned(String text) {
     return new LuaError(Kind.POSITIONED, text, 0);
   }
 
-  /** The text alone. */
+  /** An error without a source position. */
   public static LuaError plain(String text) {
     return new LuaError(Kind.PLAIN, text, 0);
   }
@@ -47,7 +47,7 @@ public final class LuaError extends RuntimeException {
     return new LuaError(Kind.TABLE, text, 0);
   }
 
-  /** As {@link #table}, for an error that a command replied and that was counted then. */
+  /** Like {@link #table}, for a command's error reply that the error stats have already counted. */
   public static LuaError replied(String text) {
     return new LuaError(Kind.REPLIED, text, 0);
   }
@@ -73,7 +73,7 @@ public final class LuaError extends RuntimeException {
     return detail;
   }
 
-  /** Whether a command replied it. */
+  /** Whether this is a command's error reply. */
   public boolean isReplied() {
     return kind == Kind.REPLIED;
   }

@@ -10,9 +10,9 @@ package dev.millrace.engine.script;
 @FunctionalInterface
 public interface LuaFunction {
   /**
-   * Does the work.
+   * Runs the function.
    *
-   * @param lua the coroutine that calls
+   * @param lua the calling coroutine
    * @return number of results on top of the stack
    * @throws LuaError to raise an error in Lua
    */

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lua's C library, and handles to its functions. Before it is loaded nothing else of this package
- * may be used.
+ * Lua's C library and handles to its functions. It must be loaded before anything else in this
+ * package is used.
  *
  * <p>Any thread.
  */
@@ -24,10 +24,11 @@ public final class LuaLibrary {
   private LuaLibrary() {}
 
   /**
-   * Loads it for the whole process, unless it is loaded.
+   * Loads the library once per process.
    *
-   * @param folders where it may lie for a moment if it cannot be loaded from memory, best first
-   * @throws IOException when it cannot be loaded: what was tried, and why not
+   * @param folders directories for a temporary file if loading from memory fails, in order of
+   *     preference
+   * @throws IOException if all attempts fail, with the reason for each
    */
   public static synchronized void load(List<Path> folders) throws IOException {
     if (symbols == null) {
@@ -54,20 +55,20 @@ public final class LuaLibrary {
   }
 
   /**
-   * A handle to a C function that returns soon, allocates nothing and raises nothing: the call is
-   * made without telling the JVM, which saves most of its cost.
+   * A handle to a short C function that neither allocates nor raises errors. The call skips the
+   * JVM's thread state transition, which is most of its cost.
    */
   static MethodHandle quickHandle(String function, FunctionDescriptor type) {
     return LINKER.downcallHandle(find(function), type, Linker.Option.critical(false));
   }
 
-  /** A handle to a function of the C library of the system, under the same conditions. */
+  /** Like {@link #quickHandle}, for a libc function. */
   static MethodHandle systemHandle(String function, FunctionDescriptor type) {
     return LINKER.downcallHandle(
         LINKER.defaultLookup().findOrThrow(function), type, Linker.Option.critical(false));
   }
 
-  /** The address of C code that calls {@code target}; it holds as long as {@code arena}. */
+  /** The address of an upcall stub for {@code target}, valid for the lifetime of {@code arena}. */
   static long upcall(MethodHandle target, FunctionDescriptor type, Arena arena) {
     return LINKER.upcallStub(target, type, arena).address();
   }

@@ -11,15 +11,15 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The allocator of one Lua state: the system's, with the bytes counted and bounded (L7). A script
- * that wants more gets "not enough memory" from Lua.
+ * The allocator of one Lua state: the system allocator with accounting and a limit (L7). A script
+ * that exceeds the limit gets "not enough memory" from Lua.
  *
- * <p>While Java runs on behalf of Lua the bound does not hold, for the error would have to jump
- * over Java frames: what is taken then is bounded by who takes it.
+ * <p>The limit is off while Lua calls into Java, because the error would longjmp across Java
+ * frames. The Java code must bound its own allocations.
  *
- * <p>Behind each coroutine's stack it leaves a margin. Lua 5.1 asks for too little stack when a
- * function with many parameters and {@code ...} is called with few arguments: what it then writes
- * behind the end lands in the margin. Every stack begins with the same size, by which it is known.
+ * <p>Each coroutine stack gets a trailing margin. Lua 5.1 reserves too little stack when a function
+ * with many parameters and {@code ...} is called with few arguments, and the overflow lands in the
+ * margin. Stacks are recognized by their fixed initial size.
  *
  * <p>Owned by: the thread that runs the state.
  */
@@ -32,10 +32,10 @@ final class LuaMemory {
   /** 45 values: {@code BASIC_STACK_SIZE} and {@code EXTRA_STACK} of Lua 5.1. */
   private static final int FIRST_STACK_BYTES = 45 * VALUE_BYTES;
 
-  /** Twice as much as a function can have parameters. */
+  /** Twice the maximum number of function parameters. */
   static final int STACK_MARGIN_BYTES = 2 * 200 * VALUE_BYTES;
 
-  /** One of the stacks, as a rule the only one, so that nothing is boxed to ask for it. */
+  /** The first and usually only stack, kept outside the set to avoid boxing. */
   private long oneStack;
 
   private final Set<Long> otherStacks = new HashSet<>();
@@ -73,19 +73,19 @@ final class LuaMemory {
     blocks.release();
   }
 
-  /** Bytes that may still be taken. */
+  /** The bytes that remain below the limit. */
   long room() {
     return bytesMax - usedBytes;
   }
 
-  /** Sets whether the bound is off; the former value is returned. */
+  /** Turns the limit off or on, and returns the previous setting. */
   boolean unbounded(boolean value) {
     boolean before = unbounded;
     unbounded = value;
     return before;
   }
 
-  /** {@code lua_Alloc}: resizes, frees (to 0 bytes) or allocates (from none) a block. */
+  /** {@code lua_Alloc}: resizes a block, frees it (new size 0) or allocates one (null block). */
   @SuppressWarnings("unused") // called from C
   long allocate(long data, long block, long oldBytes, long newBytes) {
     try {
@@ -116,7 +116,7 @@ final class LuaMemory {
       }
       return moved;
     } catch (Throwable impossible) {
-      // Nothing may leave an upcall; C raises nothing.
+      // No exception may escape an upcall, and the C calls throw none.
       return 0;
     }
   }

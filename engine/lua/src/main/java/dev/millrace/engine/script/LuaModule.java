@@ -51,13 +51,13 @@ public final class LuaModule {
     return this;
   }
 
-  /** A null pointer, which no other value equals. */
+  /** Adds a null pointer constant, which is unequal to any other value. */
   LuaModule nullPointer(String field) {
     constants.put(field, Void.class);
     return this;
   }
 
-  /** Pushes a new table with all of it. */
+  /** Pushes a new table with all functions and constants. */
   void push(LuaState state, long lua) {
     LuaApi.createTable(lua, 0, functions.size() + constants.size());
     int table = LuaApi.top(lua);

@@ -15,20 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One Lua state, its functions written in Java, and the way they raise errors.
+ * One Lua state, with support for functions written in Java.
  *
- * <p>A Lua error is a {@code longjmp} to the innermost protected call, and no Java frame may lie in
- * between. So a Java function never raises one: it returns the error as its result and sets the
- * state's hook for returns to Lua's own {@code lua_error}. Lua calls the hook when the function has
- * returned, its frame still in place and the result on top of the stack, which is all that {@code
- * lua_error} wants to know: the error is raised from C, at the place and with the names it would
- * have had if the function were C. Whoever catches it ({@code pcall}, {@code xpcall} and {@code
- * load} are ours for that reason) sets the hook back. A coroutine that an error ends needs no such
- * care, for hooks belong to coroutines.
+ * <p>A Lua error is a {@code longjmp} to the innermost protected call and must not cross a Java
+ * frame. So a Java function returns the error as its result and installs {@code lua_error} as the
+ * return hook. Lua calls the hook with the function's frame still in place and the result on top of
+ * the stack. The error is thus raised from C, with the same position and names as for a C function.
+ * The catcher resets the hook, which is why {@code pcall}, {@code xpcall} and {@code load} are
+ * reimplemented. A coroutine that dies of an error needs no reset, because hooks are per coroutine.
  *
- * <p>A script is stopped in the same way: the hook becomes {@code luaL_error}, called at every
- * line; it takes the record of the hook's event, which begins with the event's number, for its
- * message.
+ * <p>A script is aborted in the same way, by installing {@code luaL_error} as the line hook. It
+ * reads the hook's event record, which starts with the event number, as its message.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -41,13 +38,13 @@ public final class LuaState implements AutoCloseable {
   private static final int INSTRUCTIONS_PER_LOOK = 100_000;
   private static final int ERRORS_PER_LOOK = 1_000;
 
-  /** Equals signs in a row that source code may have. */
+  /** The maximum number of consecutive equals signs in source code. */
   static final int DELIMITER_MAX = 1 << 16;
 
   /** Height of the main stack between calls. */
   public static final int BASE = 1;
 
-  /** What a stopped script's error message ends with: the number of a hook's event. */
+  /** The suffix of an aborted script's raw error message: the hook's event number. */
   private static final String STOPPED_BY_COUNT = "\u0003";
 
   private static final String STOPPED_BY_LINE = "\u0002";
@@ -66,13 +63,13 @@ public final class LuaState implements AutoCloseable {
   private boolean closed;
 
   /**
-   * A state with Lua's own libraries, all of them, and nothing else.
+   * Creates a state with only Lua's standard libraries.
    *
-   * @param bytesMax memory it may take
-   * @param interrupt asked now and then while Lua code runs whether it must end
-   * @param stopText the message of the error that ends it
+   * @param bytesMax the memory limit
+   * @param interrupt polled while Lua code runs, to decide whether to abort it
+   * @param stopText the error message of an aborted script
    */
-  @SuppressWarnings("this-escape") // the upcalls come only when Lua code runs
+  @SuppressWarnings("this-escape") // upcalls happen only once Lua code runs
   public LuaState(long bytesMax, Interrupt interrupt, Supplier<String> stopText) {
     this.memory = new LuaMemory(bytesMax);
     this.interrupt = interrupt;
@@ -113,12 +110,12 @@ public final class LuaState implements AutoCloseable {
     return main;
   }
 
-  /** Bytes that the state takes. */
+  /** The memory used by the state, in bytes. */
   public long usedBytes() {
     return memory.usedBytes();
   }
 
-  /** Whether a value of so many bytes may be made in Lua; to be asked before. */
+  /** Whether a value of this size fits within the memory limit. Check before creating it. */
   public boolean hasRoom(long bytes) {
     return bytes < memory.room();
   }
@@ -136,11 +133,11 @@ public final class LuaState implements AutoCloseable {
   /**
    * Compiles source code and pushes the function.
    *
-   * <p>Lua 5.1's parser holds on to strings that its collector does not know to be in use, the
-   * chunk's name first of all: so the name is on the stack meanwhile, and nothing is collected. It
-   * also counts the equals signs of {@code [==[} in 32 bits, without a limit.
+   * <p>Lua 5.1's parser uses strings that are not GC roots, notably the chunk name. So the name is
+   * kept on the stack and the collector is stopped. The parser also counts the equals signs of
+   * {@code [==[} in 32 bits, without a limit.
    *
-   * @return true when it compiled; else the message is pushed
+   * @return true on success; otherwise the error message is pushed
    */
   public boolean load(long lua, byte[] source, String name) {
     LuaApi.checkStack(lua, 4);
@@ -149,12 +146,12 @@ public final class LuaState implements AutoCloseable {
       return false;
     }
     String known = LuaValues.toZero(name);
-    // Lua keeps equal strings once, so this is the one that the parser will use.
+    // Lua interns strings, so the parser will use this same instance.
     LuaValues.push(lua, known);
     boolean before = memory.unbounded(false);
     LuaApi.collect(lua, LuaApi.COLLECT_STOP, 0);
     try (Arena temporary = Arena.ofConfined()) {
-      // Compiled code is not checked by Lua and could do anything: it is read as text.
+      // Lua does not verify bytecode, so force it to be parsed as text.
       boolean binary = source.length > 0 && source[0] == Native.BINARY_CHUNK;
       byte[] text = binary ? spaced(source) : source;
       return LuaApi.loadBuffer(
@@ -186,10 +183,10 @@ public final class LuaState implements AutoCloseable {
   }
 
   /**
-   * Calls the function below its arguments on the main coroutine.
+   * Calls the function below its arguments on the main coroutine's stack.
    *
-   * @param timed whether the interrupt is asked meanwhile
-   * @return true when it ended well, with the results pushed; else the error is
+   * @param timed whether to poll the interrupt
+   * @return true with the results pushed, or false with the error pushed
    */
   public boolean call(int arguments, int results, boolean timed) {
     stopping = false;
@@ -206,8 +203,8 @@ public final class LuaState implements AutoCloseable {
   }
 
   /**
-   * A protected call on behalf of Lua code, from within a Java function: an error comes back as a
-   * value, and the hook is as it was.
+   * Makes a protected call from within a Java function. An error is returned as a value, and the
+   * hook is restored.
    */
   boolean protectedCall(long lua, int arguments, int results) {
     boolean before = memory.unbounded(false);
@@ -231,7 +228,7 @@ public final class LuaState implements AutoCloseable {
     return well;
   }
 
-  /** Puts the proper message in the place of the one that stopping has left on top. */
+  /** Replaces the raw abort message on top of the stack with the real error. */
   private void nameStop(long lua) {
     if (LuaApi.type(lua, -1) != LuaApi.TYPE_STRING) {
       return;
@@ -243,8 +240,8 @@ public final class LuaState implements AutoCloseable {
     }
   }
 
-  /** What C calls: runs a function and turns what it throws into a Lua error. */
-  @SuppressWarnings("unused") // by a method handle
+  /** The upcall entry point: runs a function and converts its exceptions to Lua errors. */
+  @SuppressWarnings("unused") // called through a method handle
   private int enter(LuaFunction function, long lua) {
     boolean before = memory.unbounded(true);
     try {
@@ -254,7 +251,7 @@ public final class LuaState implements AutoCloseable {
     } catch (MemoryRefusedError refused) {
       return raise(lua, LuaError.plain("not enough memory"));
     } catch (RuntimeException | Error unexpected) {
-      // Nothing may leave an upcall, or the process ends.
+      // An exception that escapes an upcall would crash the process.
       LOG.error("Unexpected error in a function called from Lua", unexpected);
       return raise(lua, LuaError.table("ERR internal error: " + unexpected));
     } finally {
@@ -265,7 +262,7 @@ public final class LuaState implements AutoCloseable {
   private int raise(long lua, LuaError error) {
     raising = true;
     if (++errors % ERRORS_PER_LOOK == 0 && interrupt.look()) {
-      // Catching an error begins the count of instructions anew, so a script could go on for ever.
+      // Catching an error resets the instruction count, so the count hook alone might never fire.
       stopping = true;
     }
     LuaApi.checkStack(lua, 8);
@@ -285,15 +282,14 @@ public final class LuaState implements AutoCloseable {
   }
 
   /**
-   * Asks the interrupt from within a function that takes long itself, so that few instructions
-   * would be counted.
+   * Polls the interrupt from a slow Java function, during which few Lua instructions are counted.
    */
   public void look(long lua) {
     lookAround(lua, 0);
   }
 
-  /** The hook for counted instructions. */
-  @SuppressWarnings("unused") // the activation, which C gives
+  /** The instruction count hook. */
+  @SuppressWarnings("unused") // activation is part of the C signature
   private void lookAround(long lua, long activation) {
     try {
       if (!stopping && interrupt.look()) {
@@ -308,10 +304,7 @@ public final class LuaState implements AutoCloseable {
     }
   }
 
-  /**
-   * The handler of errors nobody catches: makes a table of whatever was raised, and notes where
-   * that was.
-   */
+  /** The handler for uncaught errors: wraps the error in a table and adds its source position. */
   public int describeError(long lua) {
     LuaApi.checkStack(lua, 8);
     LuaApi.setTop(lua, 1);

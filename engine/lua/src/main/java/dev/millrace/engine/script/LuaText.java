@@ -4,7 +4,7 @@ import java.lang.foreign.Arena;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A short text that is pushed again and again, kept off-heap for ever: for constants only.
+ * A frequently pushed string constant. Its off-heap copy is never freed.
  *
  * <p>Immutable.
  */
@@ -19,7 +19,7 @@ public final class LuaText {
     this.length = bytes.length;
   }
 
-  /** Pushes it. */
+  /** Pushes the string onto the Lua stack. */
   public void push(long lua) {
     LuaApi.pushLString(lua, address, length);
   }

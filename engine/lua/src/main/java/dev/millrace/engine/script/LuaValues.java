@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Values on a Lua stack as Java sees them: strings with one char per byte (ISO-8859-1), the checks
- * of arguments with the messages of Lua's auxiliary library, and the places of calls.
+ * Java helpers for values on a Lua stack: strings with one char per byte (ISO-8859-1), argument
+ * checks with the messages of Lua's auxiliary library, and source positions.
  *
  * <p>{@code lua_Debug} of Lua 5.1 with 64-bit pointers: name at byte 8, namewhat 16, what 24,
  * source 32, currentline 40, short_src 56 (60 bytes); 120 bytes in all.
@@ -88,9 +88,9 @@ public final class LuaValues {
   }
 
   /**
-   * The bytes of a string or number; a number on the stack becomes a string.
+   * Copies the bytes of a string or number; a number is converted in place.
    *
-   * @throws MemoryRefusedError when it is so long that the heap could be full of its copies
+   * @throws MemoryRefusedError if copies of it could exhaust the heap
    */
   public static byte[] bytes(long lua, int index) {
     long address = LuaApi.toLString(lua, index, 0);
@@ -102,10 +102,7 @@ public final class LuaValues {
     return Native.bytes(address, (int) length);
   }
 
-  /**
-   * The bytes of a string or number where Lua has them, of any length; to be used while it is on
-   * the stack.
-   */
+  /** A zero-copy view of a string or number of any length, valid while it is on the stack. */
   public static ByteBuffer view(long lua, int index) {
     long address = LuaApi.toLString(lua, index, 0);
     return address == 0
@@ -121,7 +118,7 @@ public final class LuaValues {
     return new String(first, StandardCharsets.ISO_8859_1);
   }
 
-  /** Refuses what takes too much of the heap, whose end would be the server's. */
+  /** Rejects an allocation that could exhaust the heap and crash the server. */
   static void requireHeap(long bytes) {
     HeapShare.require(bytes, "a script's text");
   }
@@ -157,7 +154,7 @@ public final class LuaValues {
     return type == LuaApi.TYPE_NONE ? "no value" : TYPE_NAMES[type];
   }
 
-  /** True for a string, or a number, which is as good. */
+  /** Whether the value is a string or a number, which converts to a string. */
   public static boolean isText(long lua, int index) {
     int type = LuaApi.type(lua, index);
     return type == LuaApi.TYPE_STRING || type == LuaApi.TYPE_NUMBER;
@@ -171,7 +168,7 @@ public final class LuaValues {
     return bytes(lua, index);
   }
 
-  /** An argument as a number; a string that spells one will do. */
+  /** An argument as a number; numeric strings are accepted. */
   public static double checkNumber(long lua, int index) {
     if (!LuaApi.isNumber(lua, index)) {
       throw wrongType(lua, index, "number");
@@ -184,9 +181,7 @@ public final class LuaValues {
     return (int) toLong(checkNumber(lua, index));
   }
 
-  /**
-   * As C converts a double to a 64-bit integer on most processors: what does not fit is the least.
-   */
+  /** Converts as C does on most CPUs: an out-of-range value becomes {@code Long.MIN_VALUE}. */
   public static long toLong(double value) {
     return value >= -0x1p63 && value < 0x1p63 ? (long) value : Long.MIN_VALUE;
   }
@@ -196,7 +191,7 @@ public final class LuaValues {
         index, expected + " expected, got " + typeName(LuaApi.type(lua, index)));
   }
 
-  /** The place of a level as Lua writes it before messages: {@code user_script:1: }. */
+  /** The source position of a stack level as a message prefix: {@code user_script:1: }. */
   static String place(long lua, int level) {
     try (Arena arena = Arena.ofConfined()) {
       long activation = Native.allocate(arena, ACTIVATION_BYTES);
@@ -211,7 +206,7 @@ public final class LuaValues {
     }
   }
 
-  /** The message about a wrong argument of the function that runs. */
+  /** Formats a bad-argument message for the running function. */
   static String badArgument(long lua, int argument, String why) {
     try (Arena arena = Arena.ofConfined()) {
       long activation = Native.allocate(arena, ACTIVATION_BYTES);
@@ -234,8 +229,8 @@ public final class LuaValues {
   }
 
   /**
-   * Notes in the error table at {@code index} where it was raised: by the function one level up, or
-   * when that is C, by its caller.
+   * Adds the source and line to the error table at {@code index}. They come from the function one
+   * level up, or from its caller if it is a C function.
    */
   static void notePlace(long lua, int index) {
     try (Arena arena = Arena.ofConfined()) {

@@ -3,9 +3,9 @@ package dev.millrace.engine.script;
 import java.nio.charset.StandardCharsets;
 
 /**
- * {@code cmsgpack}: MessagePack as lua-cmsgpack 0.4.0 writes and reads it. Numbers without a
- * fraction become integers, others the shortest float that keeps them; a table with the keys 1 to n
- * becomes an array; below 16 levels of tables stands nil.
+ * {@code cmsgpack}: MessagePack, compatible with lua-cmsgpack 0.4.0. Whole numbers become integers,
+ * others the smallest lossless float. A table with the keys 1 to n becomes an array. Tables nested
+ * deeper than 16 levels become nil.
  *
  * <p>Owned by: the thread that runs the state.
  */

@@ -6,10 +6,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/**
- * Memory that belongs to Lua or to C, read and written by address. The checked mode of Millrace's
- * own memory does not know it.
- */
+/** Raw access to memory owned by Lua or C, which Millrace's checked memory mode does not track. */
 final class Native {
   /** First byte of compiled Lua code. */
   static final byte BINARY_CHUNK = 27;
@@ -40,7 +37,7 @@ final class Native {
     return copy;
   }
 
-  /** The bytes themselves, as a buffer that must not outlive them. */
+  /** A zero-copy view, which must not outlive the memory. */
   static ByteBuffer view(long address, long length) {
     return ALL.asSlice(address, length).asByteBuffer();
   }
@@ -64,7 +61,7 @@ final class Native {
     return copy.address();
   }
 
-  /** A copy of a text with a zero byte behind it, one byte per char. */
+  /** Copies a string to a zero-terminated C string, one byte per char. */
   static long cString(Arena arena, String value) {
     byte[] bytes = value.getBytes(StandardCharsets.ISO_8859_1);
     MemorySegment copy = arena.allocate(bytes.length + 1L);

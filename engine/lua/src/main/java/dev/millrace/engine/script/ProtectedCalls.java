@@ -3,8 +3,8 @@ package dev.millrace.engine.script;
 import java.io.ByteArrayOutputStream;
 
 /**
- * The functions of Lua that catch errors, as Redis's scripts see them: {@code pcall} gives the text
- * of an error table, not the table.
+ * The Lua functions that catch errors, with Redis's semantics: {@code pcall} returns an error
+ * table's message instead of the table.
  *
  * <p>Owned by: the thread that runs the state.
  */
@@ -23,7 +23,7 @@ final class ProtectedCalls {
     LuaApi.pushBoolean(lua, 1);
     LuaApi.insert(lua, 1);
     if (arguments == 0) {
-      // Redis calls whatever is there, and that is its own mark of success.
+      // Without arguments, Redis ends up calling its own boolean success flag.
       LuaApi.setTop(lua, 0);
       LuaApi.pushBoolean(lua, 0);
       LuaValues.push(lua, "attempt to call a boolean value");
@@ -58,7 +58,7 @@ final class ProtectedCalls {
         LuaApi.replace(lua, 2);
         return LuaApi.top(lua) - 1;
       }
-      // The handler runs when the stack is unwound: without a debug library it cannot tell.
+      // The handler runs after unwinding, which is unobservable without the debug library.
       LuaApi.pushBoolean(lua, 0);
       LuaApi.insert(lua, 1);
       LuaApi.pushValue(lua, 3);
@@ -102,7 +102,7 @@ final class ProtectedCalls {
         boolean binary = source.size() == 0 && piece[0] == Native.BINARY_CHUNK;
         source.writeBytes(piece);
         if (binary) {
-          // It will not do, whatever follows.
+          // Bytecode is rejected anyway, so stop reading.
           break;
         }
         LuaApi.setTop(lua, 1);

@@ -1,11 +1,10 @@
 package dev.millrace.engine.script;
 
 /**
- * {@code math.random} as Redis's scripts know it: the 48-bit linear congruential generator of
- * {@code lrand48(3)}, with the start that the C library gives it, so that every server draws the
- * same numbers.
+ * Redis's {@code math.random}: the 48-bit linear congruential generator of {@code lrand48(3)} with
+ * libc's default seed, so that every server generates the same numbers.
  *
- * <p>Owned by: the thread that runs the states which draw from it.
+ * <p>Owned by: the thread that runs the states that use it.
  */
 public final class RandomNumbers {
   private static final long MULTIPLIER = 0x5DEECE66DL;

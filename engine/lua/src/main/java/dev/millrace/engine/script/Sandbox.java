@@ -4,14 +4,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What a script may reach: the harmless part of Lua's libraries and Millrace's own, none of which
- * it can change.
+ * The script environment: a read-only, safe subset of Lua's libraries, plus Millrace's own.
  *
- * <p>Lua 5.1 knows no read-only tables. Here a read-only table is an empty one whose metatable
- * finds everything in the true table and refuses to set anything; the functions that look past
- * metatables ({@code next}, {@code pairs}, {@code rawget}, {@code rawset}, {@code getmetatable},
- * {@code setmetatable}, {@code table.insert}) are replaced by ones that know them. The true tables
- * are never handed out.
+ * <p>Lua 5.1 has no read-only tables. They are emulated by an empty proxy whose metatable reads
+ * from the backing table and rejects writes. The functions that bypass metatables ({@code next},
+ * {@code pairs}, {@code rawget}, {@code rawset}, {@code getmetatable}, {@code setmetatable}, {@code
+ * table.insert}) are replaced by proxy-aware versions. Backing tables are never exposed.
  *
  * <p>Owned by: the thread that runs the state.
  */
@@ -33,7 +31,7 @@ public final class Sandbox {
           "_VERSION");
   private static final List<String> LIBRARIES = List.of("coroutine", "math", "string", "table");
 
-  /** Which Redis's libraries scripts get. */
+  /** The Redis version whose script libraries are provided. */
   public enum Dialect {
     REDIS_7_0,
     LATER
@@ -60,10 +58,10 @@ public final class Sandbox {
   private final long nativeUnpack;
 
   /**
-   * Puts the sandbox in the place of the global variables of a state.
+   * Replaces a state's global variables with the sandbox.
    *
-   * @param random what {@code math.random} draws from
-   * @param modules what scripts find beside Lua's own and the four libraries
+   * @param random the generator for {@code math.random}
+   * @param modules extra modules, besides Lua's own and the four built-in libraries
    */
   @SuppressWarnings("this-escape") // the functions run only when Lua code does
   public Sandbox(LuaState state, RandomNumbers random, List<LuaModule> modules, Dialect dialect) {
@@ -174,9 +172,9 @@ public final class Sandbox {
   }
 
   /**
-   * Replaces the table on top by a read-only one that shows it.
+   * Replaces the table on top of the stack with a read-only proxy.
    *
-   * @return its number
+   * @return the proxy's number
    */
   private int protect(long lua) {
     int number = readOnlyCount;
@@ -200,7 +198,9 @@ public final class Sandbox {
     return number;
   }
 
-  /** Gives strings' methods the read-only table; the number of the metatable is returned. */
+  /**
+   * Points string methods at the read-only library. Returns the number of the metatable's proxy.
+   */
   private int protectStrings(long lua, int to) {
     LuaValues.push(lua, "");
     LuaApi.getMetatable(lua, -1);
@@ -208,7 +208,7 @@ public final class Sandbox {
     LuaValues.field(lua, to, "string");
     LuaValues.setField(lua, meta, "__index");
     int number = protect(lua);
-    // The read-only image is handed out later; the registry keeps it.
+    // Keep the proxy in the registry, for getmetatable to return.
     LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE - 1);
     LuaApi.setTop(lua, to);
     return number;
@@ -242,7 +242,7 @@ public final class Sandbox {
     setNamedGlobal();
   }
 
-  /** The same for a name that is set often. */
+  /** Sets a global variable with a frequently used name, popping the value. */
   public void setGlobal(LuaText name) {
     name.push(state.main());
     setNamedGlobal();
@@ -265,8 +265,8 @@ public final class Sandbox {
   }
 
   /**
-   * Prepares what {@link #narrow} shows: one module and nothing else; reading any other name, also
-   * a field that the module has not, is an error.
+   * Prepares the environment for {@link #narrow}, which holds only this module. Reading any other
+   * global, or a missing field of the module, is an error.
    */
   public void prepareNarrow(LuaModule only) {
     long lua = state.main();
@@ -281,7 +281,7 @@ public final class Sandbox {
     LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE - 3);
   }
 
-  /** Lets the code that runs from now on see only what was prepared, until {@link #widen}. */
+  /** Restricts the globals to the prepared environment until {@link #widen}. */
   public void narrow() {
     showGlobals(FIRST_TRUE_TABLE - 3);
   }
@@ -327,7 +327,7 @@ public final class Sandbox {
     return -1;
   }
 
-  /** Puts the true table in the place of a read-only one. */
+  /** Replaces a read-only proxy on the stack with its backing table. */
   private void unveil(long lua, int index, int number) {
     LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE + number);
     LuaApi.replace(lua, index);
@@ -446,7 +446,7 @@ public final class Sandbox {
     return 1;
   }
 
-  /** Lua's own counts in 32 bits: with a range that overflows them it ends the whole process. */
+  /** Replaces Lua's unpack, which crashes the process if the range overflows 32 bits. */
   private int unpack(long lua) {
     if (LuaApi.type(lua, 1) != LuaApi.TYPE_TABLE) {
       throw LuaError.raisedBy(nativeUnpack);

@@ -22,7 +22,7 @@ final class StructLibrary {
         .function("size", StructLibrary::size);
   }
 
-  /** A walk over a format. */
+  /** A cursor over a format string. */
   private static final class Format {
     private final byte[] text;
     private int at;
@@ -109,7 +109,7 @@ final class StructLibrary {
 
   private static int pack(long lua) {
     Format format = new Format(LuaValues.checkBytes(lua, 1));
-    // What stands behind the last argument is nil, not nothing, in messages.
+    // Makes error messages report a missing argument as "nil" rather than "no value".
     LuaApi.pushNil(lua);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     int argument = 2;

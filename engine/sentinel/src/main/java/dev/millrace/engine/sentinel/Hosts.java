@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The addresses that host names stand for, looked up on threads that may wait.
+ * A DNS cache that resolves host names on background threads.
  *
  * <p>Owned by: the Sentinel's thread.
  */
@@ -22,15 +22,15 @@ final class Hosts {
   private @Nullable Executor sentinel;
 
   /**
-   * From now on nobody may wait for an answer.
+   * Switches from blocking to asynchronous lookups.
    *
-   * @param executor runs what it is given on the Sentinel's thread
+   * @param executor runs tasks on the Sentinel's thread
    */
   void settle(Executor executor) {
     this.sentinel = executor;
   }
 
-  /** What was found last; a name that was never asked for is looked up, for the next time. */
+  /** Returns the cached address. On a miss, starts a lookup for later calls. */
   String addressOf(String host) {
     if (isAddress(host)) {
       return host;
@@ -41,7 +41,7 @@ final class Hosts {
     return known.getOrDefault(host, "");
   }
 
-  /** Looks up anew. */
+  /** Resolves a name, bypassing the cache. */
   void lookUp(String host, Consumer<String> then) {
     Executor settled = sentinel;
     if (isAddress(host)) {

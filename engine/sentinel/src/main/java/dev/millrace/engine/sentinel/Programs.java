@@ -17,37 +17,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Users' scripts, as processes.
+ * Runs user scripts as child processes.
  *
  * <p>Owned by: the Sentinel's thread.
  */
 final class Programs {
   private static final Logger LOG = LoggerFactory.getLogger(Programs.class);
 
-  /** What Java adds to the signal that has ended a process. */
+  /** Java reports termination by a signal as this value plus the signal number. */
   private static final int BY_SIGNAL = 128;
 
   private final Map<Long, Process> running = new HashMap<>();
   private Path directory = Path.of("");
   private @Nullable Executor sentinel;
 
-  /** Names are relative to this directory, and it is where they run. */
+  /** Sets the scripts' working directory, against which their paths are resolved. */
   void workIn(Path path) {
     this.directory = path;
   }
 
-  /** Tells on this executor, the Sentinel's thread, how they end. */
+  /** Sets the executor that delivers exit callbacks on the Sentinel's thread. */
   void settle(Executor executor) {
     this.sentinel = executor;
   }
 
-  /** Whether there is a program of that name that may be started. */
+  /** Whether the name refers to an executable file. */
   boolean canRun(String name) {
     Path program = directory.resolve(fileName(name));
     return Files.isExecutable(program) && !Files.isDirectory(program);
   }
 
-  /** Starts one. */
+  /** Starts a script and returns its PID, or -1 on failure. */
   long start(List<String> words, World.ProgramEnd ended) {
     try {
       Process process =
@@ -79,7 +79,7 @@ final class Programs {
     return command;
   }
 
-  /** A text of one byte per char, as names of files and arguments have it. */
+  /** Decodes a one-byte-per-char string as UTF-8, for use as a file name or argument. */
   private static String fileName(String bytes) {
     return new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
   }
@@ -89,7 +89,7 @@ final class Programs {
       try {
         return process.waitFor();
       } catch (InterruptedException e) {
-        // Nobody has this thread do anything else.
+        // Keep waiting; this thread has no other work.
       }
     }
   }
@@ -100,7 +100,7 @@ final class Programs {
     ended.ended(bySignal ? 0 : status, bySignal ? status - BY_SIGNAL : 0);
   }
 
-  /** Ends one that takes too long. */
+  /** Kills a script that has timed out. */
   void kill(long id) {
     Process process = running.get(id);
     if (process != null) {

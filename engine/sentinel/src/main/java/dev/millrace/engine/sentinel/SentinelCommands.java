@@ -29,9 +29,9 @@ final class SentinelCommands implements CommandGroup {
   private final Supplier<Clients> clients;
 
   /**
-   * The commands of a Sentinel.
+   * Creates the commands.
    *
-   * @param clients who may wait; there when the first of them asks
+   * @param clients used to block clients; must be available when the first command runs
    */
   SentinelCommands(Sentinel sentinel, Supplier<Clients> clients) {
     this.sentinel = sentinel;
@@ -45,7 +45,7 @@ final class SentinelCommands implements CommandGroup {
     table.add(SentinelDeclarations.publish().handledBy(this::publish));
   }
 
-  /** An answer that is there at once, or for which the client waits. */
+  /** Delivers a reply either immediately or later to a blocked client. */
   private static final class Answer implements Consumer<Reply> {
     private @Nullable Reply given;
     private @Nullable Waiting client;

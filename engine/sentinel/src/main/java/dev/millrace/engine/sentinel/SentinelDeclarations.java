@@ -13,7 +13,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.Trait;
 
-/** What COMMAND says of the commands that only a Sentinel has. */
+/** The COMMAND metadata of the Sentinel-only commands. */
 final class SentinelDeclarations {
   private static final Argument MASTER = text("master-name");
 
@@ -38,7 +38,7 @@ final class SentinelDeclarations {
     return one(name, arity, since, summary).complexity("O(N) in the number of instances returned.");
   }
 
-  /** SENTINEL, whose subcommands are all handled by the same. */
+  /** Declares SENTINEL, with one handler for all subcommands. */
   static Command.Builder sentinel(CommandHandler answer) {
     Command.Builder container =
         one("sentinel", -2, "2.8.4", "Groups the Sentinel subcommands.")
@@ -124,7 +124,7 @@ final class SentinelDeclarations {
     };
   }
 
-  /** ROLE, as a Sentinel has it. */
+  /** Declares the Sentinel variant of ROLE. */
   static Command.Builder role() {
     return Command.named("role")
         .arity(1)
@@ -137,7 +137,7 @@ final class SentinelDeclarations {
         .summary("Returns the role sentinel and the names of the monitored masters.");
   }
 
-  /** PUBLISH, as a Sentinel has it. */
+  /** Declares the Sentinel variant of PUBLISH. */
   static Command.Builder publish() {
     return Command.named("publish")
         .arity(3)

@@ -19,8 +19,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a server that keeps no data a Sentinel. Every other server makes one of these too, to ask
- * it whether it joins: what it takes more than that is made after it has said yes.
+ * The plugin that makes a dataless server a Sentinel. Every server instantiates it to call {@code
+ * joins}, so everything else is created only in Sentinel mode.
  */
 public final class SentinelPart implements ServerPart {
   private @Nullable SystemWorld world;

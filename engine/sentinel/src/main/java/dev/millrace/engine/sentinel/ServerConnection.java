@@ -29,7 +29,7 @@ final class ServerConnection implements Connection, DuplexSocket.Receiver {
   private static final int CONNECT_MILLIS = 10_000;
   private static final int BUFFER_BYTES = 16 << 10;
 
-  /** What begins that comes of a channel. */
+  /** The first element of a Pub/Sub push. */
   private static final Set<String> PUSHED = Set.of("message", "subscribe");
 
   private final DuplexSocket socket;
@@ -40,11 +40,11 @@ final class ServerConnection implements Connection, DuplexSocket.Receiver {
   private boolean over;
 
   /**
-   * Not connected yet.
+   * Creates the connection without opening it.
    *
-   * @param from the address of ours to connect from; empty for any
-   * @param layer what is spoken there
-   * @param sentinel runs what it is given on the Sentinel's thread
+   * @param from the local source address; empty for any
+   * @param layer plain TCP or TLS
+   * @param sentinel runs tasks on the Sentinel's thread
    */
   ServerConnection(
       InetSocketAddress server,
@@ -81,7 +81,7 @@ final class ServerConnection implements Connection, DuplexSocket.Receiver {
       return;
     }
     boolean pushed = isPushed(reply);
-    // What confirms a subscription is both: a message, and the answer to SUBSCRIBE.
+    // A subscription confirmation is both a push and the reply to SUBSCRIBE.
     Consumer<Reply> asked = pushed && subscribed ? null : unanswered.poll();
     if (asked != null) {
       asked.accept(reply);

@@ -23,14 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The world as it is: the system's clock, sockets, the configuration file, users' scripts.
+ * The production {@link World}: system clock, sockets, the config file and user scripts.
  *
- * <p>Owned by: the server's executor thread, which is the Sentinel's.
+ * <p>Owned by: the server's executor thread, which is the Sentinel's thread.
  */
 final class SystemWorld implements World {
   private static final Logger LOG = LoggerFactory.getLogger("dev.millrace.sentinel");
 
-  /** As a Sentinel ends that was asked to simulate a failure. */
+  /** The exit status after SENTINEL SIMULATE-FAILURE. */
   private static final int CRASHED = 99;
 
   private final Hosts hosts = new Hosts();
@@ -42,12 +42,12 @@ final class SystemWorld implements World {
   private @Nullable Path file;
   private @Nullable OffExecutor files;
 
-  /** Names of scripts are relative to this directory, and they run there. */
+  /** Sets the scripts' working directory, against which their paths are resolved. */
   void workIn(Path directory) {
     programs.workIn(directory);
   }
 
-  /** There is a server by now, whose configuration file is this. */
+  /** Completes the wiring once the server exists; {@code path} is its config file. */
   void settle(PartContext server, Path path) {
     surroundings = server;
     hosts.settle(server.executor());

@@ -1,9 +1,9 @@
 /**
- * A Sentinel: the server that watches others, and replaces a master that is gone.
+ * Redis Sentinel: monitors servers and fails over a master that is down.
  *
- * <p>It is the same server without a dataset, with only the commands that are marked for it. Begin
- * with the package {@code watch}, which makes all decisions, on the executor thread. This package
- * gives it real connections, the configuration file and users' scripts.
+ * <p>It is the same server without a dataset, with only the commands that are marked for it. Start
+ * with the package {@code watch}, which makes all decisions on the executor thread. This package
+ * provides real connections, the config file and user scripts.
  */
 @NullMarked
 package dev.millrace.engine.sentinel;

@@ -35,7 +35,7 @@ record Access(String boundHost, boolean isLoopback, Supplier<byte[]> password) {
     return Optional.empty();
   }
 
-  /** A web site can point its own name at 127.0.0.1 (DNS rebinding), but cannot send these. */
+  /** Accepts only Host values that a web site cannot produce by DNS rebinding to 127.0.0.1. */
   private boolean isLocal(String hostAndPort) {
     String host = hostAndPort.replaceFirst(":\\d*$", "");
     return host.equalsIgnoreCase("localhost")

@@ -64,7 +64,7 @@ record ConfigMetrics(InfoReply info, Reply config) implements Metrics.Source {
     });
   }
 
-  /** Each class of clients has four words: its name, hard limit, soft limit and seconds. */
+  /** Each client class has four tokens: its name, hard limit, soft limit and seconds. */
   private static void bufferLimits(Exposition out, String[] words) {
     String name = "redis_config_client_output_buffer_limit_";
     String help = "From the directive client-output-buffer-limit.";

@@ -31,11 +31,16 @@ import java.util.regex.Pattern;
  * <p>Owned by: http thread.
  */
 final class Exposition {
-  /** Ends a line. A label cannot, because its line breaks are escaped. */
+  /**
+   * Matches a sample value at the end of a line. Labels never match, because their newlines are
+   * escaped.
+   */
   private static final Pattern SAMPLE_VALUE =
       Pattern.compile("(?<= )-?\\d+\\.\\d+(?:E\\d+)?(?=\\n)");
 
-  /** Per metric. More than there are commands, times the default three percentiles. */
+  /**
+   * The limit per metric. It exceeds the number of commands times the three default percentiles.
+   */
   static final int SERIES_MAX = 2000;
 
   /** {@code UNTYPED} is for an established name whose suffix or labels contradict its type. */
@@ -51,7 +56,7 @@ final class Exposition {
   private final Map<String, HistogramSnapshot.Builder> histograms = new HashMap<>();
   private long dropped;
 
-  /** Names and values in turn. The values have one char per byte. */
+  /** Builds labels from alternating names and values. The values have one char per byte. */
   static Labels labels(String... namesAndValues) {
     String[] readable = namesAndValues.clone();
     for (int i = 1; i < readable.length; i += 2) {

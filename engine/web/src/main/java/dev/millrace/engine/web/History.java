@@ -38,8 +38,8 @@ final class History {
   }
 
   /**
-   * Oldest first, each with its time in milliseconds, commands per second, replica lag in bytes and
-   * fsync time in microseconds. What was not measured is null.
+   * The points, oldest first: time in milliseconds, commands per second, replica lag in bytes and
+   * fsync time in microseconds. Unmeasured values are null.
    */
   List<List<@Nullable Long>> points() {
     return List.copyOf(points);
@@ -51,7 +51,7 @@ final class History {
     return commands < 0 ? null : Math.round(commands * 1e3 / growth(before, now, TIME_MILLIS));
   }
 
-  /** Of the replica that is furthest behind. One in a full sync has no offset yet. */
+  /** The largest lag of any online replica. A replica in a full sync has no offset yet. */
   private static @Nullable Long lagBytes(InfoReply now) {
     return now.numbered("slave").stream()
         .filter(replica -> replica.text("state").equals("online"))

@@ -123,7 +123,10 @@ final class HttpListener {
     return CompletableFuture.completedFuture(Response.line(status, status.reasonPhrase()));
   }
 
-  /** Counts what the codec does not limit: empty lines, bodies and further requests. */
+  /**
+   * Limits the total input, because the codec does not limit empty lines, bodies or further
+   * requests.
+   */
   private static final class InputLimit extends ChannelInboundHandlerAdapter {
     private long receivedBytes;
 

@@ -38,13 +38,13 @@ final class Inspector {
     return new Readiness(server).obstacle(purpose, info, clusterInfo());
   }
 
-  /** It has no fields outside a cluster. */
+  /** CLUSTER INFO, or an empty reply outside a cluster. */
   private InfoReply clusterInfo() {
     boolean isNode = mode().keepsData() && server.config().cluster.enabled.value();
     return InfoReply.parse(isNode ? run("CLUSTER", "INFO").text() : "");
   }
 
-  /** What {@link History} needs. */
+  /** Takes one sample for {@link History}. */
   InfoReply activity() {
     InfoReply info = InfoReply.parse(run("INFO", "stats", "persistence", "replication").text());
     info.fields().put(History.TIME_MILLIS, Long.toString(server.clock().getAsLong()));

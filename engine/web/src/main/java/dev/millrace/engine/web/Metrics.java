@@ -2,9 +2,9 @@ package dev.millrace.engine.web;
 
 import java.util.List;
 
-/** One scrape: what the executor has read, to be formatted on the http thread. */
+/** One scrape: data collected on the executor, to be formatted on the http thread. */
 record Metrics(List<Source> sources) {
-  /** Replies of the server, and the metrics that follow from them. */
+  /** Converts server replies to metrics. */
   interface Source {
     void addTo(Exposition out);
   }

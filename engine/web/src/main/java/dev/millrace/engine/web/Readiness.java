@@ -28,14 +28,14 @@ final class Readiness {
 
   private static final String IN_SYNC = "consensus_in_sync";
 
-  /** A client that has waited this long for the disk is as good as refused. */
+  /** A disk wait longer than this counts as unavailability. */
   private static final long DISK_MICROS_MAX = 5_000_000;
 
   /** What the server must be ready for. */
   enum Purpose {
     READS,
     WRITES,
-    /** To stand in for another server, which a rolling update stops next. */
+    /** Ready to replace another server, which a rolling update stops next. */
     MEMBERSHIP
   }
 
@@ -73,7 +73,9 @@ final class Readiness {
         .or(() -> delay(purpose, info));
   }
 
-  /** Comes before the bare CLUSTERDOWN, and holds even if reads are allowed while down. */
+  /**
+   * Reports the cluster fault instead of a bare CLUSTERDOWN, even if reads are allowed while down.
+   */
   static Optional<String> clusterFault(InfoReply cluster) {
     return cluster.has("cluster_fault") && !cluster.text("cluster_state").equals("ok")
         ? Optional.of("CLUSTERDOWN " + cluster.text("cluster_fault") + ".")
@@ -96,7 +98,7 @@ final class Readiness {
     if (info.text("master_link_status").equals("down")) {
       return Optional.of("This replica has no link to its master.");
     }
-    // The voters' record proves more about an in-sync replica than a sample does.
+    // For an in-sync replica, the voters' record overrides the sampled data age.
     return info.text("master_data_stale").equals("1") && !info.has(IN_SYNC)
         ? Optional.of(
             "This replica lags by more than replica-max-staleness (master_data_age_ms:"

@@ -85,7 +85,7 @@ record ReplicationMetrics(InfoReply info) implements Metrics.Source {
     }
   }
 
-  /** Not INFO's -1, which would trigger an alert on too little time. */
+  /** Maps INFO's -1 to infinity, so that it does not trigger a low-time alert. */
   private static double leftSeconds(InfoReply replica) {
     double seconds = replica.decimal("left_seconds");
     return seconds < 0 ? Double.POSITIVE_INFINITY : seconds;

@@ -40,7 +40,7 @@ final class Routes {
   private static final Logger LOG = LoggerFactory.getLogger(Routes.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** By the values of the parameter {@code role}. */
+  /** Keyed by the values of the {@code role} query parameter. */
   private static final Map<Set<String>, Purpose> PURPOSES =
       Map.of(
           Set.of(),

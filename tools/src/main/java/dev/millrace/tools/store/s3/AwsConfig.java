@@ -15,8 +15,8 @@ import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 
 /**
- * Each setting from the first of the options, the {@code AWS_*} variables and the profile. An empty
- * string means that it is not set.
+ * Resolves each setting from the options, the {@code AWS_*} variables or the profile, in that
+ * order. An empty string means unset.
  *
  * <p>Immutable; any thread.
  */
@@ -39,7 +39,7 @@ final class AwsConfig {
   }
 
   /**
-   * The first of these variables that is set. Secrets that come from files often end with a
+   * The first of these variables that is set, trimmed because secrets from files often end with a
    * newline.
    */
   String variable(String... names) {
@@ -146,7 +146,7 @@ final class AwsConfig {
     } catch (IOException e) {
       throw new IOException("cannot read " + file + ": " + FileTrouble.cause(e), e);
     } catch (IllegalArgumentException | IllegalStateException e) {
-      // The parser's message can quote a line.
+      // Omit the parser's message, which could quote a line with a secret.
       throw new IOException(
           file
               + " is malformed: expected a line such as [default], then lines of the form name = value");

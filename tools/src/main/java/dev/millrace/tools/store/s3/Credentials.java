@@ -232,7 +232,7 @@ final class Credentials implements AutoCloseable {
                 .build()));
   }
 
-  /** The only way to a metadata service. */
+  /** The only code path that uses a metadata service. */
   private Source metadata(boolean container) throws IOException {
     if (!config.options().instanceMetadata) {
       throw new IOException(

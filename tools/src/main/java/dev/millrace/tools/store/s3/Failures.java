@@ -186,8 +186,8 @@ record Failures(String endpoint, String region, String origin) {
   }
 
   /**
-   * Makes foreign text fit for one line. The key's ID is removed too, in case it was swapped with
-   * the secret.
+   * Redacts secrets from external text and fits it on one line. The key ID is redacted too, in case
+   * it was swapped with the secret.
    */
   private static String quote(String text, AwsCredentials keys) {
     String safe =

@@ -46,7 +46,7 @@ public final class S3Store implements ObjectStore {
   private static final String KMS = "aws:kms";
   private static final Set<String> ARCHIVES = Set.of("GLACIER", "DEEP_ARCHIVE");
 
-  /** Without the second, S3 reports a missing object as a denied one. */
+  /** Without s3:ListBucket, S3 reports a missing object as access denied. */
   private static final String READ_PERMISSIONS = "s3:GetObject and s3:ListBucket";
 
   private interface Request<T> {

@@ -15,13 +15,13 @@ import java.io.IOException;
 import java.util.BitSet;
 
 /**
- * Takes of a master's RDB the keys of some slots, and writes them as commands: a small value by
- * RESTORE, a large one {@link ValueParts by parts}. All other keys are passed over unread.
+ * Converts the keys of selected slots in a master's RDB to commands: RESTORE for a small value, and
+ * {@link ValueParts several commands} for a large one. Other keys are skipped without decoding.
  *
  * <p>Owned by: the thread that reads the source.
  */
 final class BaseFilter implements RdbVisitor, AutoCloseable {
-  /** A collection of more elements is written by parts. */
+  /** A collection with more elements is split across several commands. */
   private static final int ELEMENTS_WHOLE = CommandWriter.ARGUMENTS / 2;
 
   private static final byte[] FUNCTION = ascii("FUNCTION");
@@ -42,9 +42,9 @@ final class BaseFilter implements RdbVisitor, AutoCloseable {
   private long keys;
 
   /**
-   * Takes the keys of these slots.
+   * Creates a filter for the given slots.
    *
-   * @param encodings of values, as they are here
+   * @param encodings this node's encoding limits
    */
   BaseFilter(BitSet slots, CommandWriter out, EncodingLimits encodings) {
     this.slots = slots;
@@ -53,7 +53,7 @@ final class BaseFilter implements RdbVisitor, AutoCloseable {
     this.parts = new ValueParts(out, transit.types());
   }
 
-  /** How many keys were taken. */
+  /** The number of keys copied. */
   long keys() {
     return keys;
   }

@@ -35,7 +35,7 @@ public final class Copies implements AutoCloseable {
   private final BitSet slots = new BitSet();
   private IntConsumer beforeForget = _ -> {};
 
-  /** None are known yet. */
+  /** Starts with no slots marked. */
   public Copies(Keyspace keyspace, OwnCommands commands) {
     this.keyspace = keyspace;
     this.commands = commands;
@@ -47,12 +47,12 @@ public final class Copies implements AutoCloseable {
     return slots.get(slot);
   }
 
-  /** All of them. */
+  /** Returns all slots that hold copies. */
   BitSet all() {
     return (BitSet) slots.clone();
   }
 
-  /** What is in these slots, and what comes into them, are copies. */
+  /** Marks the current and future keys of these slots as copies. */
   public void keep(BitSet copied) {
     List<byte[]> command = new ArrayList<>(List.of(MSET));
     for (SlotRange range : SlotRange.of(copied)) {
@@ -63,7 +63,7 @@ public final class Copies implements AutoCloseable {
     slots.or(copied);
   }
 
-  /** The keys of these slots are ours. */
+  /** Unmarks these slots, because this node now owns their keys. */
   void end(BitSet whole) {
     List<byte[]> command = new ArrayList<>(List.of(DEL));
     SlotRange.of(whole).forEach(range -> command.add(CopyMarks.name(range.first())));
@@ -71,7 +71,7 @@ public final class Copies implements AutoCloseable {
     slots.andNot(whole);
   }
 
-  /** Finds those that the dataset tells of. */
+  /** Rebuilds the slot set from the marker keys in the dataset. */
   void find() {
     slots.clear();
     for (int first = 0; first < SlotHashing.SLOTS; first++) {
@@ -83,12 +83,12 @@ public final class Copies implements AutoCloseable {
     }
   }
 
-  /** Whether nobody has deleted all keys since they were marked. */
+  /** Whether the marker keys still exist, which shows that there was no flush. */
   boolean areMarked(BitSet copied) {
     return SlotRange.of(copied).stream().allMatch(range -> marking(range.first()) != 0);
   }
 
-  /** The entry that marks a slot, or 0. */
+  /** Returns the entry of a slot's marker key, or 0. */
   private long marking(int slot) {
     byte[] mark = CopyMarks.name(slot);
     Memory.put(name.address(), mark, 0, mark.length);
@@ -110,10 +110,10 @@ public final class Copies implements AutoCloseable {
   }
 
   /**
-   * Deletes some keys of a slot, its mark last. Whoever deletes several begins with the highest, so
-   * that the mark stays until they are gone.
+   * Deletes a batch of a slot's keys, the marker key last. Callers must start with the highest
+   * slot, so that a range's marker outlives its keys.
    *
-   * @return whether there are more
+   * @return whether to call again
    */
   boolean deleteSome(int slot) {
     if (keyspace.slots().keys(slot) == 0) {

@@ -14,20 +14,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands portions of commands from the thread that reads the source to the executor, which runs one
- * in each of its rounds: between them clients have their turn.
+ * Passes batches of commands from the source reader thread to the executor, which runs one batch
+ * per round so that clients are served in between.
  *
- * <p>L7: a few portions wait; then the reading does.
+ * <p>L7: the reader blocks once a few batches are queued.
  *
- * <p>Owned by: the thread that reads the source, unless said otherwise.
+ * <p>Owned by: the source reader thread, unless noted otherwise.
  */
 final class Delivery {
   private static final int PORTIONS = 8;
 
-  /** While journal or replicas are behind, nothing runs: so often it is tried again. */
+  /** The retry interval while batches are held back because the journal or replicas lag. */
   private static final long LOOK_MILLIS = 1;
 
-  /** A portion, or how far the source's stream is done once those before have run. */
+  /** Either a batch, or the source offset that is reached once the preceding batches have run. */
   private record Step(@Nullable RequestBuffer portion, long offset) {}
 
   private final TargetNode target;
@@ -39,7 +39,7 @@ final class Delivery {
   private volatile long offset;
   private volatile @Nullable RuntimeException failure;
 
-  // The executor's own: the buffers are gone.
+  // Executor thread only. Set once the buffers are freed.
   private boolean closed;
 
   Delivery(TargetNode target) {
@@ -50,10 +50,10 @@ final class Delivery {
   }
 
   /**
-   * Has a portion run, after those before it.
+   * Queues a batch for in-order execution.
    *
-   * @return an empty buffer for the next one
-   * @throws RuntimeException what went wrong with one before
+   * @return an empty buffer for the next batch
+   * @throws RuntimeException if an earlier batch failed
    */
   RequestBuffer hand(RequestBuffer portion) {
     add(new Step(portion, 0));
@@ -68,7 +68,7 @@ final class Delivery {
     }
   }
 
-  /** Notes that the source's stream is done up to there, once all that was handed over has run. */
+  /** Advances the applied source offset once all queued batches have run. */
   void reached(long streamOffset) {
     if (left.get() == 0) {
       offset = streamOffset;
@@ -83,7 +83,7 @@ final class Delivery {
     submit();
   }
 
-  /** Waits until all has run that was handed over. */
+  /** Waits until all queued batches have run. */
   void finish() {
     await();
     requireSuccess();
@@ -96,9 +96,9 @@ final class Delivery {
   }
 
   /**
-   * Begins anew, whatever went wrong, once nothing runs any more.
+   * Waits for the queue to drain, then clears any failure and reclaims all buffers.
    *
-   * @return an empty buffer; the one that was being filled is used otherwise
+   * @return an empty buffer, which replaces the one the caller was filling
    */
   RequestBuffer restart() {
     await();
@@ -121,7 +121,7 @@ final class Delivery {
     }
   }
 
-  /** Why a portion could not be applied, or null. Any thread. */
+  /** Why a batch could not be applied, or null. Any thread. */
   @Nullable RuntimeException failure() {
     return failure;
   }
@@ -146,7 +146,7 @@ final class Delivery {
     }
   }
 
-  /** Up to where the source's stream is done. Any thread. */
+  /** The source offset applied so far. Any thread. */
   long offset() {
     if (left.get() > 0) {
       submit();
@@ -196,7 +196,7 @@ final class Delivery {
     free.add(portion);
   }
 
-  /** Gives the buffers back, once the executor has no use of them. */
+  /** Frees the buffers once the executor has finished with them. */
   void close() {
     target.execute(() -> {
       closed = true;

@@ -18,15 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The moves of slots to this node, and what CLUSTER MIGRATION does with them. One goes on at a
- * time.
+ * Manages slot migrations to this node for CLUSTER MIGRATION. Only one runs at a time.
  *
  * <p>Owned by: executor thread.
  */
 public final class Imports {
   private static final Logger LOG = LoggerFactory.getLogger(Imports.class);
 
-  /** So many that are over are told of. */
+  /** The number of migrations retained for STATUS. */
   private static final int KEPT = 32;
 
   private static final int FIELDS = 12;
@@ -41,10 +40,10 @@ public final class Imports {
   private @Nullable TargetNode current;
 
   /**
-   * None yet.
+   * Starts with no migrations.
    *
-   * @param copies of slots that are on their way
-   * @param finders one for each thread
+   * @param copies tracks the slots being imported
+   * @param finders supplies one finder per thread
    */
   public Imports(Cluster cluster, PartContext server, Copies copies, Supplier<SlotFinder> finders) {
     this.cluster = cluster;
@@ -56,7 +55,10 @@ public final class Imports {
     copies.onForget(this::failImportOf);
   }
 
-  /** A slot is now IMPORTING: one more copied write would be mixed with the keys of MIGRATE. */
+  /**
+   * Fails the import of a slot that was set to IMPORTING, because further replicated writes would
+   * mix with the keys sent by MIGRATE.
+   */
   private void failImportOf(int slot) {
     if (current != null
         && isBusy()
@@ -69,12 +71,12 @@ public final class Imports {
     }
   }
 
-  /** Where this node's own stream stands. */
+  /** This node's replication offset. */
   long offset() {
     return server.replication().offset();
   }
 
-  /** Ten times a second, once there is a dataset. */
+  /** Called ten times a second once the dataset is loaded. */
   public void tick() {
     Task last = tasks.peekFirst();
     if (current != null && last != null) {
@@ -87,7 +89,7 @@ public final class Imports {
     leftovers.tick();
   }
 
-  /** The move's thread has ended, or is about to. */
+  /** Cleans up after a migration whose thread has ended or is about to. */
   private void end() {
     if (current != null) {
       current.end();
@@ -105,12 +107,12 @@ public final class Imports {
     return current != null && !tasks.getFirst().stage().isOver();
   }
 
-  // What users ask for
+  // Subcommands
 
   /**
-   * Begins to take these slots over; answers with the move's ID.
+   * Starts importing these slots and replies with the migration ID.
    *
-   * @param fromReplica whether a replica of their master is to be read from, where it has one
+   * @param fromReplica whether to read from a replica of the source, if it has one
    */
   void begin(Call call, BitSet slots, boolean fromReplica, Supplier<String> newId) {
     if (cluster.nodes().self().isReplica()) {
@@ -144,7 +146,7 @@ public final class Imports {
     call.reply().bulk(task.id());
   }
 
-  /** Gives up a move, or all; answers how many. */
+  /** Cancels one migration, or all if {@code id} is null, and replies with the count. */
   void cancel(Call call, @Nullable String id) {
     int canceled = 0;
     for (Task task : chosen(id)) {
@@ -160,7 +162,7 @@ public final class Imports {
     return tasks.stream().filter(task -> id == null || task.id().equals(id)).toList();
   }
 
-  /** Tells how one is, or all are. */
+  /** Replies with the status of one migration, or of all if {@code id} is null. */
   void tell(Call call, @Nullable String id) {
     List<Task> told = chosen(id);
     call.reply().array(told.size());

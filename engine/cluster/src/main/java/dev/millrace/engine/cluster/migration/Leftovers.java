@@ -6,12 +6,11 @@ import java.util.BitSet;
 import java.util.concurrent.Executor;
 
 /**
- * Deletes copies that nobody needs any more: of slots that have gone to another master, and of
- * moves to here that came to nothing, for they were given up, this node ended in the midst of one,
- * or it has taken the place of one that did.
+ * Deletes obsolete copies of keys. These remain when slots move to another master, or when an
+ * import is cancelled or interrupted by a restart or failover.
  *
- * <p>A copy stays until it is certain that the slot's master, or its shard, keeps the slot: else it
- * may be all there is. Nobody sees it meanwhile.
+ * <p>A copy may be the only one, so it is retained until the slot's master, or its shard, is
+ * certain to keep the slot. Clients cannot see it meanwhile.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,7 +19,7 @@ final class Leftovers {
   private final Copies copies;
   private final Executor executor;
 
-  /** Slots of which it was asked whose they are, and those of which it is certain. */
+  /** Slots whose ownership check has started; {@code certain} holds the confirmed ones. */
   private final BitSet asked = new BitSet();
 
   private final BitSet certain = new BitSet();
@@ -34,12 +33,12 @@ final class Leftovers {
     this.executor = executor;
   }
 
-  /** These slots are being copied: they are left alone. */
+  /** Sets the slots being imported, which are exempt from cleanup. */
   void moving(BitSet slots) {
     moving = slots;
   }
 
-  /** Ten times a second, once there is a dataset. */
+  /** Called ten times a second once the dataset is loaded. */
   void tick() {
     boolean isMaster = cluster.nodes().self().isMaster();
     if (isMaster && !wasMaster) {
@@ -57,7 +56,7 @@ final class Leftovers {
     }
   }
 
-  /** They were taken over, and only the marks are left. */
+  /** Removes the leftover markers of slots that this node now owns. */
   private void endOurs(BitSet left) {
     BitSet ours = cluster.slots().of(cluster.nodes().self());
     ours.and(left);
@@ -86,12 +85,12 @@ final class Leftovers {
     about.stream()
         .filter(slot -> cluster.slots().owner(slot) == owner && asked.get(slot))
         .forEach(certain::set);
-    // The others belong to another by now, about whom it is asked anew.
+    // The remaining slots have changed owner and will be checked again.
     about.andNot(certain);
     asked.andNot(about);
   }
 
-  /** A piece, then others have a turn. */
+  /** Deletes one batch, then yields to other executor work. */
   private void deleteSome() {
     deletes = false;
     if (!cluster.nodes().self().isMaster()) {

@@ -27,7 +27,7 @@ public final class MigrationCommand implements CommandHandler {
   private final Imports imports;
   private final SplittableRandom random = new SplittableRandom();
 
-  /** Reads for both sides of a move. */
+  /** Creates the handler, which serves both the source and the target of a migration. */
   public MigrationCommand(Cluster cluster, Imports imports) {
     this.cluster = cluster;
     this.imports = imports;
@@ -45,14 +45,14 @@ public final class MigrationCommand implements CommandHandler {
     }
   }
 
-  /** IMPORT [REPLICA] first last …: REPLICA spares the slots' master the reading. */
+  /** IMPORT [REPLICA] first last …: REPLICA reads from a replica to offload the source master. */
   private void begin(Call call) {
     boolean fromReplica = call.text(3).equalsIgnoreCase("replica");
     BitSet slots = slots(call, fromReplica ? 4 : 3);
     imports.begin(call, slots, fromReplica, () -> ReplicationId.random(random).toString());
   }
 
-  /** The ID after the word for it, or null for ALL. */
+  /** Parses {@code ID id}, or returns null for {@code ALL}. */
   private static @Nullable String id(Call call) {
     String word = call.text(3).toLowerCase(Locale.ROOT);
     if (word.equals("all") && call.argc() == 4) {

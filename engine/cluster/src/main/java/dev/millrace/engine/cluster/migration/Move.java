@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a {@link Task} from {@link Stage} to stage.
+ * Drives a {@link Task} through each {@link Stage} of a slot migration.
  *
  * <p>Owned by: its own thread, which waits for the source and for the executor.
  */
@@ -27,13 +27,16 @@ final class Move implements Runnable {
   /** The source resumes writes by itself after this long. */
   private static final long PAUSE_MILLIS = Handoffs.PAUSE_MILLIS_MAX;
 
-  /** The slots are claimed in the first half of the pause, so that the news fits in the second. */
+  /**
+   * The slots are claimed in the first half of the pause, leaving the second half for the claim to
+   * propagate.
+   */
   private static final long CLAIM_MILLIS = PAUSE_MILLIS / 2;
 
-  /** Writes are paused only when this node applies them within this time. */
+  /** Writes are paused only if this node can catch up with the source within this time. */
   private static final long CLOSE_MILLIS = 20;
 
-  /** The same for the acknowledgements of this node's replicas. */
+  /** Writes are paused only if this node's replicas acknowledge within this time. */
   private static final long REPLICAS_MILLIS = PAUSE_MILLIS / 4;
 
   private static final long QUORUM_MILLIS = 2_000;
@@ -56,7 +59,6 @@ final class Move implements Runnable {
   private @Nullable SourceQuestions questions;
   private String linkTrouble = "";
 
-  /** Nothing happens yet. */
   Move(Task task, TargetNode target, SlotFinder finder, MasterLinkSettings settings) {
     this.task = task;
     this.target = target;
@@ -172,7 +174,7 @@ final class Move implements Runnable {
       Thread.sleep(POLL_MILLIS);
       return;
     }
-    // Until the link is up, the feed's offset may be one of another master's stream.
+    // Until the link is up, the feed's offset may refer to another master's stream.
     if (!open.isConnected() || !feed.hasBase()) {
       if (open.state() == MasterLink.State.SYNC) {
         retries.progressed(nowMillis());
@@ -304,7 +306,10 @@ final class Move implements Runnable {
     task.end(Stage.COMPLETED, "", System.currentTimeMillis());
   }
 
-  /** Waits for the outcome. Returns until when the source's pause certainly had no gap. */
+  /**
+   * Extends the source's write pause until the claim is decided. Returns the time up to which the
+   * pause is known to be continuous.
+   */
   private long keepPaused(CompletableFuture<Outcome> decided, SourceQuestions asked, long until)
       throws InterruptedException {
     long pausedUntil = until;

@@ -40,20 +40,19 @@ public final class OpenSlotsFeed {
   private final Cluster cluster;
   private final PartContext server;
 
-  /** The slots that replicas were told are open. */
+  /** The slots announced to replicas as MIGRATING or IMPORTING. */
   private final BitSet announced = new BitSet();
 
   private List<Replica> informed = List.of();
   private boolean everAnnounced;
   private boolean sending;
 
-  /** Has sent nothing yet. */
   public OpenSlotsFeed(Cluster cluster, PartContext server) {
     this.cluster = cluster;
     this.server = server;
   }
 
-  /** CLUSTER SETSLOT has changed a slot on this master. */
+  /** Called when CLUSTER SETSLOT has changed a slot on this master. */
   public void changed(int slot) {
     if (server.replication().replicas().haveComeBefore()) {
       announce(slot);
@@ -109,8 +108,8 @@ public final class OpenSlotsFeed {
   }
 
   /**
-   * Takes a PING of {@link #MESSAGES}. This master's own becomes an effect, so that it keeps its
-   * place among the writes of a transaction.
+   * Handles a PING tagged with {@link #MESSAGES}. A PING sent by this master is propagated as an
+   * effect, which preserves its order among the writes of a transaction.
    */
   public void ping(Call call) {
     if (sending) {
@@ -153,7 +152,7 @@ public final class OpenSlotsFeed {
     }
   }
 
-  /** This node's master has run CLUSTER SETSLOT with these arguments. */
+  /** Applies a CLUSTER SETSLOT replicated from this node's master. */
   public void masterSet(int slot, String state, String id) {
     switch (state.toLowerCase(Locale.ROOT)) {
       case "migrating" -> cluster.openSlots().masterMigrates(slot, id);

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when an import stops retrying and fails.
  *
- * <p>Owned by: the move's thread.
+ * <p>Owned by: the migration thread.
  */
 final class Retries {
   static final int COPIES_MAX = 5;
@@ -24,13 +24,13 @@ final class Retries {
     progressMillis = nowMillis;
   }
 
-  /** A full sync is running, or the source has changed. */
+  /** Resets the stall timer, because a full sync is running or the source has changed. */
   void progressed(long nowMillis) {
     progressMillis = nowMillis;
     smallestLag = Long.MAX_VALUE;
   }
 
-  /** The target is this many bytes behind the source. */
+  /** Records the target's lag behind the source. A new minimum counts as progress. */
   void lags(long bytes, long nowMillis) {
     if (bytes < smallestLag) {
       smallestLag = bytes;

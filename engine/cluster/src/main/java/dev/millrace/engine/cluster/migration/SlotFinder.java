@@ -2,10 +2,10 @@ package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.engine.protocol.Request;
 
-/** Tells in which slot the keys of a request are. */
+/** Finds the slot of a request's keys. */
 @FunctionalInterface
 public interface SlotFinder {
-  /** No key at all. */
+  /** The request has no keys. */
   int NONE = -1;
 
   /** Keys in several slots. */

@@ -20,10 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What comes from the source of a move, to which this node is a replica like any other; but only
- * what is in the moving slots is done here. A link that breaks goes on where it was.
+ * Consumes the replication stream of a migration's source, which sees this node as an ordinary
+ * replica. Only writes to the migrating slots are applied. A broken link resumes at its last
+ * offset.
  *
- * <p>Owned by: the link's thread; what is told of it, any.
+ * <p>Owned by: the link's thread; any thread may read the status.
  */
 final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SourceFeed.class);
@@ -38,7 +39,6 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   private volatile boolean hasBase;
   private volatile @Nullable RuntimeException refusal;
 
-  /** Nothing has come yet. */
   SourceFeed(BitSet slots, SlotFinder finder, TargetNode target) {
     this.slots = slots;
     this.target = target;
@@ -60,7 +60,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
             });
   }
 
-  /** Whether the source's dataset is here, as far as it is wanted. */
+  /** Whether the migrating slots have been loaded from the source's RDB. */
   boolean hasBase() {
     return hasBase;
   }
@@ -80,12 +80,12 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
     hasBase = false;
   }
 
-  /** Up to where the source's stream has been done here. */
+  /** The source offset applied so far. */
   long offset() {
     return delivery.offset();
   }
 
-  /** Why the move cannot go on whatever is tried; null while it can. */
+  /** The error that makes a retry pointless, or null. */
   @Nullable RuntimeException refusal() {
     return refusal;
   }
@@ -109,7 +109,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
             open.askForHello(), target.config().persistence.jsonSourceDialect.value()));
   }
 
-  /** Who is ahead of a successor of the source copies everything anew. */
+  /** Never rolls back: if this node is ahead of the source's successor, it does a full sync. */
   @Override
   public MasterLink.Position meet(MasterLink link, MasterLink.Position here, MasterHistory master) {
     return here;
@@ -183,7 +183,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
     } catch (CancellationException over) {
       throw over;
     } catch (IOException | RuntimeException e) {
-      // What was done of it is not known: it begins anew.
+      // It is unknown how much was applied, so start over with a full sync.
       hasBase = false;
       link.breakOff(String.valueOf(e.getMessage()));
     } finally {

@@ -15,10 +15,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The target's requests to the source, besides replication. A Millrace source pauses writes to the
- * migrating slots; a stock source can only pause all writes.
+ * The target's control connection to the source, separate from replication. A Millrace source
+ * pauses writes to the migrating slots; a stock source can only pause all writes.
  *
- * <p>Owned by: the move's thread, which waits for the answers.
+ * <p>Owned by: the migration thread, which blocks on the replies.
  */
 final class SourceQuestions implements AutoCloseable {
   private static final int INFO_BYTES_MAX = 1 << 20;
@@ -29,7 +29,7 @@ final class SourceQuestions implements AutoCloseable {
   private final BitSet slots;
   private Kind kind = Kind.MILLRACE;
 
-  /** What the source has turned out to support. */
+  /** The detected capabilities of the source. */
   private enum Kind {
     MILLRACE,
     /** An earlier Millrace release, which has HOLD but not RESERVE. */
@@ -73,7 +73,7 @@ final class SourceQuestions implements AutoCloseable {
     return Long.parseLong(found.group(1));
   }
 
-  /** Returns nothing if the source does not know the request. */
+  /** Returns empty if the source does not support the request. */
   private OptionalLong askMillrace(String... request) throws IOException {
     if (kind == Kind.STOCK) {
       return OptionalLong.empty();
@@ -128,7 +128,7 @@ final class SourceQuestions implements AutoCloseable {
     return kind == Kind.MILLRACE;
   }
 
-  /** Other servers have no such command, or know other words after it. */
+  /** Stock servers lack the command or expect different arguments. */
   private static boolean isUnknown(String answer) {
     return answer.matches("(?i)-ERR (unknown|syntax|wrong number).*");
   }

@@ -4,13 +4,13 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.ConfiguredLink;
 import dev.millrace.engine.net.SocketLayer;
 
-/** The link to the source of a move: the dataset is what it is about. Any thread. */
+/** Settings for the link to a migration's source, which never skips the RDB. Any thread. */
 final class SourceSettings extends ConfiguredLink {
   SourceSettings(Config config, SocketLayer layer) {
     super(config, layer);
   }
 
-  /** None, or the source would remember this node as a replica that went away. */
+  /** Announces no port, or the source would later list this node as an absent replica. */
   @Override
   public int listeningPort() {
     return 0;

@@ -33,12 +33,12 @@ enum Stage {
     this.word = word;
   }
 
-  /** As CLUSTER MIGRATION STATUS names it. */
+  /** The name shown by CLUSTER MIGRATION STATUS. */
   String word() {
     return word;
   }
 
-  /** Whether nothing more happens. */
+  /** Whether this is a terminal stage. */
   boolean isOver() {
     return this == COMPLETED || this == FAILED || this == CANCELED;
   }

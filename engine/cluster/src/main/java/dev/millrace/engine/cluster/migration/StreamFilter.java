@@ -14,9 +14,9 @@ import java.io.IOException;
 import java.util.BitSet;
 
 /**
- * Takes of a master's stream the commands on keys of some slots. What a transaction does to them
- * stays together, and is given on when the transaction is whole; so a stream that breaks off can go
- * on from {@link #offset}, and nothing is done twice.
+ * Filters a master's replication stream down to the commands on selected slots. A transaction is
+ * forwarded atomically once it is complete, so a broken stream can resume from {@link #offset}
+ * without applying anything twice.
  *
  * <p>Owned by: the thread that reads the source.
  */
@@ -48,9 +48,9 @@ final class StreamFilter implements AutoCloseable {
   private long offset;
 
   /**
-   * Takes the commands on keys of these slots, from {@link #begin} on.
+   * Creates a filter for the given slots; call {@link #begin} next.
    *
-   * @param whenEmptied deletes all keys of the slots here, for there all keys were deleted
+   * @param whenEmptied deletes the local keys of the slots when the source is flushed
    */
   StreamFilter(
       BitSet slots,
@@ -65,7 +65,7 @@ final class StreamFilter implements AutoCloseable {
     this.decoder = new StreamDecoder(lookup);
   }
 
-  /** The stream comes from this offset on, where a command begins. */
+  /** Restarts the filter at this offset, which must be a command boundary. */
   void begin(long from) {
     offset = from;
     unitBytes = 0;
@@ -74,15 +74,15 @@ final class StreamFilter implements AutoCloseable {
     decoder.restart();
   }
 
-  /** Up to where the stream was taken: the end of a command, or of a transaction. */
+  /** The offset consumed so far: the end of a command or of a transaction. */
   long offset() {
     return offset;
   }
 
   /**
-   * Takes the next bytes.
+   * Consumes the next bytes.
    *
-   * @throws IOException when they are no commands, or some that cannot be divided by slots
+   * @throws IOException if they are malformed, or a command cannot be assigned to a slot
    */
   void take(byte[] bytes, int length) throws IOException {
     decoder.take(bytes, 0, length, take);

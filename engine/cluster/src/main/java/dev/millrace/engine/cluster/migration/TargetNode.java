@@ -21,13 +21,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node that slots move to, for the threads that move them: what they want done here the
- * executor does, a short piece at a time, and clients have at least as much of its time.
+ * Gives the migration threads access to the importing node. Their work runs on the executor in
+ * short slices, leaving clients at least half of its time.
  *
- * <p>Threads: any but the executor, unless said otherwise.
+ * <p>Threads: any but the executor, unless noted otherwise.
  */
 final class TargetNode {
-  /** How long to wait while journal or replicas cannot follow. */
+  /** The back-off while the journal or replicas cannot keep up. */
   private static final long NO_ROOM_NANOS = 1_000_000;
 
   private static final long NO_ROOM = -1;
@@ -39,16 +39,16 @@ final class TargetNode {
   private final Copies copies;
   private volatile JsonDialect sourceDialect = JsonDialect.UNKNOWN;
 
-  // The executor's own. Whether the source's dataset is here, and all is done that has come since;
-  // whether the slots are ours; whether nothing more is done for this move.
+  // Executor thread only. whole: the source's RDB and all later commands were applied. claimed:
+  // this node has claimed the slots. over: the migration has ended.
   private boolean whole;
   private boolean claimed;
   private boolean over;
 
   /**
-   * Nothing has come yet.
+   * Creates the target of one migration.
    *
-   * @param fromReplica whether a replica of the source is to be read from, where it has one
+   * @param fromReplica whether to read from a replica of the source, if it has one
    */
   TargetNode(Cluster cluster, PartContext server, Copies copies, boolean fromReplica) {
     this.fromReplica = fromReplica;
@@ -59,9 +59,9 @@ final class TargetNode {
   }
 
   /**
-   * The master that slots come from.
+   * The master that slots are imported from.
    *
-   * @param stream who gives its dataset and stream: itself, or a replica
+   * @param stream the node that serves the RDB and the stream: the master or one of its replicas
    */
   record Source(String id, ReplicaOf address, ReplicaOf stream) {}
 
@@ -77,7 +77,7 @@ final class TargetNode {
     return server.commands().lookup();
   }
 
-  /** What the executor says. */
+  /** Runs a query on the executor and waits for the result. */
   <T> T ask(Supplier<T> question) {
     return executor.ask(() -> {
       requireGoingOn();
@@ -85,26 +85,26 @@ final class TargetNode {
     });
   }
 
-  /** Whether the slots are ours, and nobody can change his mind. Executor thread. */
+  /** Whether the slots are claimed, so that it is too late to cancel. Executor thread. */
   boolean hasClaimed() {
     return claimed;
   }
 
-  /** Nothing more is done for this move, whoever asks. Executor thread. */
+  /** Ends the migration and rejects any further work for it. Executor thread. */
   void end() {
     over = true;
   }
 
   /**
-   * Who has all of these slots.
+   * Finds the owner of these slots.
    *
-   * @return null when nobody else has, or not one master alone
+   * @return null unless a single other master owns all of them
    */
   @Nullable Source sourceOf(BitSet slots) {
     return ask(() -> source(cluster, config(), slots, fromReplica));
   }
 
-  /** The same. Executor thread. */
+  /** Like {@link #sourceOf}, but called on the executor thread. */
   static @Nullable Source source(
       Cluster cluster, Config config, BitSet slots, boolean fromReplica) {
     Node owner = cluster.slots().owner(slots.nextSetBit(0));
@@ -131,7 +131,7 @@ final class TargetNode {
     return new ReplicaOf(node.address().ip(), port);
   }
 
-  /** Has something done between two rounds of the executor. */
+  /** Runs a task between two rounds of the executor. */
   void execute(Runnable work) {
     executor.submit(work);
   }
@@ -142,10 +142,10 @@ final class TargetNode {
   }
 
   /**
-   * Runs commands that change what is in the slots. Executor thread.
+   * Applies a batch of the source's writes. Executor thread.
    *
-   * @throws CancellationException once the slots are ours: what the source does to its copies then,
-   *     it deletes them, is no matter of ours
+   * @throws CancellationException once the slots are claimed, because the source then deletes its
+   *     copies, and those deletions must not be applied here
    */
   void run(RequestBuffer portion) {
     requireGoingOn();
@@ -189,7 +189,7 @@ final class TargetNode {
     }
   }
 
-  /** Deletes all keys of the slots, of which a copy begins. */
+  /** Deletes all local keys of the slots in preparation for a full sync. */
   void begin(BitSet slots) {
     int[] filled =
         ask(() -> {
@@ -208,19 +208,17 @@ final class TargetNode {
     piece(() -> copies.keep(slots));
   }
 
-  /** The source's dataset is here, as far as it is in the slots. */
+  /** Records that the slots have been loaded from the source's RDB. */
   void hasBase() {
     boolean _ = ask(() -> whole = true);
   }
 
-  /** Whether a client has flushed this node, and with it the copy. */
+  /** Whether a client has flushed this node, deleting the imported keys. */
   boolean wasFlushed(BitSet slots) {
     return ask(() -> whole && !copies.areMarked(slots));
   }
 
-  /**
-   * Has a short piece of work done as soon as there is room for it, then lets clients have a turn.
-   */
+  /** Runs a short task once the stream has room, then yields to clients for as long as it took. */
   private void piece(Runnable work) {
     long nanos = ask(() -> timed(work));
     while (nanos == NO_ROOM) {
@@ -241,8 +239,8 @@ final class TargetNode {
   }
 
   /**
-   * Writes the node's file as it is, and waits for that: what the disk has taken from the copy
-   * until now is not to keep clients waiting when the file is written again.
+   * Saves nodes.conf and waits. This absorbs the disk backlog of the import now, so that it does
+   * not delay the next save, during which clients are paused.
    */
   void saveNodeFile() {
     CompletableFuture<Void> saved = new CompletableFuture<>();

@@ -5,9 +5,9 @@ import java.util.BitSet;
 import java.util.stream.Collectors;
 
 /**
- * One move of slots to this node, as it is told of.
+ * The reported status of one slot migration to this node.
  *
- * <p>Threads: the move's; the executor, to cancel it and to tell of it.
+ * <p>Threads: the migration thread, and the executor for CANCEL and STATUS.
  */
 final class Task {
   private final String id;
@@ -21,9 +21,9 @@ final class Task {
   private volatile long writesHeldMillis;
 
   /**
-   * A move that begins.
+   * Creates the status of a new migration.
    *
-   * @param source the ID of the master that has the slots
+   * @param source the ID of the master that owns the slots
    */
   Task(String id, BitSet slots, String source, long nowMillis) {
     this.id = id;
@@ -36,7 +36,7 @@ final class Task {
     return id;
   }
 
-  /** Not to be changed. */
+  /** The caller must not modify the result. */
   BitSet slots() {
     return slots;
   }
@@ -64,7 +64,7 @@ final class Task {
     return source;
   }
 
-  /** The slots are another master's by now, and come from there. */
+  /** Updates the source after the slots have changed owner. */
   void source(String node) {
     source = node;
   }
@@ -77,23 +77,23 @@ final class Task {
     return retries;
   }
 
-  /** Something went wrong, and is tried again. */
+  /** Records a failed attempt that will be retried. */
   synchronized void retry(String why) {
     lastError = why;
     retries++;
   }
 
-  /** The import is waiting for something. */
+  /** Records why the import is waiting. */
   void waitsFor(String why) {
     lastError = why;
   }
 
-  /** When it was over; 0 before. */
+  /** The end time, or 0 while the migration is running. */
   long endedMillis() {
     return endedMillis;
   }
 
-  /** It is over, unless it was before. */
+  /** Sets the terminal stage, unless the migration has already ended. */
   synchronized void end(Stage last, String why, long nowMillis) {
     if (stage.isOver()) {
       return;
@@ -105,7 +105,7 @@ final class Task {
     stage = last;
   }
 
-  /** For how long writes to the slots were held at the source. */
+  /** How long writes to the slots were paused on the source. */
   long writesHeldMillis() {
     return writesHeldMillis;
   }

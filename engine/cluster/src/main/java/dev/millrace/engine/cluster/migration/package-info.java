@@ -1,9 +1,9 @@
 /**
- * Slots that move from one master to another as a whole, by the source's replication stream.
+ * Atomic slot migration, based on the source's replication stream.
  *
- * <p>Begin with {@code Stage}. {@code BaseFilter} takes the keys of the slots from the source's
- * RDB, and {@code StreamFilter} their commands from the stream after it. {@code Copies} knows which
- * keys here are still only copies.
+ * <p>Start with {@code Stage}. {@code BaseFilter} extracts the slots' keys from the source's RDB,
+ * and {@code StreamFilter} their commands from the stream after it. {@code Copies} tracks which
+ * local keys still belong to another master.
  */
 @NullMarked
 package dev.millrace.engine.cluster.migration;

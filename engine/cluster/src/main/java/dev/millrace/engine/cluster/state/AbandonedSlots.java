@@ -14,7 +14,7 @@ final class AbandonedSlots {
   private final SlotTable slots;
   private final BitSet abandoned = new BitSet();
 
-  /** Disowned without a break since {@link #doubtedMillis}. */
+  /** Slots that have been continuously disowned since {@link #doubtedMillis}. */
   private final BitSet doubted = new BitSet();
 
   private long doubtedMillis;
@@ -24,7 +24,7 @@ final class AbandonedSlots {
     this.slots = slots;
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   void check(long nowMillis, long timeoutMillis) {
     BitSet disowned = disowned();
     abandoned.and(disowned);

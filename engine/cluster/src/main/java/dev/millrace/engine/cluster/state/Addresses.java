@@ -60,7 +60,7 @@ final class Addresses {
         .count();
   }
 
-  /** A node has sent a packet that shows its address. */
+  /** Updates a node's address from a packet that it sent. */
   void heard(Node node, Link link, Header header) {
     Address where = ofSender(link, header);
     if (link != node.to() && !where.ip().isEmpty() && !where.equals(node.address())) {
@@ -68,9 +68,9 @@ final class Addresses {
     }
   }
 
-  /** Another node reaches this one at the address in its gossip. */
+  /** Updates an unreachable node's address from the gossip of a peer that can reach it. */
   void told(Node node, Gossip gossip) {
-    // The other node may not have noticed yet that the last address is taken.
+    // The peer may not have noticed yet that a different node now has the last address.
     if ((node.isOutOfOrder() || !node.hasAddress())
         && !gossip.flags().contains(NodeFlag.NO_ADDRESS)
         && !gossip.address().equals(node.lastAddress())) {
@@ -78,7 +78,7 @@ final class Addresses {
     }
   }
 
-  /** Another node has answered at this one's address. */
+  /** Marks a node as having no address, because a different node replied there. */
   void taken(Node node, String byId) {
     LOG.warn("Node {} is no longer at its address: node {} replied instead", node, byId);
     node.set(NodeFlag.NO_ADDRESS, true);

@@ -8,15 +8,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A replica's way to its failed master's place: it waits a moment, the longer the more of its
- * siblings have more of the stream, asks all masters for their votes, and has won with most of
- * them. What is not won in time is tried again later, in another epoch.
+ * The replica side of a failover election. The replica waits for a delay that grows with the number
+ * of siblings ahead of it, requests votes from all masters, and wins with a majority. An election
+ * that times out is retried later in a new epoch.
  */
 final class Candidacy {
   private static final Logger LOG = LoggerFactory.getLogger(Candidacy.class);
   private static final long NEVER = Long.MIN_VALUE / 2;
 
-  /** In this time all have heard that the master has failed. */
+  /** Gives the FAIL message time to reach all nodes. */
   private static final long DELAY_MILLIS = 500;
 
   private static final int DELAY_MILLIS_RANDOM = 500;
@@ -46,7 +46,7 @@ final class Candidacy {
   private long epoch;
   private int rank;
 
-  /** How many masters were most of them when they were asked. */
+  /** The quorum at the time the votes were requested. */
   private int needed;
 
   Candidacy(
@@ -68,7 +68,7 @@ final class Candidacy {
     this.roles = roles;
   }
 
-  /** A master gives its vote. */
+  /** Counts a master's vote. */
   void votedBy(Node master, long currentEpoch) {
     if (stage == Stage.ASKED && master.isMaster() && master.hasSlots() && currentEpoch >= epoch) {
       voters.add(master);
@@ -76,12 +76,12 @@ final class Candidacy {
     }
   }
 
-  /** What was tried before does not keep a user's wish waiting. */
+  /** Clears the retry delay, so that an earlier election does not hold up a manual failover. */
   void forget() {
     startMillis = NEVER;
   }
 
-  /** Does the next step, if there is reason to and it is time. */
+  /** Advances the election if a failover is needed and the next step is due. */
   void advance() {
     Node master = known.self().master();
     if (master != null && known.ownPromotion.isForgotten()) {
@@ -116,7 +116,7 @@ final class Candidacy {
     }
   }
 
-  /** No master would vote for a node that it takes for a master. */
+  /** Skips the election, because no master would vote for a node that it considers a master. */
   private void resumeIfNewest() {
     OwnPromotion.Role role = known.ownPromotion.toResume(host.offset(), world.now());
     if (role != null && !settings.replicaNoFailover() && host.mayBePromoted()) {
@@ -124,10 +124,10 @@ final class Candidacy {
     }
   }
 
-  /** Writes that it accepts during the election would be discarded. */
+  /** Writes that the master accepts during the election would be discarded. */
   private void pauseMasterThatLostData(Node master) {
     Link link = master.to();
-    // Its first reply has told its config epoch.
+    // The master's config epoch is known after its first reply.
     if (link != null && link.answers > 0 && known.masterData.shouldPauseMaster()) {
       sender.askForHandover(master);
     }
@@ -140,7 +140,7 @@ final class Candidacy {
 
   private boolean isFreshEnough() {
     long factor = settings.replicaValidityFactor();
-    // A node is found to have failed only after so long.
+    // The node timeout is subtracted below, because failure detection takes that long.
     long age = Math.max(host.silenceOfMaster(), host.ageOfData());
     long limit = settings.replicaPingPeriod() + settings.nodeTimeout() * factor;
     if (factor == 0 || age - settings.nodeTimeout() <= limit) {
@@ -167,12 +167,12 @@ final class Candidacy {
           startMillis - world.now(),
           rank,
           host.offset());
-      // So that the siblings know how far this one is.
+      // Announce this replica's offset to its siblings.
       sender.tellShard();
     }
   }
 
-  /** Siblings may have told meanwhile that they have more. */
+  /** Extends the delay if more siblings have since reported a greater offset. */
   private void giveWay() {
     int present = rank();
     if (present > rank) {
@@ -196,7 +196,7 @@ final class Candidacy {
   private void askForVotes() {
     known.currentEpoch++;
     epoch = known.currentEpoch;
-    // The vote of the master that it may be soon is its own.
+    // Vote for itself, so that it cannot vote again in this epoch after its promotion.
     known.lastVoteEpoch = epoch;
     needed = known.majority();
     stage = Stage.ASKED;

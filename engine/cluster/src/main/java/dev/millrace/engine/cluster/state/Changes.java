@@ -10,21 +10,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The CLUSTER subcommands that change which nodes are known and which role this one has. Each
- * refuses with a {@link CommandError} in Redis's words.
+ * The CLUSTER subcommands that change the membership or this node's role. Each fails with a {@link
+ * CommandError} that has Redis's message.
  */
 public final class Changes {
   private static final Logger LOG = LoggerFactory.getLogger(Changes.class);
 
-  /** How a replica is made the master. */
+  /** The modes of CLUSTER FAILOVER. */
   public enum Failover {
-    /** Master and replica agree, and no write is lost. */
+    /** The default: coordinated with the master, so no write is lost. */
     AGREED,
 
-    /** Without the master, by the other masters' votes. */
+    /** FORCE: needs the other masters' votes, but not the replica's own master. */
     FORCED,
 
-    /** Without anybody. */
+    /** TAKEOVER: needs no agreement from any node. */
     TAKEN
   }
 
@@ -69,9 +69,9 @@ public final class Changes {
   }
 
   /**
-   * Makes itself known to a node.
+   * Starts a handshake with a node.
    *
-   * @param ip as it was resolved; empty for what is no address
+   * @param ip the normalized IP address, or empty if it is invalid
    * @param shown the address as the user wrote it
    */
   public void meet(String ip, long port, long busPort, String shown) {
@@ -95,7 +95,7 @@ public final class Changes {
     return port > 0 && port <= Address.PORT_MOST;
   }
 
-  /** Forgets a node, whatever others say of it for {@code cluster-blacklist-ttl}. */
+  /** Forgets a node and ignores gossip about it for {@code cluster-blacklist-ttl}. */
   public void forget(String id) {
     if (known.nodes.find(id) == null && known.nodes.isForgotten(id)) {
       // Gossip was faster than a tool that sends FORGET to every node.
@@ -113,7 +113,7 @@ public final class Changes {
     durable.changed();
   }
 
-  /** Follows a master from now on. */
+  /** Makes this node a replica of the given master. */
   public void replicate(String id) {
     Node self = known.self();
     Node node = known.nodes.require(id, "Unknown node ");
@@ -129,7 +129,7 @@ public final class Changes {
     roles.follow(node);
   }
 
-  /** This replica is to be the master. */
+  /** Starts a manual failover to this replica. */
   public void failover(Failover how) {
     Node self = known.self();
     Node master = self.master();
@@ -171,13 +171,13 @@ public final class Changes {
     candidacy.advance();
   }
 
-  /** This master without slots takes those of another, whose keys it holds. */
+  /** Makes this slotless master take over the slots of {@code former}, whose keys it holds. */
   public void succeed(Node former) {
     roles.follow(former);
     failover(Failover.TAKEN);
   }
 
-  /** Is a node that knows nobody; a hard reset gives it another ID, and epochs from 0 on. */
+  /** Forgets all other nodes and slots. A hard reset also changes the ID and zeroes the epochs. */
   public void reset(boolean hard) {
     Node self = known.self();
     if (self.isMaster() && host.keys() != 0) {
@@ -211,7 +211,7 @@ public final class Changes {
     durable.promised();
   }
 
-  /** Writes the node's file; {@code then} is told null when it is on disk, or what failed. */
+  /** Saves nodes.conf, then calls {@code then} with null on success or with the error. */
   public void save(Consumer<@Nullable String> then) {
     durable.save(then);
   }

@@ -6,7 +6,7 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decides whose a slot is when a master says that it has it. */
+/** Resolves slot ownership when a master claims slots. */
 final class Claims {
   private static final Logger LOG = LoggerFactory.getLogger(Claims.class);
 
@@ -32,7 +32,7 @@ final class Claims {
     this.durable = durable;
   }
 
-  /** A master claims these slots and no others, by this epoch. */
+  /** Handles a master's claim to exactly these slots under this config epoch. */
   void heard(Node master, long epoch, BitSet claimed) {
     Node self = known.self();
     if (master == self || claimed.equals(master.slots)) {
@@ -68,8 +68,8 @@ final class Claims {
   }
 
   /**
-   * A replica of this node has become a master. Its election wins against an equal config epoch,
-   * which this node can have taken for itself while the others did not hear from it.
+   * Handles the promotion of one of this node's replicas. The election wins a tie in config epoch,
+   * which arises if this node bumped its own epoch while partitioned.
    */
   void promoted(Node successor, long epoch, BitSet claimed) {
     Node self = known.self();
@@ -83,7 +83,9 @@ final class Claims {
     settle(successor, claimed, lost, lost);
   }
 
-  /** What follows from it for this node: it may have been replaced, or have keys too many. */
+  /**
+   * Follows the claimant if it has replaced this shard's master; otherwise drops the lost slots.
+   */
   private void settle(Node master, BitSet claimed, BitSet taken, BitSet lost) {
     boolean replaced =
         !taken.isEmpty()
@@ -98,7 +100,7 @@ final class Claims {
     }
   }
 
-  /** Tells a node whose slots it claims that others have by a greater epoch. */
+  /** Sends UPDATE to a node that claims slots which others own under a greater epoch. */
   void correct(Node mistaken, long epoch, BitSet claimed) {
     Set<Node> owners = new LinkedHashSet<>();
     for (int slot = claimed.nextSetBit(0); slot >= 0; slot = claimed.nextSetBit(slot + 1)) {
@@ -111,8 +113,9 @@ final class Claims {
   }
 
   /**
-   * The dataset has been loaded: a slot that has keys here is ours if nobody has it, and being
-   * taken over by us if somebody else does, for {@code redis-cli --cluster fix} to find.
+   * Reconciles the slots with the loaded dataset. A slot with local keys is claimed if unassigned.
+   * If another node owns it, it is set to IMPORTING, so that {@code redis-cli --cluster fix} finds
+   * it.
    */
   void compareWithKeys() {
     Node self = known.self();

@@ -10,10 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One node of a cluster: what it knows of the others, and its part in what all decide.
+ * The state machine of one cluster node: its view of the other nodes and its part in the cluster
+ * protocol.
  *
- * <p>Owned by: executor thread, so that who has a slot and who writes to it never change at once,
- * and a server that does not get on answers no PING.
+ * <p>Owned by: executor thread, so that slot ownership never changes during a write, and a stalled
+ * server stops replying to PINGs.
  */
 public final class Cluster {
   private static final Logger LOG = LoggerFactory.getLogger(Cluster.class);
@@ -38,7 +39,7 @@ public final class Cluster {
   private long changesSeen;
   private @Nullable PacketType passedOver;
 
-  /** A node that knows nothing before {@link #begin}. */
+  /** Creates a node whose state is empty until {@link #begin}. */
   public Cluster(World world, Host host, Settings settings) {
     this.world = world;
     known = new Knowledge(world, host);
@@ -84,10 +85,10 @@ public final class Cluster {
   }
 
   /**
-   * Takes up what the node's file holds, or is a new node.
+   * Loads the state from nodes.conf, or starts as a new node.
    *
-   * @param file its text; empty when there is none yet
-   * @throws NodesFileException when it cannot be used
+   * @param file the file's content; empty if it does not exist yet
+   * @throws NodesFileException if the content is invalid
    */
   public void begin(String file) throws NodesFileException {
     if (!file.isBlank()) {
@@ -104,13 +105,13 @@ public final class Cluster {
     durable.promised();
   }
 
-  /** The dataset is there, from now on the node is one of the cluster's. */
+  /** Called once the dataset is loaded; the node then takes part in the cluster. */
   public void dataLoaded() {
     claims.compareWithKeys();
     settle();
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   public void tick() {
     rounds.next();
     echoes.advance();
@@ -122,17 +123,17 @@ public final class Cluster {
     settle();
   }
 
-  /** What this node says of itself may be another than before. */
+  /** Refreshes the address, flags and profile that this node announces. */
   public void settingsChanged() {
     rounds.lookAtSelf();
   }
 
-  /** Somebody has connected. */
+  /** Creates the link for an inbound connection. */
   public Link accepted(Connection connection) {
     return Link.from(connection, world);
   }
 
-  /** A connection that we began stands: the other is told who we are. */
+  /** Sends the first PING or MEET once an outbound connection is established. */
   public void opened(Link link) {
     Node node = link.node();
     if (link.isClosed() || node == null) {
@@ -141,19 +142,19 @@ public final class Cluster {
     long asked = node.pingSentMillis;
     sender.ask(link, node.is(NodeFlag.TO_MEET) ? PacketType.MEET : PacketType.PING);
     if (asked != 0) {
-      // It has been silent since then, whatever has become of the connection.
+      // A reconnect must not restart the timeout of a pending PING.
       node.pingSentMillis = asked;
     }
     node.set(NodeFlag.TO_MEET, false);
     settle();
   }
 
-  /** A connection is lost, or could not be made. */
+  /** Called when a connection is lost or could not be established. */
   public void lost(Link link) {
     link.close();
   }
 
-  /** A packet has come. */
+  /** Processes an incoming packet. */
   public void received(Link link, Packet packet) {
     if (probes.owns(link)) {
       probes.answered(link, packet.header().sender());
@@ -168,8 +169,8 @@ public final class Cluster {
   }
 
   /**
-   * A packet has arrived while a script is busy. A PING is answered, so that this node is not taken
-   * for dead; what it says is repeated by the next one.
+   * Handles a packet while a script is busy. A PING gets a reply, so that this node is not
+   * considered dead; its content is ignored, because the next PING repeats it.
    *
    * @return false if the packet must go to {@link #received} after the script
    */
@@ -180,7 +181,7 @@ public final class Cluster {
     switch (packet.type()) {
       case PING -> sender.answer(link);
       case PUBLISH, PUBLISH_TO_SHARD -> packetHandler.take(link, packet);
-      // The offset lacks the script's writes, and the replica will have given up by its end.
+      // The offset lacks the script's writes, and the replica will time out before the script ends.
       case HANDOVER -> LOG.warn("Ignoring a manual failover request: a script is busy");
       default -> {
         return false;
@@ -190,12 +191,12 @@ public final class Cluster {
     return true;
   }
 
-  /** Passes over packets of a type from now on, or over none; for tests. */
+  /** Drops incoming packets of this type, or none if null. For tests. */
   public void passOver(@Nullable PacketType type) {
     passedOver = type;
   }
 
-  /** What has changed has its consequences: for the cluster's state, and on disk. */
+  /** Re-evaluates the cluster state and saves nodes.conf if anything has changed. */
   public void settle() {
     if (changesSeen != durable.changes()) {
       changesSeen = durable.changes();
@@ -204,7 +205,7 @@ public final class Cluster {
     durable.run();
   }
 
-  /** Passes a client's message on to the nodes where others may listen. */
+  /** Forwards a Pub/Sub message to the nodes that may have subscribers. */
   public void publish(Body.Message message, boolean toShard) {
     sender.publish(message, toShard);
   }
@@ -221,7 +222,7 @@ public final class Cluster {
     return known.masterData;
   }
 
-  /** The last step of atomic slot migrations; {@link #settle} follows. */
+  /** The last step of atomic slot migrations. Call {@link #settle} after using it. */
   public Handoffs handoffs() {
     return handoffs;
   }
@@ -244,12 +245,12 @@ public final class Cluster {
     return traffic;
   }
 
-  /** What users change; {@link #settle} follows. */
+  /** Configuration changes requested by users. Call {@link #settle} after making one. */
   public Changes changes() {
     return changes;
   }
 
-  /** Whether the cluster serves, as far as this node can tell. */
+  /** Whether the cluster state is ok from this node's point of view. */
   public boolean isOk() {
     return condition.isOk();
   }
@@ -262,7 +263,7 @@ public final class Cluster {
     return condition.fault();
   }
 
-  /** Whether it is of any use to redirect a client to the owner of a slot. */
+  /** Whether the slot's owner has an address and serves it, so that a redirect can succeed. */
   public boolean isAvailable(int slot, Node owner) {
     return known.isAvailable(slot, owner);
   }
@@ -282,14 +283,14 @@ public final class Cluster {
   }
 
   /**
-   * Has something done once it is certain that a master's slots stay its shard's, whoever ends; or
-   * when it has to be asked anew, for its claim is another.
+   * Runs a callback once a master's slots are certain to stay in its shard despite any crash, or
+   * once its claim has changed and must be checked again.
    */
   public void whenCertain(Node owner, Runnable then) {
     witnesses.ask(owner, then);
   }
 
-  /** How many others say that they do not reach a node. */
+  /** The number of failure reports about a node. */
   public int accusers(Node node) {
     return failures.accusers(node);
   }

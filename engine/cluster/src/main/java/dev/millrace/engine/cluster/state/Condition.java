@@ -4,10 +4,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether the cluster serves, as far as this node can tell: every slot has a working master, a
- * majority of the masters is reachable, and this node's data and role are not in dispute. A master
- * that returns from a restart or a partition waits a little first, because it may have been
- * replaced.
+ * Computes {@code cluster_state}. It is ok if every slot has a working master, a majority of the
+ * masters is reachable, and this node's data and role are not in dispute. A master that returns
+ * from a restart or a partition waits briefly first, because it may have been replaced.
  */
 final class Condition {
   private static final Logger LOG = LoggerFactory.getLogger(Condition.class);
@@ -17,7 +16,7 @@ final class Condition {
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private enum State {
-    /** It has not been ok since the start. */
+    /** The state has never been ok since startup. */
     STARTING,
     OK,
     DOWN
@@ -48,7 +47,7 @@ final class Condition {
     return fault;
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   void tick() {
     known.abandonedSlots.check(world.now(), settings.nodeTimeout());
     String found = ownFault().isEmpty() ? coverageFault() : ownFault();
@@ -78,13 +77,13 @@ final class Condition {
     return known.abandonedSlots.fault();
   }
 
-  /** Waits again as after a start. */
+  /** Applies the startup delay again. */
   void restart() {
     firstLookMillis = NEVER;
     enter(State.STARTING);
   }
 
-  /** Looks how things stand. */
+  /** Re-evaluates the cluster state. */
   void look() {
     long now = world.now();
     if (firstLookMillis == NEVER) {
@@ -127,7 +126,7 @@ final class Condition {
         return false;
       }
     }
-    // A restored node must not be ready while it waits to see whether these are abandoned.
+    // A restored node is not ready until it knows whether the disowned slots are abandoned.
     return state != State.STARTING || known.abandonedSlots.disowned().isEmpty();
   }
 }

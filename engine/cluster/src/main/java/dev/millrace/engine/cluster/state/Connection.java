@@ -1,19 +1,19 @@
 package dev.millrace.engine.cluster.state;
 
-/** The way to another node over which packets go and come. None of it waits. */
+/** A cluster bus connection to another node. No method blocks. */
 public interface Connection {
-  /** Sends a packet, which is not changed any more. */
+  /** Sends a packet. The caller must not modify it afterwards. */
   void send(byte[] packet);
 
-  /** Ends it; nothing is told of it any more. */
+  /** Closes the connection. No further events are reported for it. */
   void close();
 
-  /** Bytes that the other side has not taken yet. */
+  /** The number of bytes queued for sending. */
   long unsentBytes();
 
-  /** Where the other side is; empty while that is not known. */
+  /** The remote IP address; empty while unknown. */
   String peerIp();
 
-  /** The address of ours by which it stands; empty while it does not. */
+  /** The local IP address; empty until connected. */
   String ownIp();
 }

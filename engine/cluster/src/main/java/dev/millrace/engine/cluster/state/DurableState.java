@@ -10,13 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has {@code nodes.conf} written, and holds outgoing packets until the votes and epochs they carry
- * are on disk: one that was sent and then forgotten in a crash could be given twice.
+ * Saves {@code nodes.conf}, and holds outgoing packets until the votes and epochs they carry are on
+ * disk. Otherwise a node could vote twice or reuse an epoch after a crash.
  */
 final class DurableState {
   private static final Logger LOG = LoggerFactory.getLogger(DurableState.class);
 
-  /** Beyond this many the disk has been failing for long, and the packets are out of date. */
+  /** With this many packets held, the disk has been failing for so long that they are stale. */
   private static final int HELD_MAX = 10_000;
 
   private final World world;
@@ -26,7 +26,7 @@ final class DurableState {
   private long heldBytes;
   private long lastPromise;
 
-  /** Saves what {@code content} gives. */
+  /** {@code content} supplies the text to save. */
   DurableState(World world, Supplier<String> content) {
     this.world = world;
     this.content = content;
@@ -38,7 +38,7 @@ final class DurableState {
     return writer.changes();
   }
 
-  /** Records a change that is useful after a restart, but holds nothing back. */
+  /** Records a change that should be saved, but need not delay outgoing packets. */
   void changed() {
     writer.changed();
   }
@@ -48,7 +48,7 @@ final class DurableState {
     lastPromise = writer.changed();
   }
 
-  /** Runs an action that other nodes notice, once all promises so far are on disk. */
+  /** Runs an externally visible action once all {@link #promised} changes are on disk. */
   void whenKept(Runnable action) {
     if (writer.isSaved(lastPromise)) {
       action.run();
@@ -57,7 +57,7 @@ final class DurableState {
     }
   }
 
-  /** Sends a packet once all promises so far are on disk; false if too much waits already. */
+  /** Sends a packet once all {@link #promised} changes are on disk; false if the queue is full. */
   boolean sendWhenKept(Link link, byte[] packet, long bytesMax) {
     if (!writer.isSaved(lastPromise)) {
       if (held.size() >= HELD_MAX || heldBytes > bytesMax) {
@@ -70,9 +70,9 @@ final class DurableState {
   }
 
   /**
-   * Writes the file whether anything has changed or not.
+   * Writes the file even if nothing has changed.
    *
-   * @param then called with null once it is on disk, or with what failed
+   * @param then called with null once it is on disk, or with the error
    */
   void save(Consumer<@Nullable String> then) {
     writer.save(writer.changed(), then);

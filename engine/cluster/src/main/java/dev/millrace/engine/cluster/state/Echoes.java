@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out when another node knows what it was told: one that answers a PING has taken in all that
- * came before it by the same connection.
+ * Confirms that a node has processed a message by following it with a PING. The PONG implies that
+ * all earlier packets on that link were processed.
  */
 final class Echoes {
-  /** A node whose answer is awaited, and to which question by which connection. */
+  /** A pending confirmation: the node, the link and the sequence number of the PING. */
   private static final class Awaited {
     final Node node;
     final Runnable tell;
@@ -43,10 +43,10 @@ final class Echoes {
   }
 
   /**
-   * Tells a node something, and has something done when it knows.
+   * Sends a message to a node and runs a callback once the node has processed it.
    *
-   * @param tell run again for another connection, when the first is lost before the answer
-   * @param then not run for a node that is forgotten before
+   * @param tell sends the message; runs again on a new link if the old one is lost before the reply
+   * @param then not run if the node is forgotten first
    */
   void await(Node node, Runnable tell, Runnable then) {
     Awaited one = new Awaited(node, tell, then);
@@ -64,7 +64,7 @@ final class Echoes {
     }
   }
 
-  /** Somebody has answered. */
+  /** Called on each PONG; runs the callbacks of confirmed messages. */
   void heard() {
     List<Awaited> answered = awaited.stream().filter(Awaited::isAnswered).toList();
     if (!answered.isEmpty()) {
@@ -74,7 +74,7 @@ final class Echoes {
     }
   }
 
-  /** Asks anew by new connections. */
+  /** Resends the messages whose link was lost. */
   void advance() {
     awaited.removeIf(one -> known.nodes.find(one.node.id()) != one.node);
     awaited.stream().filter(Awaited::isLost).forEach(this::ask);

@@ -33,7 +33,7 @@ final class EpochCollision {
     this.durable = durable;
   }
 
-  /** A master has sent the config epoch that this node has. */
+  /** Called when another master announces the same config epoch as this node. */
   void heard(Node other) {
     if (!mustYieldTo(other)) {
       return;
@@ -45,7 +45,7 @@ final class EpochCollision {
     }
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   void advance() {
     Attempt current = attempt;
     if (current == null) {

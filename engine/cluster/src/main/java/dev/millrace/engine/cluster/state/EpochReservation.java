@@ -25,7 +25,7 @@ final class EpochReservation {
     return claim + 1;
   }
 
-  /** The target outranks the fence of a source that has failed with this epoch. */
+  /** The epoch with which the target overrides the fence of a failed source. */
   static long override(long claim) {
     return claim + 2;
   }

@@ -5,14 +5,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who is out of order. One node alone only suspects; when most masters do, within twice the time
- * that a node may be silent, it has failed, and all are told.
+ * Failure detection. A single node can only suspect another (PFAIL). When a majority of the masters
+ * does so within twice the node timeout, the node is marked FAIL and that is broadcast.
  */
 final class Failures {
   private static final Logger LOG = LoggerFactory.getLogger(Failures.class);
   private static final int VALID_TIMEOUTS = 2;
 
-  /** In this time a running node connects from its new address. */
+  /** The time allowed for a running node to connect from its new address. */
   private static final long DISPLACED_MILLIS = 1_000;
 
   private final World world;
@@ -29,7 +29,7 @@ final class Failures {
     this.durable = durable;
   }
 
-  /** A node has been silent for too long. */
+  /** Marks a node that has timed out as PFAIL. */
   void suspect(Node node) {
     if (!node.isOutOfOrder()) {
       LOG.debug("Node {} possibly failing", node);
@@ -39,9 +39,9 @@ final class Failures {
   }
 
   /**
-   * Another node has this one's address, and it has not shown up elsewhere for so long. Redis never
-   * reports such a node, so after the node timeout no quorum is needed. Valkey needs none at all,
-   * but then one outdated nodes.conf causes the failover of a healthy master.
+   * Handles a node that lost its address to another node and has been missing for {@code millis}.
+   * Redis never reports such a node, so after the node timeout no quorum is needed. Valkey needs
+   * none at all, but then one outdated nodes.conf causes the failover of a healthy master.
    */
   void displaced(Node node, long millis) {
     if (node.hasFailed() || millis < Math.min(DISPLACED_MILLIS, settings.nodeTimeout())) {
@@ -59,7 +59,7 @@ final class Failures {
     }
   }
 
-  /** A master says that it cannot reach a node. */
+  /** Records a master's failure report about a node. */
   void accused(Node node, Node by) {
     if (node.accusers.put(by, world.now()) == null) {
       LOG.debug("Node {} reported node {} as not reachable", by, node);
@@ -67,12 +67,12 @@ final class Failures {
     judge(node);
   }
 
-  /** A master says that it can. */
+  /** Removes a master's failure report about a node. */
   void acquitted(Node node, Node by) {
     node.accusers.remove(by);
   }
 
-  /** How many others say that they cannot reach a node. */
+  /** The number of unexpired failure reports about a node. */
   int accusers(Node node) {
     long since = world.now() - VALID_TIMEOUTS * settings.nodeTimeout();
     node.accusers.values().removeIf(when -> when < since);
@@ -91,7 +91,7 @@ final class Failures {
     }
   }
 
-  /** It is certain, by what we found or were told. */
+  /** Marks a node as FAIL, after a local decision or a FAIL message. */
   void failed(Node node) {
     node.set(NodeFlag.SUSPECTED, false);
     node.set(NodeFlag.FAILED, true);
@@ -99,7 +99,7 @@ final class Failures {
     durable.changed();
   }
 
-  /** A node has answered. */
+  /** Clears the failure flags of a node that has replied, where allowed. */
   void reached(Node node) {
     if (node.is(NodeFlag.SUSPECTED)) {
       node.set(NodeFlag.SUSPECTED, false);
@@ -111,7 +111,7 @@ final class Failures {
     }
   }
 
-  /** A master whose slots a replica may be about to take stays failed for a while. */
+  /** A master with slots stays FAIL for a while, because a replica may be about to replace it. */
   private boolean mayReturn(Node node) {
     return node.isReplica()
         || !node.hasSlots()

@@ -8,7 +8,7 @@ final class FirstSync {
   private long targetOffset = Long.MAX_VALUE;
   private boolean isDone;
 
-  /** This node was given a master. */
+  /** Called when this node is assigned a master. */
   void reset() {
     targetOffset = Long.MAX_VALUE;
     isDone = false;

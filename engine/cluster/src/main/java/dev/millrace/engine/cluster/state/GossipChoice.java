@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Chooses whom a packet tells of: a tenth of the nodes at random, and all that are suspected, so
- * that most masters soon agree on them or do not.
+ * Selects the nodes for a packet's gossip section: a random tenth, plus all suspected nodes so that
+ * the masters reach a verdict on them quickly.
  */
 final class GossipChoice {
   private static final int LEAST = 3;
@@ -24,7 +24,7 @@ final class GossipChoice {
 
   List<Gossip> some() {
     int count = nodes.all().size();
-    // Neither this one nor the one that it is for.
+    // Subtract the sender and the receiver.
     int wanted = Math.min(Math.max(LEAST, count / SHARE), count - 2);
     Set<Node> chosen = new LinkedHashSet<>();
     for (int tries = wanted * TRIES; tries > 0 && chosen.size() < wanted; tries--) {

@@ -213,7 +213,7 @@ public final class Handoffs {
     resumeWrites.run();
   }
 
-  // Both
+  // Source and target
 
   /** Runs a replica's request for a manual failover after the current handoff. */
   void postpone(Runnable failover) {

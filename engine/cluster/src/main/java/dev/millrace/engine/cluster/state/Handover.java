@@ -6,30 +6,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A replica takes its working master's place without a write lost (CLUSTER FAILOVER).
+ * Manual failover (CLUSTER FAILOVER): a replica replaces its healthy master without losing writes.
  *
  * <pre>
- *   the replica                                    its master
- *   ASKED: HANDOVER sent                     ───►  PAUSED: holds writes, says how far its stream is
- *   CATCHING_UP: to where the writes stopped ◄───
- *   READY: has it all, and asks for votes
+ *   replica                                      master
+ *   ASKED: has sent HANDOVER               ───►  PAUSED: pauses writes, reports its offset
+ *   CATCHING_UP: replicates to that offset ◄───
+ *   READY: caught up, requests votes
  * </pre>
  *
- * <p>A master that has died and started again holds writes no more, and what it takes then the
- * replica would not have. So both ask each other all the time, and the replica goes on only while
- * answers are fresh.
+ * <p>A master that restarts is no longer paused and could accept writes that the replica lacks. So
+ * the two ping each other continuously, and the replica proceeds only while the replies are recent.
  *
- * <p>Forced, the replica needs nothing but votes. After {@value #LIMIT_MILLIS} ms it is as if
- * nobody had asked.
+ * <p>With FORCE, the replica needs only the votes. The attempt is abandoned after {@value
+ * #LIMIT_MILLIS} ms.
  */
 final class Handover {
   private static final Logger LOG = LoggerFactory.getLogger(Handover.class);
   private static final long LIMIT_MILLIS = 5_000;
 
-  /** So much longer does the master wait, for a slower clock and for the news of its successor. */
+  /** The master's extra pause, which allows for clock drift and for learning of its successor. */
   private static final long NEWS_MILLIS = 1_000;
 
-  /** So old may an answer be. A master that starts takes no writes for two seconds. */
+  /** The maximum age of a reply. A restarted master accepts no writes for two seconds. */
   private static final long FRESH_MILLIS = 1_800;
 
   private enum Stage {
@@ -58,12 +57,12 @@ final class Handover {
     this.sender = sender;
   }
 
-  /** Whether this replica is on its way to take over from a master that may be well. */
+  /** Whether a manual failover to this replica is in progress. */
   boolean isWanted() {
     return stage != Stage.NONE && stage != Stage.PAUSED;
   }
 
-  /** Whether nothing but votes is missing. */
+  /** Whether the replica may request votes. */
   boolean isReady() {
     long now = world.now();
     boolean ready =
@@ -71,7 +70,7 @@ final class Handover {
     return ready && now <= endsMillis;
   }
 
-  /** A user wants this replica to be the master. */
+  /** Starts a manual failover that is coordinated with the master. */
   void begin(Node master) {
     start(Stage.ASKED, LIMIT_MILLIS);
     partner = master;
@@ -79,7 +78,7 @@ final class Handover {
     askPartner();
   }
 
-  /** The same, whatever the master has that this replica has not. */
+  /** Starts a manual failover without catching up with the master. */
   void force() {
     start(Stage.FORCED, LIMIT_MILLIS);
   }
@@ -92,7 +91,7 @@ final class Handover {
     masterStoodMillis = 0;
   }
 
-  /** A replica of this master wants to take over. */
+  /** Pauses writes, because a replica of this master has requested a manual failover. */
   void askedBy(Node replica, Link link) {
     LOG.info("Manual failover requested by replica {}: pausing writes", replica);
     start(Stage.PAUSED, LIMIT_MILLIS + NEWS_MILLIS);
@@ -103,9 +102,9 @@ final class Handover {
   }
 
   /**
-   * The master holds writes, and its stream ends there.
+   * Records the offset at which the master has paused writes.
    *
-   * @param askedMillis when the question was sent that it answers by this; 0 where it answers none
+   * @param askedMillis when the PING that this packet answers was sent; 0 if it is not a reply
    */
   void masterStands(long offset, long askedMillis) {
     masterStoodMillis = Math.max(masterStoodMillis, askedMillis);
@@ -117,7 +116,7 @@ final class Handover {
     }
   }
 
-  /** Looks whether it is time to go on, or to give up. */
+  /** Advances the failover, or aborts it on timeout. */
   void advance() {
     if (stage != Stage.NONE && world.now() > endsMillis) {
       LOG.warn("Manual failover timed out.");
@@ -145,7 +144,7 @@ final class Handover {
     return host.offset() >= masterOffset && host.isLinkUp();
   }
 
-  /** It is done, or will not be. */
+  /** Resets the state after the failover has completed or been aborted. */
   void end() {
     if (stage == Stage.PAUSED) {
       host.holdWrites(false);

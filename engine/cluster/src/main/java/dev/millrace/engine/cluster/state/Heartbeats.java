@@ -37,7 +37,7 @@ final class Heartbeats {
     this.failures = failures;
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   void next() {
     rounds++;
     known.nodes.copy().forEach(this::keepConnected);
@@ -58,8 +58,9 @@ final class Heartbeats {
   }
 
   /**
-   * Sends one MEET to a node that answers but does not connect: after CLUSTER FORGET it ignores
-   * gossip about this one. A node that no other connects to is still forgotten, and must stay out.
+   * Sends one MEET to a peer that replies but does not connect back, because after CLUSTER FORGET
+   * it ignores gossip about this node. If no peer connects, this node is still forgotten and must
+   * not rejoin.
    */
   private void introduceSelf(Node node) {
     Link link = node.to();
@@ -113,7 +114,7 @@ final class Heartbeats {
     }
   }
 
-  /** Whether a node is to be asked, the way to it is to be renewed, or it has failed. */
+  /** Pings a node, reconnects to it or suspects it, depending on how long it has been silent. */
   private void lookAt(Node node) {
     long now = world.now();
     long timeout = settings.nodeTimeout();
@@ -124,7 +125,7 @@ final class Heartbeats {
       }
       return;
     }
-    // Whatever comes shows that it lives, even if there is so much that the answer is late.
+    // Any packet proves that the node is alive, even if heavy traffic delays the PONG.
     long silence = now - Math.max(node.pingSentMillis, node.heardMillis);
     if (link != null && silence > timeout / 2 && now - link.createdMillis() > timeout) {
       link.close();

@@ -4,62 +4,62 @@ import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
 import org.jspecify.annotations.Nullable;
 
-/** What the cluster has from the server that is its node, and asks of it. */
+/** The cluster state machine's interface to the server that it runs in. */
 public interface Host {
-  /** How far this server has its stream. */
+  /** This server's replication offset. */
   long offset();
 
   /** How many replicas have acknowledged this offset of the replication stream. */
   long replicasAt(long offset);
 
-  /** For how long a replica has heard nothing from its master, in milliseconds. */
+  /** Milliseconds since this replica last received data from its master. */
   long silenceOfMaster();
 
-  /** The age of this replica's data in milliseconds; negative if it is unknown or not to count. */
+  /** The age of this replica's data in milliseconds; negative if unknown or to be ignored. */
   long ageOfData();
 
   /** Why a planned failover should not hand over to this replica now; null if it may. */
   @Nullable String handoverObstacle();
 
-  /** Whether this replica's offset describes its dataset, and it could serve all of that. */
+  /** Whether this replica's dataset matches its offset and can be served in full. */
   boolean mayBePromoted();
 
   /** Whether this replica is connected to its current master and applies its stream. */
   boolean isLinkUp();
 
-  /** Whether it follows a master. */
+  /** Whether the server is configured to replicate from a master. */
   boolean isFollowing();
 
-  /** Follows a master from now on. */
+  /** Starts replicating from this master. */
   void follow(Address master);
 
-  /** Is a master from now on. */
+  /** Promotes the server to master. */
   void promote();
 
-  /** How many keys it has. */
+  /** The number of keys on the server. */
   long keys();
 
-  /** How many of them are in a slot; copies that are not whole yet are none. */
+  /** The number of keys in a slot, excluding copies from an unfinished import. */
   long keys(int slot);
 
   /**
-   * A slot belongs to another master by now. Its keys here are no more than copies, and go when
-   * nobody can need them.
+   * Called when a slot has moved to another master. Its local keys become copies, which are deleted
+   * once they can no longer be needed.
    */
   void drop(int slot);
 
-  /** Deletes at once what copies of a slot's keys there are: others come in their place. */
+  /** Immediately deletes any copies of a slot's keys, because new keys will replace them. */
   void forgetCopies(int slot);
 
   /** Deletes all keys. */
   void flush();
 
-  /** Holds all writes back, or lets them run again. */
+  /** Pauses or resumes all writes. */
   void holdWrites(boolean held);
 
-  /** Another shard has a slot from now on, or none has it: who listens to its channels is told. */
+  /** Called when a slot leaves this shard, to notify the subscribers of its shard channels. */
   void leftShard(int slot);
 
-  /** Has those hear a message who listen here. */
+  /** Delivers a Pub/Sub message to local subscribers. */
   void deliver(Body.Message message, boolean toShard);
 }

@@ -4,8 +4,8 @@ import dev.millrace.engine.cluster.wire.NodeFlag;
 import java.util.stream.Stream;
 
 /**
- * What a node knows of its cluster: the nodes, the slots, and how far the epochs are. An epoch is
- * given to one master only, by votes as a rule; who claims a slot by the greater one has it.
+ * A node's view of its cluster: nodes, slots and epochs. Each epoch belongs to one master, usually
+ * by election, and the claim with the greater epoch wins a slot.
  */
 final class Knowledge {
   final Nodes nodes;
@@ -20,13 +20,13 @@ final class Knowledge {
   /** An import is unconfirmed: a greater epoch would defeat its fencing ({@link Handoffs}). */
   boolean hasReservedEpoch;
 
-  /** The greatest epoch that anybody has spoken of. */
+  /** The greatest epoch seen from any node. */
   long currentEpoch;
 
-  /** In which epoch this node gave its vote last. */
+  /** The last epoch in which this node voted. */
   long lastVoteEpoch;
 
-  /** How many masters have slots; more than half of them decide. */
+  /** The number of masters with slots; a majority of them is a quorum. */
   int size = 1;
 
   Knowledge(World world, Host host) {
@@ -42,7 +42,7 @@ final class Knowledge {
     return nodes.self();
   }
 
-  /** How many masters are most of them. */
+  /** The number of masters needed for a quorum. */
   int majority() {
     return size / 2 + 1;
   }
@@ -53,19 +53,19 @@ final class Knowledge {
         .filter(node -> node != self() && node.isMaster() && node.hasSlots());
   }
 
-  /** Somebody speaks of an epoch. */
+  /** Raises the current epoch to at least this value. */
   void heardOf(long epoch) {
     currentEpoch = Math.max(currentEpoch, epoch);
   }
 
-  /** Takes a node out for good. */
+  /** Removes a node and all references to it. */
   void forget(Node gone) {
     slots.forget(gone);
     ownPromotion.forget(gone);
     nodes.remove(gone);
   }
 
-  /** Takes the next epoch for this node, without asking anybody. */
+  /** Bumps this node's config epoch without consensus. */
   void takeNextEpoch() {
     currentEpoch++;
     self().configEpoch = currentEpoch;
@@ -77,23 +77,23 @@ final class Knowledge {
     self().configEpoch = Math.max(self().configEpoch, epoch);
   }
 
-  /** Whether this node claims its slots by an epoch greater than all others'. */
+  /** Whether this node's config epoch is the greatest in the cluster. */
   boolean hasGreatestEpoch() {
     long own = self().configEpoch;
     return own != 0 && own == Math.max(nodes.greatestConfigEpoch(), currentEpoch);
   }
 
-  /** Whether this node's shard has a slot: it has it itself, or its master. */
+  /** Whether the given node is in the same shard as this node. */
   boolean isOfOurShard(Node owner) {
     return owner.shard() == self().shard();
   }
 
-  /** Whether it is of any use to redirect a client to the owner of a slot. */
+  /** Whether the slot's owner has an address and serves it, so that a redirect can succeed. */
   boolean isAvailable(int slot, Node owner) {
     return owner == self() || (owner.hasAddress() && !abandonedSlots.contains(slot));
   }
 
-  /** Counts the masters with slots, and returns how many of them are in order. */
+  /** Recounts the masters with slots, and returns how many of them are healthy. */
   int countMasters() {
     size = 0;
     int working = 0;

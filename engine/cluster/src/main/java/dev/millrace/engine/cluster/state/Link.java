@@ -3,25 +3,25 @@ package dev.millrace.engine.cluster.state;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection of the bus. There are two to each node: one that we have opened, by which we send
- * and are answered, and one that it has opened.
+ * A cluster bus link. Each peer has two: an outbound link, which carries this node's requests and
+ * their replies, and an inbound link.
  */
 public final class Link {
-  /** Who has opened it. */
+  /** Which side opened the link. */
   public enum Direction {
-    /** We have, to the node. */
+    /** Outbound: opened by this node. */
     TO,
 
-    /** The node has, to us. */
+    /** Inbound: opened by the peer. */
     FROM;
 
-    /** As CLUSTER LINKS names it. */
+    /** The name shown by CLUSTER LINKS. */
     public String word() {
       return this == TO ? "to" : "from";
     }
   }
 
-  /** PINGs that we have sent by it, and how many of them are answered. */
+  /** The number of PINGs sent on this link; {@code answers} counts the PONGs. */
   long questions;
 
   long answers;
@@ -44,7 +44,7 @@ public final class Link {
     return link;
   }
 
-  /** One that somebody has opened; its first packet says who. */
+  /** Creates an inbound link. Its first packet identifies the peer. */
   static Link from(Connection connection, World world) {
     Link link = new Link(Direction.FROM, world.now());
     link.connection = connection;
@@ -59,12 +59,12 @@ public final class Link {
     return createdMillis;
   }
 
-  /** Who is at the other end; null while that is not known. */
+  /** The peer, or null until it is identified. */
   @Nullable Node node() {
     return node;
   }
 
-  /** It is known who has opened it. */
+  /** Sets the peer of an inbound link. */
   void node(Node who) {
     node = who;
   }
@@ -88,12 +88,12 @@ public final class Link {
     }
   }
 
-  /** Whether it is over, by us or by the other side. */
+  /** Whether either side has closed the link. */
   boolean isClosed() {
     return connection == null;
   }
 
-  /** Ends it, and has its node forget it. */
+  /** Closes the link and detaches it from its node. */
   void close() {
     Connection open = connection;
     connection = null;

@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
 public final class MasterData {
   private static final Logger LOG = LoggerFactory.getLogger(MasterData.class);
 
-  /** What a replica finds when it compares its master with itself. */
+  /** The result of comparing the master's data with this replica's. */
   public enum Finding {
     INTACT,
-    /** The master has less of the same replication stream. */
+    /** The master has the same history but a smaller offset. */
     BEHIND,
     /** The master has lost part of the stream, and has since written more than it lost. */
     DIVERGED,
@@ -28,10 +28,10 @@ public final class MasterData {
     EMPTIED
   }
 
-  /** Whether the master knows that it is one. It does not if its nodes.conf is too old. */
+  /** Whether the master remembers its promotion. It does not if its nodes.conf is too old. */
   private enum Promotion {
     REMEMBERED,
-    /** One packet proves nothing: it may have been under way since before the promotion. */
+    /** One packet proves nothing, because it may have been sent before the promotion. */
     DOUBTED,
     FORGOTTEN
   }
@@ -53,13 +53,13 @@ public final class MasterData {
     this.host = host;
   }
 
-  /** This node was given a master, whose dataset is to replace its own. */
+  /** Called when this node is assigned a master, whose dataset will replace the local one. */
   void reset() {
     begin(OptionalLong.empty());
     promotion = Promotion.REMEMBERED;
   }
 
-  /** This replica is in sync with a master that has this config epoch. */
+  /** Records that this replica is in sync with a master that has this config epoch. */
   void synced(long epoch) {
     begin(OptionalLong.of(epoch));
   }
@@ -75,7 +75,7 @@ public final class MasterData {
     pauseRequested = false;
   }
 
-  /** A packet of the master has arrived, in which it may claim to be a replica. */
+  /** Called for each packet from the master, with whether the master claims to be a replica. */
   void heard(boolean deniesPromotion, long nowMillis) {
     if (!deniesPromotion) {
       promotion = Promotion.REMEMBERED;
@@ -120,8 +120,9 @@ public final class MasterData {
   }
 
   /**
-   * Whether this replica must keep its data. If it has missed a promotion, it wins no votes under
-   * the old epoch, and the answer changes as soon as it hears of the new one.
+   * Whether the master has lost data that this replica must keep. A replica that has missed a
+   * promotion wins no votes under the old epoch, and the result changes once it learns the new
+   * epoch.
    */
   boolean isLostByMaster() {
     Node master = nodes.self().master();
@@ -143,7 +144,7 @@ public final class MasterData {
   public boolean checked(String masterId, Finding found) {
     Node master = nodes.self().master();
     boolean wasLost = isLostByMaster();
-    // An emptied master stays so, however many new keys it gets.
+    // EMPTIED is sticky, however many new keys the master gets.
     if (syncedEpoch.isPresent()
         && finding != Finding.EMPTIED
         && master != null
@@ -165,8 +166,8 @@ public final class MasterData {
   }
 
   /**
-   * Whether a master with an unrelated history may be serving another shard by now. Only the
-   * cluster bus tells, and the replication link can be the first to connect.
+   * Whether a master with an unrelated history may now be serving another shard. Only the cluster
+   * bus reveals that, and the replication link may connect first.
    */
   public boolean mayHaveLeftShard() {
     return hasOrphanedKeys() || (syncedEpoch.isPresent() && nodes.self().shard().heardMillis == 0);

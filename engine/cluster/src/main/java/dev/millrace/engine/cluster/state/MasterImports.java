@@ -34,7 +34,7 @@ public final class MasterImports {
 
   MasterImports() {}
 
-  /** The master has sent CLUSTER SYNCSLOTS with these arguments, joined by spaces. */
+  /** Handles a CLUSTER SYNCSLOTS from the master, given its arguments joined by spaces. */
   public void heard(String arguments) {
     Matcher start = VALKEY_START.matcher(arguments);
     Matcher task = REDIS_TASK.matcher(arguments);
@@ -57,7 +57,7 @@ public final class MasterImports {
     }
   }
 
-  /** A full sync has replaced the dataset; its RDB had these auxiliary fields. */
+  /** Rebuilds the state from the RDB's auxiliary fields after a full sync. */
   public void fullSynced(Map<String, String> fields) {
     clear();
     fields.forEach((name, value) -> {
@@ -73,7 +73,7 @@ public final class MasterImports {
     BitSet slots = slotsIn(ranges);
     // A slot is in one import at a time, which also bounds the map.
     slotsByImport.values().removeIf(other -> other.isEmpty() || other.intersects(slots));
-    // The ID becomes part of a word in nodes.conf.
+    // The ID becomes part of a variable name in nodes.conf.
     if (id.matches("\\w+")) {
       slotsByImport.put(id, slots);
     }
@@ -91,7 +91,7 @@ public final class MasterImports {
     return slots;
   }
 
-  /** This node has another master, or none. */
+  /** Called when this node changes its master or is promoted. */
   void clear() {
     slotsByImport.clear();
   }
@@ -107,7 +107,7 @@ public final class MasterImports {
     return all;
   }
 
-  /** Reads a variable of nodes.conf, unless it is of another kind. */
+  /** Reads a masterImport variable of nodes.conf, and ignores any other. */
   void readVariable(String name, long value) {
     Matcher variable = VARIABLE.matcher(name);
     if (variable.matches()) {

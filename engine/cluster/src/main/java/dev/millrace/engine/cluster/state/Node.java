@@ -15,46 +15,46 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of the cluster as this one knows it, which may be itself. Times are milliseconds since the
- * epoch, 0 for never.
+ * The local view of one cluster node, possibly this node itself. Times are Unix milliseconds; 0
+ * means never.
  */
 public final class Node {
   final Set<NodeFlag> flags = EnumSet.noneOf(NodeFlag.class);
 
-  /** Its slots, for a master; {@link SlotTable} changes them. */
+  /** The slots of a master, maintained by {@link SlotTable}. */
   final BitSet slots = new BitSet();
 
-  /** Masters that say it has failed, and when they said so last. */
+  /** Failure reports: the time of each master's latest report about this node. */
   final Map<Node, Long> accusers = new HashMap<>();
 
   final long createdMillis;
   long configEpoch;
 
-  /** A PING is not answered yet. */
+  /** When the pending PING was sent; 0 if there is none. */
   long pingSentMillis;
 
   long pongReceivedMillis;
 
-  /** Anything at all came from it. */
+  /** When the last packet of any type arrived from the node. */
   long heardMillis;
 
   long failedMillis;
 
-  /** We voted for one of its replicas. */
+  /** When we last voted for one of the node's replicas. */
   long votedMillis;
 
-  /** It has been without a working replica since. */
+  /** When the node lost its last working replica. */
   long orphanedMillis;
 
-  /** Another node answered at its address. */
+  /** When a different node replied at this node's address. */
   long displacedMillis;
 
   long offset;
 
-  /** It owns slots, but its last packet was that of a replica from before its promotion. */
+  /** The node owns slots, but its last packet showed the replica role from before its promotion. */
   boolean deniesPromotion;
 
-  /** It was learned from gossip, and has not connected to this node yet. */
+  /** The node was learned from gossip and has not connected to us yet. */
   boolean needsIntroduction;
 
   Dialect dialect = Dialect.UNKNOWN;
@@ -64,7 +64,7 @@ public final class Node {
   private Address address = Address.UNKNOWN;
   private Profile profile = Profile.NONE;
 
-  /** Empty while it is the ID of the node itself. A replica has its master's. */
+  /** Empty if the shard ID is the node's own ID. A replica uses its master's shard ID. */
   private String shardId = "";
 
   private @Nullable Node master;
@@ -78,7 +78,7 @@ public final class Node {
     this.displacedMillis = nowMillis;
   }
 
-  /** Forty characters; a random one while the real one is not known. */
+  /** The 40-character node ID; a random placeholder during the handshake. */
   public String id() {
     return id;
   }
@@ -92,7 +92,7 @@ public final class Node {
     return hasAddress() ? address : Address.UNKNOWN;
   }
 
-  /** Its address, even if another node has taken it. */
+  /** The last known address, even if another node has taken it. */
   Address lastAddress() {
     return address;
   }
@@ -101,17 +101,16 @@ public final class Node {
     address = where;
   }
 
-  /** Whether it is known where it is. */
   public boolean hasAddress() {
     return !flags.contains(NodeFlag.NO_ADDRESS);
   }
 
-  /** Empty when it has announced none. */
+  /** Empty if the node has not announced one. */
   public String hostname() {
     return profile.hostname();
   }
 
-  /** The names and client addresses that it has announced. */
+  /** The names and client addresses that the node has announced. */
   public Profile profile() {
     return profile;
   }
@@ -130,7 +129,7 @@ public final class Node {
     shardId = announced;
   }
 
-  /** Whether something is said of it. */
+  /** Whether the flag is set. */
   public boolean is(NodeFlag flag) {
     return flags.contains(flag);
   }
@@ -151,37 +150,36 @@ public final class Node {
     return is(NodeFlag.REPLICA);
   }
 
-  /** Whether most masters agree that it is gone. */
+  /** Whether the node is flagged FAIL, as agreed by a majority of the masters. */
   public boolean hasFailed() {
     return is(NodeFlag.FAILED);
   }
 
-  /** Whether it is out of order, as far as we can tell or by agreement. */
+  /** Whether the node is flagged PFAIL or FAIL. */
   public boolean isOutOfOrder() {
     return is(NodeFlag.FAILED) || is(NodeFlag.SUSPECTED);
   }
 
-  /** Whether it is a replica that would not take its master's place. */
+  /** Whether this replica is ineligible for a failover. */
   boolean refusesToReplace() {
     return is(NodeFlag.NO_FAILOVER) || hasFailed();
   }
 
-  /** Whether it is known by its real ID. */
+  /** Whether the handshake is complete, so that the real ID is known. */
   boolean isKnown() {
     return !is(NodeFlag.HANDSHAKE);
   }
 
-  /** Whom it follows; null for a master, and while a replica's is not known. */
+  /** The node's master; null for a master, or while a replica's master is unknown. */
   public @Nullable Node master() {
     return master;
   }
 
-  /** A master with its replicas are a shard; it is named by the master. */
+  /** The master of the node's shard, which stands for the shard. */
   Node shard() {
     return master == null ? this : master;
   }
 
-  /** Its replicas. */
   public List<Node> replicas() {
     return Collections.unmodifiableList(replicas);
   }
@@ -190,7 +188,7 @@ public final class Node {
     return replicas.stream().filter(replica -> !replica.hasFailed()).count();
   }
 
-  /** Is a replica of that master from now on; null for one that is not known. */
+  /** Sets the node's master; null if there is none or it is unknown. */
   void follows(@Nullable Node newMaster) {
     if (master != null) {
       shardId = shardId();
@@ -206,17 +204,16 @@ public final class Node {
     }
   }
 
-  /** Its own epoch, or its master's, by whose slots it stands. */
+  /** The node's config epoch; for a replica, its master's. */
   public long configEpoch() {
     return isReplica() && master != null ? master.configEpoch : configEpoch;
   }
 
-  /** Whether it has slots of its own. */
   public boolean hasSlots() {
     return !slots.isEmpty();
   }
 
-  /** How far it had its stream when it was heard of last. */
+  /** The last replication offset that the node reported. */
   public long offset() {
     return offset;
   }
@@ -229,7 +226,7 @@ public final class Node {
     return pongReceivedMillis;
   }
 
-  /** The connection that we have opened to it, or begun to; null without one. */
+  /** The outbound link, which may still be connecting, or null. */
   public @Nullable Link to() {
     return to;
   }
@@ -238,12 +235,12 @@ public final class Node {
     to = link;
   }
 
-  /** The connection that it has opened to us; null without one. */
+  /** The inbound link, or null. */
   public @Nullable Link from() {
     return from;
   }
 
-  /** It has opened another connection: the one before is not used any more. */
+  /** Sets the inbound link and closes the previous one. */
   void from(Link link) {
     Link before = from;
     if (before != null) {

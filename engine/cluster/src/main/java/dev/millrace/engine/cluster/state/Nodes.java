@@ -10,16 +10,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes that this one knows, itself among them, and those it was told to forget. */
+/** The table of known nodes, including this node, and the blacklist of forgotten ones. */
 public final class Nodes {
   private final World world;
   private final Map<String, Node> byId = new LinkedHashMap<>();
   private final List<Node> all = new ArrayList<>();
 
-  // Until when they are not to be taken up again from what others tell.
+  // By node ID: the time until which gossip must not add the node again.
   private final Map<String, Long> forgotten = new HashMap<>();
 
-  // Until when the bans that other nodes still pass on are ignored.
+  // By node ID: the time until which bans gossiped by other nodes are ignored.
   private final Map<String, Long> readmitted = new HashMap<>();
   private @Nullable Node self;
 
@@ -41,17 +41,17 @@ public final class Nodes {
     self = node;
   }
 
-  /** All of them. */
+  /** All known nodes. */
   public List<Node> all() {
     return Collections.unmodifiableList(all);
   }
 
-  /** All as they are now, for who may add and remove some. */
+  /** A snapshot, for callers that add or remove nodes while iterating. */
   List<Node> copy() {
     return List.copyOf(all);
   }
 
-  /** The node of that ID, or null. */
+  /** The node with this ID, or null. */
   public @Nullable Node find(String id) {
     return byId.get(id);
   }
@@ -78,14 +78,14 @@ public final class Nodes {
     all.add(node);
   }
 
-  /** A node's real ID is known, or it has another. */
+  /** Changes a node's ID after a handshake or a hard reset. */
   void rename(Node node, String id) {
     byId.remove(node.id());
     node.id(id);
     byId.put(id, node);
   }
 
-  /** Takes a node out, with all that others have to do with it. */
+  /** Removes a node and the other nodes' references to it. */
   void remove(Node gone) {
     for (Node replica : List.copyOf(gone.replicas())) {
       replica.follows(null);
@@ -113,7 +113,7 @@ public final class Nodes {
     }
   }
 
-  /** Lifts the ban on a node that was met again, and for so long ignores those of other nodes. */
+  /** Lifts the ban on a node that was met again, and ignores gossiped bans for {@code seconds}. */
   void readmit(String id, long seconds) {
     if (forgotten.remove(id) != null) {
       readmitted.put(id, world.now() + seconds * 1000);
@@ -142,7 +142,7 @@ public final class Nodes {
     return forgotten.containsKey(id);
   }
 
-  /** The greatest epoch by which anybody claims slots. */
+  /** The greatest config epoch of any node. */
   long greatestConfigEpoch() {
     return all.stream().mapToLong(node -> node.configEpoch).max().orElse(0);
   }

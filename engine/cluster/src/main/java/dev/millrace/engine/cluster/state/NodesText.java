@@ -12,12 +12,11 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The nodes as text: what CLUSTER NODES answers, and what the node's file holds, with the epochs
- * below it.
+ * The text format of CLUSTER NODES and of nodes.conf, which adds a line with the epochs.
  *
  * <pre>
  *   id ip:port@busport[,hostname] flags master|- ping-sent pong-received epoch connected|disconnected
- *       slot first-last … [slot-&gt;-id of who gets it] [slot-&lt;-id of who had it]
+ *       slot first-last … [slot-&gt;-target-id] [slot-&lt;-source-id]
  *   vars currentEpoch n lastVoteEpoch n [unclaimed:first last] … [syncedEpoch n]
  *       [masterImport:id:first last] …
  * </pre>
@@ -31,8 +30,8 @@ public final class NodesText {
   private static final int WORDS_LEAST = 8;
 
   /**
-   * Slots that their owner has given up. Listed as its own under its newer epoch, they would make
-   * this node correct the master that has them now.
+   * Marks slots that their recorded owner no longer claims. Without it they would count under that
+   * owner's newer epoch, and this node would send a wrong UPDATE to their real owner.
    */
   private static final String UNCLAIMED = "unclaimed:";
 
@@ -49,7 +48,7 @@ public final class NodesText {
 
   // Writing
 
-  /** The node's file. */
+  /** The content of nodes.conf. */
   String file() {
     StringBuilder out = new StringBuilder();
     for (Node node : known.nodes.all()) {
@@ -85,7 +84,7 @@ public final class NodesText {
     return out.toString();
   }
 
-  /** The line of one node, without its end. */
+  /** The line of one node, without the newline. */
   public String line(Node node, String endpoint) {
     StringBuilder out = new StringBuilder();
     append(out, node, endpoint);
@@ -102,7 +101,9 @@ public final class NodesText {
     return node.shardId().equals(node.shard().id()) ? port : port + ",shard-id=" + node.shardId();
   }
 
-  /** A node whose address was taken keeps it in the file, to be searched there after a restart. */
+  /**
+   * Saves the last address even if another node has taken it, so that it is tried after a restart.
+   */
   private void appendToFile(StringBuilder out, Node node) {
     Address last = node.lastAddress();
     Set<NodeFlag> flags = EnumSet.copyOf(node.flags);
@@ -163,9 +164,9 @@ public final class NodesText {
   // Reading
 
   /**
-   * Takes up what a file holds.
+   * Loads the content of nodes.conf.
    *
-   * @throws NodesFileException when it is no such file, or damaged: which line, and why
+   * @throws NodesFileException if it is malformed, with the line number and the reason
    */
   void read(String text, World world) throws NodesFileException {
     String content = text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
@@ -268,7 +269,7 @@ public final class NodesText {
     if (field.startsWith("shard-id=") && NodeText.isId(value)) {
       node.shardId(value);
     } else if (field.startsWith("tls-port=") || field.startsWith("tcp-port=")) {
-      // The port before the fields is of the other kind.
+      // If this field is the TLS port, the main address has the plain port, and vice versa.
       Address read = node.address();
       int port = Integer.parseInt(value);
       boolean isLikeBus = field.startsWith("tls") == busUsesTls && port != 0;

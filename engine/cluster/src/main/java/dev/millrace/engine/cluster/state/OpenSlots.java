@@ -29,13 +29,13 @@ public final class OpenSlots {
     this.slots = slots;
   }
 
-  /** This node's master is migrating a slot to that node. */
+  /** Records that this node's master is migrating a slot to node {@code id}. */
   public void masterMigrates(int slot, String id) {
     masterClosed(slot);
     migrating.put(slot, id);
   }
 
-  /** This node's master is importing a slot from that node. */
+  /** Records that this node's master is importing a slot from node {@code id}. */
   public void masterImports(int slot, String id) {
     masterClosed(slot);
     importing.put(slot, id);
@@ -46,19 +46,19 @@ public final class OpenSlots {
     return !migrating.isEmpty() && migrating.containsKey(slot);
   }
 
-  /** This node's master is neither migrating nor importing a slot. */
+  /** Records that a slot is stable on this node's master. */
   public void masterClosed(int slot) {
     migrating.remove(slot);
     importing.remove(slot);
   }
 
-  /** This node's master is neither migrating nor importing any slot. */
+  /** Records that all slots are stable on this node's master. */
   public void masterClosedAll() {
     migrating.clear();
     importing.clear();
   }
 
-  /** This node has been promoted, and has its former master's slots. */
+  /** Adopts the former master's slot states after this node's promotion. */
   void adopt() {
     Node self = nodes.self();
     migrating.forEach((slot, id) -> {
@@ -76,13 +76,16 @@ public final class OpenSlots {
     masterClosedAll();
   }
 
-  /** A replica reports that it is a master: by a failover, or only by CLUSTER RESET. */
+  /** Records that a replica has become a master, by a failover or by CLUSTER RESET. */
   void promoted(Node node, Node formerMaster) {
     predecessors.keySet().removeIf(id -> nodes.find(id) == null);
     predecessors.put(node.id(), formerMaster.id());
   }
 
-  /** A master claims slots. If it has replaced a node, it continues that node's migrations. */
+  /**
+   * Called when a master claims slots. If it has replaced a node, it inherits that node's
+   * migrations.
+   */
   void claimedBy(Node master) {
     String predecessor = predecessors.remove(master.id());
     if (predecessor == null) {

@@ -8,15 +8,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A promotion of this node that its nodes.conf predates. The node has started as a replica, but the
- * cluster takes it for the master. Its followers reveal that, because a replica's packets carry its
- * master's config epoch and slots.
+ * Detects that this node was promoted after its nodes.conf was written: it has started as a
+ * replica, but the cluster considers it the master. Its followers reveal that, because a replica's
+ * packets carry its master's config epoch and slots.
  *
- * <p>The node of the shard with the newest data goes on: this one by resuming that role, or a
+ * <p>The node with the newest data becomes the master: this node by resuming the role, or a
  * follower by an election ({@link MasterData}).
  */
 final class OwnPromotion {
-  /** A packet may have been under way since before a role changed. */
+  /** Allows for packets that were sent before a role change. */
   private static final long DOUBT_MILLIS = 3_000;
 
   /** The role that a follower attributes to this node. */
@@ -47,7 +47,7 @@ final class OwnPromotion {
     followers.put(from, new Role(header.configEpoch(), header.slots()));
   }
 
-  /** This node has a new role or a new master. */
+  /** Called when this node gets a new role or a new master. */
   void clear() {
     followers.clear();
   }

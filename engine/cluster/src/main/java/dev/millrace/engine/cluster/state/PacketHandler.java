@@ -18,10 +18,10 @@ import org.slf4j.LoggerFactory;
 final class PacketHandler {
   private static final Logger LOG = LoggerFactory.getLogger(PacketHandler.class);
 
-  /** So far may another's clock be ahead of ours. */
+  /** How far another node's clock may be ahead of ours. */
   private static final long CLOCK_MILLIS = 500;
 
-  /** What a node is to the one who tells of it, and not to us. */
+  /** Flags that are local to the gossip's sender and must not be copied. */
   private static final Set<NodeFlag> OF_THE_TELLER =
       EnumSet.of(NodeFlag.MYSELF, NodeFlag.HANDSHAKE, NodeFlag.TO_MEET);
 
@@ -34,7 +34,7 @@ final class PacketHandler {
   private final DurableState durable;
   private final Addresses addresses;
 
-  /** Those who decide what follows from it. */
+  /** The components that packets are dispatched to. */
   record Deciders(
       Failures failures,
       Roles roles,
@@ -96,7 +96,9 @@ final class PacketHandler {
     }
   }
 
-  /** This node was told to meet itself, or now has the address that another one had. */
+  /**
+   * Handles a packet from this node itself: it met itself, or now has another node's old address.
+   */
   private void takeOwn(Link link, PacketType type) {
     Node stranger = link.node();
     if (stranger != null) {
@@ -107,7 +109,9 @@ final class PacketHandler {
     }
   }
 
-  /** The sender, if it is known by its ID; its connection is known with it from then on. */
+  /**
+   * Looks up the sender by ID and binds an unidentified link to it. Returns null if it is unknown.
+   */
   private @Nullable Node whoSends(Link link, Header header) {
     Node from = known.nodes.find(header.sender());
     if (from != null && link.node() == null) {
@@ -137,7 +141,9 @@ final class PacketHandler {
     }
   }
 
-  /** If this replica's master now follows a sibling, that one may have forgotten its promotion. */
+  /**
+   * If this replica's master now follows a sibling, the sibling may have forgotten its promotion.
+   */
   private void followSuccessor(Node from, Header header) {
     Node successor = known.nodes.find(header.master());
     if (from == known.self().master()
@@ -177,7 +183,7 @@ final class PacketHandler {
     }
   }
 
-  /** Another has found that we claim slots which are somebody else's. */
+  /** Handles an UPDATE, which a peer sends when we claim slots that another node owns. */
   private void takeClaim(Body.Claim claim) {
     Node owner = known.nodes.find(claim.node());
     if (owner != null && owner != known.self() && owner.configEpoch < claim.configEpoch()) {
@@ -241,7 +247,8 @@ final class PacketHandler {
       from.shardId(shardId);
       durable.changed();
     }
-    // After a restart, a later version sends no extensions until it has heard from this node.
+    // After a restart, a peer newer than Redis 7.0 sends no extensions until it hears from this
+    // node.
     boolean isWithheld = shardId.isEmpty() && extensions.dialect() != Dialect.REDIS_7_0;
     if (!isWithheld && !from.profile().equals(extensions.profile())) {
       from.profile(extensions.profile());
@@ -265,7 +272,7 @@ final class PacketHandler {
     }
   }
 
-  /** Somebody wants to be known: who it is shows when it answers. */
+  /** Starts a handshake with the unknown sender of a MEET. Its reply will supply its ID. */
   private void meet(Link link, Header header) {
     Node stranger = new Node(RandomId.next(world), EnumSet.of(NodeFlag.HANDSHAKE), world.now());
     stranger.address(Addresses.ofSender(link, header));
@@ -279,7 +286,7 @@ final class PacketHandler {
       return asked != null;
     }
     if (from != null) {
-      // It has been known all the time, perhaps at another address.
+      // The node was already known, perhaps at another address.
       addresses.heard(from, link, header);
       known.forget(asked);
       return false;
@@ -311,7 +318,8 @@ final class PacketHandler {
       }
       deciders.claims.correct(from, header.configEpoch(), header.slots());
     } else if (owner == from) {
-      // An older epoch marks a delayed packet, or a restored master, which never has another.
+      // An older epoch means a delayed packet, or a restored master that will never send a newer
+      // one.
       if (header.configEpoch() == from.configEpoch || known.abandonedSlots.hasAnyOf(from)) {
         known.slots.claimedAll(from);
       }
@@ -355,7 +363,7 @@ final class PacketHandler {
     addresses.told(about, told);
   }
 
-  /** A node that we know tells of one that we do not: it is one of ours. */
+  /** Adds an unknown node from a known node's gossip, because it belongs to the same cluster. */
   private void takeUnknown(Gossip told) {
     if (told.flags().contains(NodeFlag.NO_ADDRESS) || known.nodes.isForgotten(told.node())) {
       return;

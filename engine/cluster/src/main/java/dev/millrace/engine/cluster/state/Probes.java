@@ -36,7 +36,7 @@ final class Probes {
     formerOwn = own;
   }
 
-  /** Ten times a second. */
+  /** Called ten times a second. */
   void next() {
     long now = world.now();
     if (now - probedMillis < INTERVAL_MILLIS) {
@@ -77,7 +77,7 @@ final class Probes {
     return links.containsValue(link);
   }
 
-  /** The node with this ID has answered a probe. */
+  /** Called when the node with this ID has replied to a probe. */
   void answered(Link link, String id) {
     if (link == links.get(formerOwn) && id.equals(known.self().id())) {
       formerOwn = Address.UNKNOWN;

@@ -2,7 +2,7 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.NodeText;
 
-/** IDs that nobody else has. */
+/** Generates random, unique node and shard IDs. */
 final class RandomId {
   private static final int HEX = 16;
 

@@ -6,13 +6,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A master that has lost its last replica gets one from a master that has the most. Of those that
- * could go, the one with the smallest ID does.
+ * Replica migration: an orphaned master gets a replica from a master with the most replicas. The
+ * candidate with the smallest ID moves.
  */
 final class ReplicaMigration {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaMigration.class);
 
-  /** A replica that has just replaced its master has its siblings come to it meanwhile. */
+  /** Gives the siblings of a newly promoted replica time to attach to it. */
   private static final long ORPHANED_MILLIS = 5_000;
 
   private static final int MOST_AT_LEAST = 2;
@@ -32,7 +32,7 @@ final class ReplicaMigration {
     this.roles = roles;
   }
 
-  /** Looks whether this replica is to go elsewhere. */
+  /** Checks whether this replica should migrate, and if so switches its master. */
   void look() {
     Node self = known.self();
     Node master = self.master();

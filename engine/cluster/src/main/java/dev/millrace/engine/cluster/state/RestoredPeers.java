@@ -34,7 +34,7 @@ final class RestoredPeers {
     return isSameShard && forgottenSlots(from, header) > 0;
   }
 
-  /** The fault of such a master, and its remedy. */
+  /** The fault text, with its remedy, for a master that has forgotten its promotion. */
   static String forgottenPromotion(Node master) {
     return "Master "
         + master.id()
@@ -42,7 +42,9 @@ final class RestoredPeers {
         + " run CLUSTER FAILOVER TAKEOVER on the node of its shard that has the newest data";
   }
 
-  /** Checks the first packet of a link. A later one may just have been overtaken on the other. */
+  /**
+   * Checks only a link's first packet, because later ones can be reordered across the two links.
+   */
   static void check(Node from, Header header) {
     int slots = forgottenSlots(from, header);
     if (slots > 0) {
@@ -56,7 +58,7 @@ final class RestoredPeers {
     }
   }
 
-  /** How many of a node's slots it disowns under an epoch that it has already left behind. */
+  /** Counts the node's slots that it disowns in a packet with an outdated config epoch. */
   static int forgottenSlots(Node from, Header header) {
     if (header.configEpoch() >= from.configEpoch) {
       return 0;

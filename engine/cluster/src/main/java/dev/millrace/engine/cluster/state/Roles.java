@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Who is a master and who follows whom, this node included. */
+/** Applies master and replica role changes, for this node and for others. */
 final class Roles {
   private static final Logger LOG = LoggerFactory.getLogger(Roles.class);
 
@@ -33,7 +33,7 @@ final class Roles {
     this.handover = handover;
   }
 
-  /** A node is a master. */
+  /** Marks a node as a master. */
   void isMaster(Node node) {
     if (node.isMaster()) {
       return;
@@ -51,7 +51,7 @@ final class Roles {
     durable.changed();
   }
 
-  /** A node follows another, which may not be known. */
+  /** Marks a node as a replica of {@code master}, which is null if unknown. */
   void isReplica(Node node, @Nullable Node master) {
     if (!node.isReplica()) {
       known.slots.freeAllOf(node);
@@ -66,7 +66,7 @@ final class Roles {
     }
   }
 
-  /** This node follows a master from now on; it has no slots of its own. */
+  /** Makes this node, which must have no slots, a replica of the given master. */
   void follow(Node master) {
     Node self = known.self();
     assert master != self && !self.hasSlots();
@@ -90,8 +90,8 @@ final class Roles {
   }
 
   /**
-   * Looks whether the server follows whom it should: not a replica, which its master may be by now,
-   * and not nobody, once it is known where its master is.
+   * Checks the replication target. Switches to the master's master if the master has become a
+   * replica, and starts replicating once the master's address is known.
    */
   void lookAtMaster() {
     Node master = known.self().master();
@@ -117,8 +117,8 @@ final class Roles {
   }
 
   /**
-   * This node becomes the master that the cluster takes it for. It claims nothing new, so it needs
-   * no votes, and like any restarted master it waits before it accepts writes.
+   * Resumes the master role that the cluster already attributes to this node. It claims nothing
+   * new, so it needs no votes, and like any restarted master it waits before it accepts writes.
    */
   void resume(OwnPromotion.Role role) {
     LOG.warn("Resuming the master role that nodes.conf lacks: no replica has newer data");
@@ -127,13 +127,13 @@ final class Roles {
     givenAway.andNot(role.slots());
     givenAway.stream().forEach(known.slots::free);
     known.raiseEpochTo(role.configEpoch());
-    // It may have voted in any epoch so far.
+    // This node may have voted in any epoch so far.
     known.lastVoteEpoch = known.currentEpoch;
     condition.restart();
     replaceMaster();
   }
 
-  /** This node takes its master's place and slots; it has the epoch for that. */
+  /** Promotes this node and takes over its master's slots. The config epoch must already be set. */
   void replaceMaster() {
     Node self = known.self();
     Node old = self.master();
@@ -143,7 +143,7 @@ final class Roles {
     LOG.info("Promoted to master in place of {}, with configEpoch {}", old, self.configEpoch);
     BitSet inherited = known.slots.of(old);
     if (known.masterData.hasOrphanedKeys()) {
-      // What it claims now belongs to another shard.
+      // The slots that the old master claims now belong to another shard.
       inherited.andNot(known.slots.claimedBy(old));
     }
     isMaster(self);
@@ -156,7 +156,7 @@ final class Roles {
     handover.end();
   }
 
-  /** What clients write would be lost if this node were a replica again after a crash. */
+  /** Runs once the promotion is on disk: writes would be lost if a crash reverted the role. */
   private void takeWrites() {
     if (known.self().isMaster()) {
       host.promote();
@@ -164,7 +164,9 @@ final class Roles {
     }
   }
 
-  /** No source continues an atomic import with this node, so what it has of one goes stale. */
+  /**
+   * Drops the keys of the old master's unfinished imports, because no source will continue them.
+   */
   private void dropPartialCopies() {
     known.masterImports.slots().stream()
         .filter(slot -> known.slots.owner(slot) != known.self())

@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tracks which nodes have answered a PING sent after the roll call began. Such a node knows this
- * one's current epoch of that moment, and its reply is newer than that moment.
+ * Tracks which nodes have replied to a PING sent after the roll call began. Such a node has seen
+ * the current epoch as of that start, and its reply is more recent.
  */
 final class RollCall {
   private record Ping(Link link, long number) {}

@@ -3,7 +3,7 @@ package dev.millrace.engine.cluster.state;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.NodeFlag;
 
-/** All that a node does by the clock, ten times a second. */
+/** A node's periodic work, run ten times a second. */
 final class Rounds {
   private final Settings settings;
   private final Knowledge known;
@@ -44,7 +44,7 @@ final class Rounds {
     }
   }
 
-  /** The settings may have changed. */
+  /** Updates this node's address, flags and profile from the current settings. */
   void lookAtSelf() {
     Node self = known.self();
     Address announced = settings.announced();

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells other nodes what this one is and knows. */
+/** Builds and sends this node's cluster bus packets. */
 final class Sender {
   private static final Logger LOG = LoggerFactory.getLogger(Sender.class);
   private static final Body NOTHING = new Body.Nothing();
@@ -26,7 +26,7 @@ final class Sender {
   private final Traffic traffic;
   private final GossipChoice gossip;
 
-  /** Whether the cluster is in order, and writes are paused for a replica that takes over. */
+  /** Header flags: the cluster state, and whether writes are paused for a manual failover. */
   private boolean isOk;
 
   private boolean isPaused;
@@ -59,7 +59,7 @@ final class Sender {
     isPaused = value;
   }
 
-  /** Asks who is at the other end whether he is there, by a PING, or a MEET. */
+  /** Sends a PING or a MEET. */
   void ask(Link link, PacketType type) {
     Node node = link.node();
     if (node != null && link.direction() == Link.Direction.TO) {
@@ -102,14 +102,14 @@ final class Sender {
     send(link, type, encode(type, body, false, address));
   }
 
-  /** Tells everybody at once what this node is now. */
+  /** Broadcasts this node's current state in a PONG. */
   void tellAll() {
     for (Node node : known.nodes.all()) {
       tell(node);
     }
   }
 
-  /** Tells those of its own shard. */
+  /** Sends this node's current state to the replicas of its shard. */
   void tellShard() {
     for (Node node : known.nodes.all()) {
       if (node.isReplica() && known.isOfOurShard(node)) {
@@ -125,12 +125,12 @@ final class Sender {
     }
   }
 
-  /** Most masters agree that a node has failed. */
+  /** Broadcasts FAIL for a node. */
   void failed(Node node) {
     toAll(PacketType.FAIL, new Body.Failure(node.id()), false);
   }
 
-  /** Tells a node that the slots it claims are another's. */
+  /** Sends an UPDATE to a node that claims slots of {@code owner}. */
   void correct(Node mistaken, Node owner) {
     Body claim = new Body.Claim(owner.id(), owner.configEpoch, known.slots.claimedBy(owner));
     send(mistaken.to(), PacketType.UPDATE, claim, false);
@@ -145,7 +145,7 @@ final class Sender {
     send(candidate.to(), PacketType.VOTE, NOTHING, false);
   }
 
-  /** Asks the master to stop writes, for this node is to take over. */
+  /** Asks the master to pause writes for a manual failover to this node. */
   void askForHandover(Node master) {
     send(master.to(), PacketType.HANDOVER, NOTHING, false);
   }

@@ -3,7 +3,7 @@ package dev.millrace.engine.cluster.state;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Profile;
 
-/** The directives that a node goes by, as they are now; each is named as its directive. */
+/** The current values of the cluster directives. Each method is named after its directive. */
 public interface Settings {
   /** How long a node may be silent, in milliseconds. */
   long nodeTimeout();
@@ -11,10 +11,10 @@ public interface Settings {
   /** For how many seconds a forgotten node is not added again from gossip. */
   long blacklistTtl();
 
-  /** A replica's data may be older than its master's failure by so many timeouts; 0 for any. */
+  /** The maximum age of a replica's data for a failover, in node timeouts; 0 disables the check. */
   long replicaValidityFactor();
 
-  /** So many replicas stay with a master when one goes to another. */
+  /** The number of replicas that a master must keep when one migrates away. */
   long migrationBarrier();
 
   boolean allowReplicaMigration();
@@ -23,13 +23,13 @@ public interface Settings {
 
   boolean requireFullCoverage();
 
-  /** How many bytes may wait for one node; 0 for any number. */
+  /** The limit on bytes queued for one node; 0 means unlimited. */
   long linkSendbufLimit();
 
-  /** How often a master sends something to its replicas, in milliseconds. */
+  /** The interval at which a master pings its replicas, in milliseconds. */
   long replicaPingPeriod();
 
-  /** Where others are to reach this node; without an IP where they see it. */
+  /** The announced address. If its IP is empty, peers use the connection's source address. */
   Address announced();
 
   /** The names and client addresses that this node announces. */
@@ -38,6 +38,6 @@ public interface Settings {
   /** {@code tls-cluster}. */
   boolean busUsesTls();
 
-  /** How many bytes may wait for one node whatever {@link #linkSendbufLimit} says. */
+  /** A hard limit on bytes queued for one node, regardless of {@link #linkSendbufLimit}. */
   long queuedBytesMax();
 }

@@ -4,11 +4,11 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import java.util.stream.IntStream;
 
-/** Slots as users type them behind CLUSTER. */
+/** Parses the slot arguments of CLUSTER subcommands. */
 public final class SlotArguments {
   private SlotArguments() {}
 
-  /** One slot. */
+  /** Parses one slot. */
   public static int slot(Call call, int argument) {
     CommandError invalid = new CommandError("ERR Invalid or out of range slot");
     long slot = call.longArgument(argument, invalid);
@@ -18,7 +18,7 @@ public final class SlotArguments {
     return (int) slot;
   }
 
-  /** The slots of ranges, each its first and its last one, from this argument to the last. */
+  /** Parses the remaining arguments as {@code first last} pairs, and returns all their slots. */
   public static int[] ranges(Call call, int from) {
     if (call.argc() == from || (call.argc() - from) % 2 != 0) {
       throw new CommandError(

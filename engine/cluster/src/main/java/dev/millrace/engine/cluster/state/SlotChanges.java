@@ -6,9 +6,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The CLUSTER subcommands that assign hash slots, and the config epoch under which this node claims
- * them. A slot taken from another master needs the greatest epoch, or the other nodes would ignore
- * the claim. Each refuses with a {@link CommandError} in Redis's words.
+ * The CLUSTER subcommands that assign hash slots and set this node's config epoch. A slot taken
+ * from another master needs the greatest epoch, or the other nodes would ignore the claim. Each
+ * subcommand fails with a {@link CommandError} that has Redis's message.
  */
 public final class SlotChanges {
   private static final Logger LOG = LoggerFactory.getLogger(SlotChanges.class);
@@ -41,7 +41,7 @@ public final class SlotChanges {
 
   // Slots
 
-  /** Takes slots that nobody has. */
+  /** Assigns unowned slots to this node. */
   public void addSlots(int... slots) {
     for (int slot : named(slots, false)) {
       known.slots.take(slot, null);
@@ -50,7 +50,7 @@ public final class SlotChanges {
     durable.changed();
   }
 
-  /** Has nobody have slots, as far as this node knows. */
+  /** Marks slots as unassigned in this node's view. */
   public void deleteSlots(int... slots) {
     for (int slot : named(slots, true)) {
       known.slots.take(slot, null);
@@ -73,7 +73,7 @@ public final class SlotChanges {
     return slots;
   }
 
-  /** Has none of its slots any more. */
+  /** Unassigns all of this node's slots. */
   public void flushSlots() {
     if (host.keys() != 0) {
       throw refused("DB must be empty to perform CLUSTER FLUSHSLOTS.");
@@ -82,14 +82,14 @@ public final class SlotChanges {
     durable.changed();
   }
 
-  /** Refuses to a replica what is a master's to change. */
+  /** Rejects SETSLOT on a replica. */
   public void requireMaster() {
     if (known.self().isReplica()) {
       throw refused("Please use SETSLOT only with masters.");
     }
   }
 
-  /** A slot of ours is on its way to another master (MIGRATING). */
+  /** SETSLOT MIGRATING: marks one of this node's slots as moving to another master. */
   public void moveSlot(int slot, String id) {
     if (known.slots.owner(slot) != known.self()) {
       throw refused("I'm not the owner of hash slot " + slot);
@@ -98,7 +98,7 @@ public final class SlotChanges {
     durable.changed();
   }
 
-  /** Another's slot is on its way to this node (IMPORTING). */
+  /** SETSLOT IMPORTING: marks another master's slot as moving to this node. */
   public void takeSlot(int slot, String id) {
     if (known.slots.owner(slot) == known.self()) {
       throw refused("I'm already the owner of hash slot " + slot);
@@ -117,14 +117,14 @@ public final class SlotChanges {
     return node;
   }
 
-  /** A slot stays where it is (STABLE). */
+  /** SETSLOT STABLE: clears a slot's migrating and importing states. */
   public void keepSlot(int slot) {
     known.slots.take(slot, null);
     known.slots.move(slot, null);
     durable.changed();
   }
 
-  /** A slot is a master's from now on (NODE). */
+  /** SETSLOT NODE: assigns a slot to a master. */
   public void giveSlot(int slot, String id) {
     Node self = known.self();
     Node owner = master(id, "Unknown node ");
@@ -156,7 +156,7 @@ public final class SlotChanges {
 
   // Epochs
 
-  /** Takes the next epoch unless ours is the greatest; without votes. */
+  /** Bumps the config epoch without consensus, unless it is already the greatest. */
   public boolean bumpEpoch() {
     if (known.hasGreatestEpoch()) {
       return false;

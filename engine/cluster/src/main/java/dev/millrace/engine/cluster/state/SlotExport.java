@@ -35,7 +35,7 @@ final class SlotExport {
     this.durable = durable;
   }
 
-  /** Whether writes have been paused without a gap, and the importer may still have the slots. */
+  /** Whether the pause is still unbroken, so that the importer may still claim the slots. */
   boolean isOpen() {
     return stage == Stage.PAUSED || stage == Stage.RESERVED;
   }

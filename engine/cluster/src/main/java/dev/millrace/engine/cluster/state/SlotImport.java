@@ -34,9 +34,9 @@ final class SlotImport {
   private final Set<Node> informed = new HashSet<>();
 
   /**
-   * Set if the source gave the slots up under an epoch above the reserved one: it may have fenced
-   * this claim and handed them to a third master. Then every master must be heard again, so that a
-   * rival claim would be known.
+   * Set if the source released the slots under an epoch above the reserved one: it may have fenced
+   * this claim and handed them to a third master. Every master must then reply to a new PING, which
+   * would reveal a rival claim.
    */
   private @Nullable RollCall rivals;
 
@@ -58,7 +58,7 @@ final class SlotImport {
     replicas = Stream.concat(successors.stream(), known.self().replicas().stream()).toList();
   }
 
-  /** Every packet lists the slots of its sender's shard, and so shows what the sender knows. */
+  /** Checks whether the sender has accepted the claim, using the slots in the packet's header. */
   void heard(Node from, Header header) {
     boolean ofThisShard = header.master().equals(known.self().id());
     if (ofThisShard ? includesAll(header.slots()) : !header.slots().intersects(slots)) {
@@ -96,7 +96,7 @@ final class SlotImport {
     return informed.contains(source);
   }
 
-  /** Null while it is undecided. */
+  /** The outcome of the claim, or null while it is undecided. */
   @Nullable Outcome outcome(long nowMillis) {
     if (!includesAll(known.self().slots)) {
       return Outcome.LOST;

@@ -5,9 +5,9 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Slots that follow each other, both ends included. */
+/** An inclusive range of slots. */
 public record SlotRange(int first, int last) {
-  /** The slots of a set, as few ranges as there can be. */
+  /** Splits a set of slots into the fewest possible ranges. */
   public static List<SlotRange> of(BitSet slots) {
     List<SlotRange> ranges = new ArrayList<>();
     for (int first = slots.nextSetBit(0); first >= 0; ) {
@@ -18,7 +18,7 @@ public record SlotRange(int first, int last) {
     return ranges;
   }
 
-  /** The slots of a word of the node's file: one, or a range. */
+  /** Parses a slot or a slot range from nodes.conf. */
   static int[] parse(String word) throws NodesFileException {
     int dash = word.indexOf('-');
     int first = slot(dash < 0 ? word : word.substring(0, dash));

@@ -8,13 +8,12 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which master has which slot, and which slots are on their way from one to another by CLUSTER
- * SETSLOT.
+ * The owner of each slot, and the MIGRATING and IMPORTING states set by CLUSTER SETSLOT.
  *
  * <p>Owned by: executor thread.
  */
 public final class SlotTable {
-  /** How many slots there are. */
+  /** The number of hash slots. */
   public static final int SLOTS = SlotHashing.SLOTS;
 
   private final Nodes nodes;
@@ -23,17 +22,17 @@ public final class SlotTable {
   private final @Nullable Node[] movingTo = new @Nullable Node[SLOTS];
   private final @Nullable Node[] comingFrom = new @Nullable Node[SLOTS];
 
-  // Their owners do not claim them any more; until another does they are left with them.
+  // Slots that their owner no longer claims. They stay assigned until another master claims them.
   private final BitSet unclaimed = new BitSet();
 
-  // What the executor looks at before each command.
+  // The fast-path table that the executor checks before each command.
   private final boolean[] servedHere = new boolean[SLOTS];
   private boolean inOrder;
 
   /**
-   * Nobody has any.
+   * Starts with all slots unassigned.
    *
-   * @param leftShard told of a slot that this node's shard has no more
+   * @param leftShard notified of each slot that leaves this node's shard
    */
   SlotTable(Nodes nodes, IntConsumer leftShard) {
     this.nodes = nodes;
@@ -41,14 +40,14 @@ public final class SlotTable {
   }
 
   /**
-   * Whether this node serves all keys of a slot: it has the slot, the slot is not on its way, and
-   * the cluster is in order.
+   * Whether this node serves all keys of a slot: it owns the slot, the slot is not migrating, and
+   * the cluster state is ok.
    */
   public boolean isServedHere(int slot) {
     return servedHere[slot];
   }
 
-  /** Whose it is; null when nobody has it. */
+  /** The slot's owner, or null if it is unassigned. */
   public @Nullable Node owner(int slot) {
     return owners[slot];
   }
@@ -58,7 +57,7 @@ public final class SlotTable {
     return owner.slots.cardinality();
   }
 
-  /** The first slot after {@code first} that does not have its owner. */
+  /** The exclusive end of the run of slots with the same owner as {@code first}. */
   public int endOfRange(int first) {
     Node owner = owners[first];
     return owner == null ? first + 1 : owner.slots.nextClearBit(first);
@@ -69,12 +68,12 @@ public final class SlotTable {
     return (BitSet) owner.slots.clone();
   }
 
-  /** To whom this node is moving a slot of its own; null when it stays. */
+  /** The target of a MIGRATING slot, or null. */
   public @Nullable Node movingTo(int slot) {
     return movingTo[slot];
   }
 
-  /** From whom this node is taking over a slot; null when it does not. */
+  /** The source of an IMPORTING slot, or null. */
   public @Nullable Node comingFrom(int slot) {
     return comingFrom[slot];
   }
@@ -88,14 +87,14 @@ public final class SlotTable {
     comingFrom[slot] = from;
   }
 
-  /** Nothing is on its way any more. */
+  /** Clears all MIGRATING and IMPORTING states. */
   void endMoves() {
     Arrays.fill(movingTo, null);
     Arrays.fill(comingFrom, null);
     lookAtAll();
   }
 
-  /** Whether the cluster serves at all. */
+  /** Sets whether the cluster state is ok. */
   void inOrder(boolean value) {
     inOrder = value;
     lookAtAll();
@@ -113,7 +112,7 @@ public final class SlotTable {
         inOrder && owner != null && owner.is(NodeFlag.MYSELF) && movingTo[slot] == null;
   }
 
-  /** Gives a slot to a master, whoever had it before. */
+  /** Assigns a slot to a master, replacing any previous owner. */
   void give(int slot, Node to) {
     free(slot);
     owners[slot] = to;
@@ -125,7 +124,7 @@ public final class SlotTable {
     look(slot);
   }
 
-  /** Nobody has a slot any more. */
+  /** Unassigns a slot. */
   void free(int slot) {
     Node owner = owners[slot];
     unclaimed.clear(slot);
@@ -145,7 +144,7 @@ public final class SlotTable {
     }
   }
 
-  /** A node is gone: it has no slots, and none comes from it or goes to it. */
+  /** Unassigns a removed node's slots and clears the migrations to and from it. */
   void forget(Node gone) {
     freeAllOf(gone);
     for (int slot = 0; slot < SLOTS; slot++) {
@@ -158,12 +157,12 @@ public final class SlotTable {
     }
   }
 
-  /** Notes whether the owner of a slot still says that it has it. */
+  /** Records whether a slot's owner still claims it. */
   void claimed(int slot, boolean isClaimed) {
     unclaimed.set(slot, !isClaimed);
   }
 
-  /** Notes that a master says that it has all of its slots. */
+  /** Records that a master claims all of its slots. */
   void claimedAll(Node owner) {
     unclaimed.andNot(owner.slots);
   }
@@ -173,12 +172,12 @@ public final class SlotTable {
     return (BitSet) unclaimed.clone();
   }
 
-  /** Whether somebody has a slot, and says so. */
+  /** Whether the slot has an owner that still claims it. */
   public boolean isClaimed(int slot) {
     return owners[slot] != null && !unclaimed.get(slot);
   }
 
-  /** Who claims a slot by a greater epoch than this; null when nobody does. */
+  /** The master that claims the slot under an epoch above {@code afterEpoch}, or null. */
   @Nullable Node claimant(int slot, long afterEpoch) {
     Node owner = owners[slot];
     return owner != null && isClaimed(slot) && owner.configEpoch > afterEpoch ? owner : null;

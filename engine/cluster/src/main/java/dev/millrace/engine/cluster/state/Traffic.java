@@ -22,7 +22,7 @@ public final class Traffic {
     linksOverLimit++;
   }
 
-  /** Sent packets by type, without those of which there was none. */
+  /** Sent packets by type; types with a count of zero are absent. */
   public Map<PacketType, Long> sent() {
     return sent;
   }
@@ -32,7 +32,7 @@ public final class Traffic {
     return received;
   }
 
-  /** Connections that were closed because too much waited for them. */
+  /** The number of links closed for exceeding the send buffer limit. */
   public long linksOverLimit() {
     return linksOverLimit;
   }

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A master's vote for a replica that wants to take its own master's place: one in each epoch. */
+/** The master side of a failover election: grants at most one vote per epoch. */
 final class Votes {
   private static final Logger LOG = LoggerFactory.getLogger(Votes.class);
   private static final int APART_TIMEOUTS = 2;
@@ -24,10 +24,10 @@ final class Votes {
     this.durable = durable;
   }
 
-  /** A node asks for this one's vote. */
+  /** Handles a vote request. */
   void asked(Node candidate, Header request) {
     Node self = known.self();
-    // The others count the vote of a master that has forgotten its promotion, and may need it.
+    // A master that has forgotten its promotion still votes, because the quorum includes it.
     boolean isSuccessor = known.ownPromotion.isToldBy(candidate);
     if (!isSuccessor && (!self.isMaster() || !self.hasSlots())) {
       return;
@@ -73,7 +73,7 @@ final class Votes {
     return newerOwner(request);
   }
 
-  /** Who has been away may claim slots that have gone to others meanwhile. */
+  /** Rejects a stale candidate whose slots have since moved to a master with a newer epoch. */
   private @Nullable String newerOwner(Header request) {
     for (int slot = request.slots().nextSetBit(0);
         slot >= 0;

@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds out whether the slots of a master would stay its shard's if it ended now: most masters know
- * that it has them, and so do its replicas, which have its data too. Until then somebody else's
- * copy of that data may be needed.
+ * Determines whether a master's slots would stay in its shard if it crashed now. That holds once a
+ * majority of the masters knows its claim, and its replicas have both the claim and the data. Until
+ * then, another node's copy of the data may be needed.
  *
- * <p>They are told of the master's claim once more and asked, so it does not matter who they are,
- * nor whether they have heard it before.
+ * <p>Each node is sent the claim again, followed by a PING, so this works with any peer, whether or
+ * not it has seen the claim before.
  */
 final class Witnesses {
-  /** What one question has brought. */
+  /** The state of one pending check. */
   private static final class Inquiry {
     final Node owner;
     final long configEpoch;
@@ -52,10 +52,10 @@ final class Witnesses {
   }
 
   /**
-   * Has something done once it is certain.
+   * Runs a callback once the master's ownership is safe.
    *
-   * @param then is run as well when the master is none any more, or claims by another epoch: then
-   *     it is to be asked anew
+   * @param then also runs if the owner stops being a master or changes its epoch; the caller must
+   *     then check again
    */
   void ask(Node owner, Runnable then) {
     Inquiry inquiry = new Inquiry(owner, then);
@@ -71,7 +71,7 @@ final class Witnesses {
     return node.master() == owner || (node.isMaster() && node.hasSlots());
   }
 
-  /** Looks who has answered. */
+  /** Completes the checks that are confirmed or outdated. */
   void advance() {
     List<Inquiry> over =
         inquiries.stream()
@@ -84,7 +84,7 @@ final class Witnesses {
     }
   }
 
-  /** Its owner and we are two who know. */
+  /** The owner and this node count as informed. */
   private boolean isKnownToMost(Inquiry inquiry) {
     long others = inquiry.informed.stream().filter(node -> node.isMaster()).count();
     return others + 1 + (known.self().hasSlots() ? 1 : 0) >= known.majority();

@@ -4,26 +4,23 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node has from the machine it runs on. None of it waits; whatever is told later is told on
- * the node's own thread.
+ * A node's access to the clock, randomness, network and disk. No method blocks, and callbacks run
+ * on the node's own thread.
  */
 public interface World {
-  /**
-   * Milliseconds since the epoch as they were when the node began, and from then on by a clock that
-   * nobody sets.
-   */
+  /** Unix time in milliseconds, read at startup and then advanced by a monotonic clock. */
   long now();
 
-  /** A random number from 0 to below {@code bound}. */
+  /** A random number from 0 (inclusive) to {@code bound} (exclusive). */
   int random(int bound);
 
-  /** Begins to connect to a node's bus; what is sent meanwhile goes out when it stands. */
+  /** Starts connecting to a node's bus port. Packets are queued until the connection is up. */
   Connection connect(String ip, int busPort, Link link);
 
   /**
-   * Writes the node's file.
+   * Writes nodes.conf.
    *
-   * @param then told once it is on disk: null, or what failed
+   * @param then called with null once it is on disk, or with the error
    */
   void save(String content, Consumer<@Nullable String> then);
 }

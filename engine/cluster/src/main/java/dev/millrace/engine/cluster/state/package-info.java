@@ -1,29 +1,27 @@
 /**
- * What a node knows of its cluster, and what it decides. Time, chance, connections and the file
- * come from outside ({@link dev.millrace.engine.cluster.state.World}), and so does the server whose
- * node it is ({@link dev.millrace.engine.cluster.state.Host}): thousands of clusters can be
- * simulated.
+ * The cluster state machine. Time, randomness, connections and nodes.conf are injected ({@link
+ * dev.millrace.engine.cluster.state.World}), as is the server ({@link
+ * dev.millrace.engine.cluster.state.Host}), so that thousands of clusters can be simulated.
  *
- * <p>To read it, begin with {@code Cluster}, which puts the parts together, {@code Rounds}, which
- * is all that happens by the clock, and {@code PacketHandler}, which is all that others say:
+ * <p>Start with {@code Cluster} (wiring), {@code Rounds} (periodic work) and {@code PacketHandler}
+ * (incoming packets).
  *
  * <ul>
- *   <li>What is known: {@code Knowledge} has the {@code Nodes}, the {@code SlotTable} and the
- *       epochs; {@code NodesText} reads and writes it.
- *   <li>Who has which slot: {@code Claims}. Who follows whom: {@code Roles}, {@code
+ *   <li>State: {@code Knowledge} holds the {@code Nodes}, the {@code SlotTable} and the epochs;
+ *       {@code NodesText} reads and writes it.
+ *   <li>Slot ownership: {@code Claims}. Replication topology: {@code Roles}, {@code
  *       ReplicaMigration}.
- *   <li>Where nodes are: {@code Addresses}, {@code Probes}.
+ *   <li>Node addresses: {@code Addresses}, {@code Probes}.
  *   <li>Nodes that restart with old data: {@code MasterData}, {@code RestoredPeers}, {@code
  *       OwnPromotion}, {@code AbandonedSlots}.
- *   <li>Who is gone: {@code Heartbeats}, {@code Failures}. Whether the cluster serves: {@code
- *       Condition}.
- *   <li>How a master is replaced: {@code Candidacy} of a replica, {@code Votes} of the masters,
- *       {@code Handover} when a user wants it.
- *   <li>What users change: {@code Changes}, {@code SlotChanges}.
+ *   <li>Failure detection: {@code Heartbeats}, {@code Failures}. Cluster health: {@code Condition}.
+ *   <li>Failover: {@code Candidacy} on the replica, {@code Votes} on the masters, {@code Handover}
+ *       for a manual failover.
+ *   <li>Administrative commands: {@code Changes}, {@code SlotChanges}.
  * </ul>
  *
- * <p>What may not be given twice, a vote or an epoch, is on disk before anybody hears of it: {@code
- * DurableState}.
+ * <p>Votes and epochs must never be reused, so {@code DurableState} saves them before they are
+ * sent.
  */
 @NullMarked
 package dev.millrace.engine.cluster.state;

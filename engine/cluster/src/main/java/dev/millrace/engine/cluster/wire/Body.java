@@ -3,12 +3,12 @@ package dev.millrace.engine.cluster.wire;
 import java.util.BitSet;
 import java.util.List;
 
-/** What a packet says beside its {@link Header}. */
+/** The payload that follows a packet's {@link Header}. */
 public sealed interface Body {
-  /** Nothing. */
+  /** An empty body. */
   record Nothing() implements Body {}
 
-  /** Some nodes that the sender knows, and more about itself. */
+  /** Gossip about other nodes, plus the sender's extensions. */
   record Nodes(List<Gossip> known, Extensions extensions) implements Body {
     /** As Redis 7.0 sends it; the host name may be empty. */
     public Nodes(List<Gossip> known, String hostname) {
@@ -16,12 +16,12 @@ public sealed interface Body {
     }
   }
 
-  /** A node has failed. */
+  /** Reports that a node has failed. */
   record Failure(String node) implements Body {}
 
-  /** A message to a channel. */
+  /** A Pub/Sub message. */
   record Message(byte[] channel, byte[] text) implements Body {}
 
-  /** A node's slots, and the epoch by which they are its own. */
+  /** A node's slots and the config epoch under which it owns them. */
   record Claim(String node, long configEpoch, BitSet slots) implements Body {}
 }

@@ -11,10 +11,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link Extensions} as bytes.
+ * Encodes and decodes {@link Extensions}.
  *
  * <pre>
- *   0 int length of all of it, a multiple of 8   4 short type   6 unused [2]   8 data
+ *   0 int total length, a multiple of 8   4 short type   6 unused [2]   8 data
  *
  *   type 0 host name   1 node name   2 forgotten node: ID [40], long seconds   3 shard ID [40]
  *        4 client IPv4 address (Redis 8: secret [40])   5 client IPv6 address

@@ -3,12 +3,13 @@ package dev.millrace.engine.cluster.wire;
 import java.util.Map;
 
 /**
- * What follows the gossip in a PING, PONG or MEET.
+ * The extensions after the gossip in a PING, PONG or MEET.
  *
- * @param supported whether the sender asks for extensions; later versions send none otherwise
+ * @param supported whether the sender accepts extensions; versions after Redis 7.0 send none
+ *     otherwise
  * @param shardId empty if it was not sent
- * @param forgotten the IDs of forgotten nodes, and for how many more seconds they are banned
- * @param hasSecret whether the sender has the internal secret of Redis 8, which is not kept
+ * @param forgotten the IDs of forgotten nodes, with the remaining seconds of each ban
+ * @param hasSecret whether the sender has the internal secret of Redis 8, which is not stored
  */
 public record Extensions(
     boolean supported,
@@ -22,12 +23,15 @@ public record Extensions(
     this(supported, profile, shardId, forgotten, false);
   }
 
-  /** What Redis 7.0 sends. */
+  /** The extensions that Redis 7.0 sends. */
   public static Extensions ofHostname(String hostname) {
     return new Extensions(!hostname.isEmpty(), Profile.of(hostname, ""), "", Map.of());
   }
 
-  /** The dialect that these show. A later version sends its shard ID once it knows that it may. */
+  /**
+   * Infers the sender's dialect. Versions after Redis 7.0 send a shard ID once they know that the
+   * peer accepts it.
+   */
   public Dialect dialect() {
     if (!shardId.isEmpty()) {
       return hasSecret ? Dialect.REDIS_7_2 : Dialect.VALKEY;
@@ -35,7 +39,7 @@ public record Extensions(
     return supported && profile.hostname().isEmpty() ? Dialect.REDIS_7_2 : Dialect.REDIS_7_0;
   }
 
-  /** Those that may be sent to a peer. */
+  /** Returns only the extensions that the peer understands. */
   public Extensions limitedTo(Dialect peer) {
     return switch (peer) {
       // With a host name alone, two nodes would take each other for Redis 7.0 for ever.

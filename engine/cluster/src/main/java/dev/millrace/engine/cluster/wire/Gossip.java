@@ -3,11 +3,11 @@ package dev.millrace.engine.cluster.wire;
 import java.util.Set;
 
 /**
- * What one node says of another.
+ * A gossip entry about one node.
  *
  * @param node its ID
- * @param pingSentSeconds when a PING was sent to it that is not answered; 0 without one
- * @param pongReceivedSeconds when it answered last
+ * @param pingSentSeconds when its pending PING was sent; 0 if there is none
+ * @param pongReceivedSeconds when it last replied
  */
 public record Gossip(
     String node,

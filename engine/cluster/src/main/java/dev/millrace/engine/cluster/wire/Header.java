@@ -4,19 +4,19 @@ import java.util.BitSet;
 import java.util.Set;
 
 /**
- * What every packet says of its sender.
+ * The packet header, which describes the sender.
  *
  * @param sender its ID
- * @param master the ID of its master; empty when it is one
- * @param flags what it is
- * @param address where it is reached; without an IP where the packet came from
- * @param currentEpoch the greatest epoch that it has heard of
- * @param configEpoch by which it, or its master, claims the slots
- * @param offset how far it has its stream
- * @param slots its own; a replica's are its master's
- * @param ok whether it finds the cluster in order
- * @param paused a master that has stopped writes for a replica that is to take over
- * @param forced votes are asked for though the master is up
+ * @param master its master's ID; empty for a master
+ * @param flags its node flags
+ * @param address its address; an empty IP means the packet's source address
+ * @param currentEpoch the greatest epoch that it has seen
+ * @param configEpoch its config epoch, or its master's
+ * @param offset its replication offset
+ * @param slots its slots, or its master's
+ * @param ok whether its cluster state is ok
+ * @param paused whether it has paused writes for a manual failover
+ * @param forced whether it requests votes although its master is up
  */
 public record Header(
     String sender,

@@ -3,15 +3,15 @@ package dev.millrace.engine.cluster.wire;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** What is said of a node: on the bus by one bit each, and by a word. */
+/** Node flags, each with its bit on the cluster bus and its name in CLUSTER NODES. */
 public enum NodeFlag {
   MASTER(1, "master"),
   REPLICA(2, "slave"),
 
-  /** Its silence is longer than {@code cluster-node-timeout}, as far as one node can tell. */
+  /** PFAIL: one node has had no reply from it for longer than {@code cluster-node-timeout}. */
   SUSPECTED(4, "fail?"),
 
-  /** Most masters agree that it is gone. */
+  /** FAIL: a majority of the masters agrees that the node is down. */
   FAILED(8, "fail"),
   MYSELF(16, "myself"),
 
@@ -19,13 +19,15 @@ public enum NodeFlag {
   HANDSHAKE(32, "handshake"),
   NO_ADDRESS(64, "noaddr"),
 
-  /** The first packet to it is to be a MEET. */
+  /** The first packet to the node must be a MEET. */
   TO_MEET(128, ""),
 
-  /** A master that has, had, or took over replicas: one may come from elsewhere if none is left. */
+  /**
+   * A master that has or had replicas, or inherited them, and so qualifies for replica migration.
+   */
   TAKES_REPLICAS(256, ""),
 
-  /** A replica that does not want to replace its master. */
+  /** A replica that has opted out of automatic failover. */
   NO_FAILOVER(512, "nofailover");
 
   private final int bit;
@@ -36,12 +38,12 @@ public enum NodeFlag {
     this.word = word;
   }
 
-  /** As CLUSTER NODES shows it; empty for what it does not show. */
+  /** The name in CLUSTER NODES; empty for flags that are not shown. */
   public String word() {
     return word;
   }
 
-  /** Those whose bits are set; bits that mean nothing to us are passed over. */
+  /** Decodes a bit mask, ignoring unknown bits. */
   public static Set<NodeFlag> of(int bits) {
     Set<NodeFlag> flags = EnumSet.noneOf(NodeFlag.class);
     for (NodeFlag flag : values()) {
@@ -52,7 +54,7 @@ public enum NodeFlag {
     return flags;
   }
 
-  /** All of them as bits. */
+  /** Encodes flags as a bit mask. */
   public static int bits(Set<NodeFlag> flags) {
     int bits = 0;
     for (NodeFlag flag : flags) {

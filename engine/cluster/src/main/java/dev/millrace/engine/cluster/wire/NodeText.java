@@ -3,8 +3,8 @@ package dev.millrace.engine.cluster.wire;
 import java.util.function.IntPredicate;
 
 /**
- * Tells text of the bus that can be what it should be. It is shown to clients and written to a file
- * of words and lines, so nothing else may pass.
+ * Validates strings received on the cluster bus. They are shown to clients and written to
+ * nodes.conf, which is split on whitespace, so only safe characters may pass.
  */
 public final class NodeText {
   /** Length of a node's ID. */
@@ -14,7 +14,7 @@ public final class NodeText {
 
   private NodeText() {}
 
-  /** Whether it is a node's ID: forty digits and small letters. */
+  /** Whether the text is a node ID: 40 digits or lowercase letters. */
   public static boolean isId(String text) {
     return text.length() == ID_LENGTH
         && consistsOf(text, c -> (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z'));
@@ -26,7 +26,7 @@ public final class NodeText {
         && consistsOf(text, c -> Character.isLetterOrDigit(c) || ".:%-_".indexOf(c) >= 0);
   }
 
-  /** Whether it can be a host's name. */
+  /** Whether the text has only characters that are valid in a host name. */
   static boolean isHostname(String text) {
     return consistsOf(text, c -> Character.isLetterOrDigit(c) || c == '.' || c == '-');
   }

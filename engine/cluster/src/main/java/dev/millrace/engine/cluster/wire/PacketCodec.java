@@ -9,35 +9,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Packets as bytes, in the form of Redis 7.0, which every later version of Redis and Valkey speaks
- * too. Numbers are big-endian, texts end with zeros.
+ * Encodes and decodes packets in the format of Redis 7.0, which all later versions of Redis and
+ * Valkey also accept. Numbers are big-endian, and strings are zero-padded.
  *
  * <pre>
- *     0 "RCmb"          4 int bytes of all     8 short version, 1   10 short port
- *    12 short type     14 short nodes told of
- *    16 long current epoch   24 long config epoch   32 long offset of the stream
+ *     0 "RCmb"          4 int total length     8 short version, 1   10 short port
+ *    12 short type     14 short gossip count
+ *    16 long current epoch   24 long config epoch   32 long replication offset
  *    40 sender's ID [40]     80 slots [2048]: slot s is bit s & 7 of byte s >> 3
  *  2128 master's ID [40]   2168 IP [46]        2214 short extensions   2216 unused [30]
  *  2246 short other port   2248 short bus port 2250 short flags        2252 byte 0 ok, 1 fail
- *  2253 marks [3]: 1 writes are paused, 2 vote though the master is up, 4 extensions follow
+ *  2253 message flags [3]: 1 writes are paused, 2 vote though the master is up, 4 extensions follow
  *  2256 the body
  *
- *  PING, PONG, MEET:   so many nodes, then extensions
- *    a node:           0 ID [40]   40 int ping sent   44 int pong received (seconds)   48 IP [46]
+ *  PING, PONG, MEET:   gossip entries, then extensions
+ *    an entry:         0 ID [40]   40 int ping sent   44 int pong received (seconds)   48 IP [46]
  *                     94 short port   96 short bus port   98 short flags   100 short other port
  *                    102 unused [2]
  *    an extension:     see {@link ExtensionCodec}
  *  FAIL:               the node's ID [40]
- *  PUBLISH:            int bytes of the channel   int bytes of the message   channel   message
+ *  PUBLISH:            int channel length   int message length   channel   message
  *  UPDATE:             long config epoch   the node's ID [40]   slots [2048]
- *  MODULE:             passed over
+ *  MODULE:             ignored
  * </pre>
  */
 public final class PacketCodec {
-  /** Bytes of a packet without a body, the shortest there is. */
+  /** The header length, which is also the minimum packet length. */
   public static final int HEADER_BYTES = 2256;
 
-  /** What every packet begins with. */
+  /** The magic number at the start of every packet. */
   private static final int SIGNATURE = 'R' << 24 | 'C' << 16 | 'm' << 8 | 'b';
 
   private static final int VERSION = 1;
@@ -62,8 +62,8 @@ public final class PacketCodec {
   private PacketCodec() {}
 
   /**
-   * How long a packet is that begins with these bytes, {@value #HEADER_BYTES} at least; 0 when it
-   * is none.
+   * Returns a packet's length, at least {@value #HEADER_BYTES}, from its first eight bytes; 0 if
+   * they are invalid.
    */
   public static long length(int firstInt, int secondInt) {
     long length = secondInt & 0xffffffffL;
@@ -72,7 +72,6 @@ public final class PacketCodec {
 
   // Writing
 
-  /** The packet's bytes. */
   public static byte[] encode(Packet packet) {
     Body body = packet.body();
     List<byte[]> extensions =
@@ -159,10 +158,10 @@ public final class PacketCodec {
   // Reading
 
   /**
-   * What a packet says.
+   * Decodes a packet.
    *
-   * @return null for one of another version, of a type that we do not know, or of another length
-   *     than what it says makes: it is to be passed over
+   * @return null if it must be ignored: its version or type is unknown, or its length does not
+   *     match its content
    */
   public static @Nullable Packet decode(byte[] bytes) {
     ByteBuffer in = ByteBuffer.wrap(bytes);

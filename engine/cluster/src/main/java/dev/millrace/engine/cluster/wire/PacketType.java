@@ -2,12 +2,12 @@ package dev.millrace.engine.cluster.wire;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a packet is for: by a number on the bus, and by a word. */
+/** Packet types, each with its wire code and its name. */
 public enum PacketType {
   PING(0, "ping"),
   PONG(1, "pong"),
 
-  /** A PING to somebody who does not know us, and is to. */
+  /** A PING that also makes the receiver add the sender to its cluster. */
   MEET(2, "meet"),
   FAIL(3, "fail"),
   PUBLISH(4, "publish"),
@@ -16,7 +16,7 @@ public enum PacketType {
   VOTE_REQUEST(5, "auth-req"),
   VOTE(6, "auth-ack"),
 
-  /** Tells a node that claims slots whose they are. */
+  /** Corrects a node's stale slot claim by naming the current owner. */
   UPDATE(7, "update"),
 
   /** A replica asks its master to stop writes, so that it can take over. */
@@ -36,12 +36,12 @@ public enum PacketType {
     return number;
   }
 
-  /** As CLUSTER INFO names it. */
+  /** The name shown by CLUSTER INFO. */
   public String word() {
     return word;
   }
 
-  /** The type of that number; null for one that we do not know. */
+  /** The type with this wire code, or null if it is unknown. */
   public static @Nullable PacketType of(int number) {
     for (PacketType type : values()) {
       if (type.number == number) {

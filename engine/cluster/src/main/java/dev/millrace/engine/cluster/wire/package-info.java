@@ -1,4 +1,4 @@
-/** The packets of the cluster bus, as bytes and as what they say. */
+/** Cluster bus packets and their wire format. */
 @NullMarked
 package dev.millrace.engine.cluster.wire;
 

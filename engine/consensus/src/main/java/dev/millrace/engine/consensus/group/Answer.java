@@ -5,16 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the voters say to a proposal, or to a question.
+ * The voters' reply to a proposal or a query.
  *
- * @param granted whether things are now as was asked for
- * @param group as it is now; null when there is none of that name
+ * @param granted whether the requested state is now in effect
+ * @param group the current state; null if there is no group with that name
  */
 public record Answer(boolean granted, @Nullable Group group) {
   private static final String GRANTED = "granted";
   private static final String REFUSED = "refused";
 
-  /** All of it as short words. */
+  /** Encodes this as a list of tokens. */
   public List<String> words() {
     List<String> words = new ArrayList<>();
     words.add(granted ? GRANTED : REFUSED);
@@ -25,9 +25,9 @@ public record Answer(boolean granted, @Nullable Group group) {
   }
 
   /**
-   * What {@link #words} gave.
+   * Parses the output of {@link #words}.
    *
-   * @throws IllegalArgumentException when they are something else
+   * @throws IllegalArgumentException if it is malformed
    */
   public static Answer of(List<String> words) {
     if (words.isEmpty() || !List.of(GRANTED, REFUSED).contains(words.getFirst())) {

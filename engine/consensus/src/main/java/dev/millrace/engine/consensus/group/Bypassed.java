@@ -1,10 +1,10 @@
 package dev.millrace.engine.consensus.group;
 
 /**
- * A member that was passed over when a restarted node was elected. If that node was on an old copy
- * of its disk, this member has the only copy of some acknowledged writes.
+ * A member that was bypassed when a restarted node was elected. If that node was on an old copy of
+ * its disk, this member has the only copy of some acknowledged writes.
  *
- * @param epoch the one that began without it
- * @param offset how much the leader of that epoch had
+ * @param epoch the epoch that began without this member
+ * @param offset the offset of that epoch's leader at its election
  */
 public record Bypassed(String node, long epoch, long offset) {}

@@ -12,21 +12,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the voters know of the nodes that share one replication stream.
+ * The voters' record of the nodes that share one replication stream.
  *
  * <p>Every member has fsynced every acknowledged write, because the leader waits for all of them.
  * So any member may lead next, and no other node may.
  *
- * @param id made with the group; nodes remember it, so that they join no other by mistake
- * @param epoch counts the leaders
- * @param version counts the changes of the members, so that a late proposal is refused; each epoch
- *     has numbers of its own
- * @param leader the node that was elected last
- * @param members their addresses by their names, the leader's among them
- * @param candidates members that would replace a lost leader, and where their streams end
- * @param committed a recent commit offset: a member that has less is on an old copy of its disk
- * @param forcedEpoch the last epoch that began by force, and discarded what its leader lacked
- * @param bypassed members that an election passed over and that have not returned, oldest first
+ * @param id generated with the group; nodes store it so that they cannot join another group by
+ *     mistake
+ * @param epoch incremented for each new leader
+ * @param version incremented for each membership change, so that a stale proposal is refused; each
+ *     epoch has its own range
+ * @param leader the most recently elected node
+ * @param members addresses by node name, including the leader
+ * @param candidates members that stand for election, with their end offsets
+ * @param committed a recent commit offset: a member below it is on an old copy of its disk
+ * @param forcedEpoch the last epoch begun by force, which discarded the writes that its leader
+ *     lacked
+ * @param bypassed members that an election bypassed and that have not returned, oldest first
  */
 public record Group(
     String id,
@@ -41,7 +43,7 @@ public record Group(
   /** A candidate's offset after a restarted node has asked it to report again. */
   public static final long UNREPORTED = -1;
 
-  /** Before a candidate's name: it has stopped waiting for the other members. */
+  /** The name prefix of a candidate that has stopped waiting for the other members. */
   static final String BYPASSING = "@bypassing:";
 
   private static final int BYPASSED_MAX = 16;
@@ -57,7 +59,7 @@ public record Group(
     bypassed = List.copyOf(bypassed);
   }
 
-  /** One that begins with its leader, in that epoch. */
+  /** Creates a group in the given epoch, with the leader as its only member. */
   static Group foundedBy(Leader leader, String id, long epoch) {
     return new Group(
         id,
@@ -79,7 +81,7 @@ public record Group(
     return new TreeMap<>(Map.of(leader.node(), leader.address()));
   }
 
-  /** The same with that member, at that address. */
+  /** Returns a copy with the member added or its address updated. */
   Group with(String node, String address) {
     SortedMap<String, String> more = new TreeMap<>(members);
     more.put(node, address);
@@ -88,7 +90,7 @@ public record Group(
         id, epoch, version + 1, leader, more, candidates, committed, forcedEpoch, absent);
   }
 
-  /** The same without that member. */
+  /** Returns a copy without the member. */
   Group without(String node) {
     SortedMap<String, String> fewer = new TreeMap<>(members);
     fewer.remove(node);
@@ -96,20 +98,20 @@ public record Group(
         id, epoch, version + 1, leader, fewer, candidates, committed, forcedEpoch, bypassed);
   }
 
-  /** The same with a candidate. */
+  /** Returns a copy with the candidate added. */
   Group standing(String node, long offset) {
     SortedMap<String, Long> more = new TreeMap<>(candidates);
     more.put(node, offset);
     return new Group(id, epoch, version, leader, members, more, committed, forcedEpoch, bypassed);
   }
 
-  /** The same, committed at least up to {@code offset}. */
+  /** Returns a copy whose commit offset is at least {@code offset}. */
   Group committedUpTo(long offset) {
     long most = Math.max(committed, offset);
     return new Group(id, epoch, version, leader, members, candidates, most, forcedEpoch, bypassed);
   }
 
-  /** The next epoch: the leader before is no member any more, unless it leads again. */
+  /** Starts the next epoch. The previous leader loses its membership unless it is re-elected. */
   Group ledBy(Leader next) {
     SortedMap<String, String> left = new TreeMap<>(members);
     left.remove(leader.node());
@@ -139,7 +141,7 @@ public record Group(
     return candidates.getOrDefault(node, UNREPORTED);
   }
 
-  /** The members besides {@code node} that have reported more than {@code offset}, or nothing. */
+  /** The other members that have reported an offset above {@code offset}, or have not reported. */
   public List<String> mayHaveMore(String node, long offset) {
     return members.keySet().stream()
         .filter(other -> !other.equals(node))
@@ -147,7 +149,7 @@ public record Group(
         .toList();
   }
 
-  /** The next epoch, where nobody else has what this leader may have. */
+  /** Starts the next epoch with the leader as the only member, because others may lack its data. */
   Group ledAloneBy(Leader next) {
     return foundedBy(next, id, epoch + 1);
   }
@@ -157,7 +159,7 @@ public record Group(
     return members.containsKey(node);
   }
 
-  /** All of it as short words. */
+  /** Encodes this as a list of tokens. */
   public List<String> words() {
     List<String> words = new ArrayList<>();
     words.add(id);
@@ -183,7 +185,7 @@ public record Group(
     return words;
   }
 
-  /** What {@link #words} gave; null for none. */
+  /** Parses the output of {@link #words}; null for an empty list. */
   public static @Nullable Group of(List<String> words) {
     if (words.isEmpty()) {
       return null;

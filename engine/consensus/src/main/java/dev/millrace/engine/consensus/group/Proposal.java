@@ -3,19 +3,19 @@ package dev.millrace.engine.consensus.group;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a node proposes to the voters. Each proposal may be retried when no reply came. */
+/** A change that a node proposes to the voters. It is safe to retry if no reply arrives. */
 public sealed interface Proposal {
-  /** The name of the group that it is about. */
+  /** The name of the affected group. */
   String group();
 
-  /** The words that {@link #of} reads. */
+  /** Encodes this as tokens for {@link #of}. */
   List<String> words();
 
   /**
-   * A member that has lost its leader tells how much it has.
+   * A member that has lost its leader reports its offset.
    *
-   * @param epoch of the lost leader
-   * @param offset where its stream ends
+   * @param epoch the lost leader's epoch
+   * @param offset the end of the member's stream
    */
   record Stand(String group, String id, long epoch, String node, long offset) implements Proposal {
     @Override
@@ -25,8 +25,8 @@ public sealed interface Proposal {
   }
 
   /**
-   * A restarted candidate has stopped waiting for the other members. If it is elected, those that
-   * may have more are recorded as {@link Bypassed}.
+   * A restarted candidate has stopped waiting for the other members. If it is elected, members that
+   * may have more data are recorded as {@link Bypassed}.
    */
   record Bypass(String group, String id, long epoch, String node, long offset) implements Proposal {
     @Override
@@ -37,10 +37,10 @@ public sealed interface Proposal {
   }
 
   /**
-   * A node is to lead.
+   * A request to become the leader.
    *
-   * @param epoch that it would begin
-   * @param byForce whether it need not be a member: what only members have is lost
+   * @param epoch the new epoch
+   * @param byForce allows a non-member to lead, losing writes that only members have
    */
   record Lead(String group, String id, long epoch, Leader leader, boolean byForce)
       implements Proposal {
@@ -58,9 +58,9 @@ public sealed interface Proposal {
   }
 
   /**
-   * The leader takes a node in that has all it has told clients.
+   * The leader admits a node that has every acknowledged write.
    *
-   * @param version of the group that it knows
+   * @param version the group version known to the leader
    */
   record Admit(String group, String id, long version, Leader by, String node, String address)
       implements Proposal {
@@ -80,9 +80,9 @@ public sealed interface Proposal {
   }
 
   /**
-   * The leader will not wait for that node any more.
+   * The leader removes a node from the in-sync replicas.
    *
-   * @param version of the group that it knows
+   * @param version the group version known to the leader
    */
   record Dismiss(String group, String id, long version, Leader by, String node)
       implements Proposal {
@@ -103,7 +103,7 @@ public sealed interface Proposal {
   /**
    * The leader records a commit offset.
    *
-   * @param version of the group that it knows
+   * @param version the group version known to the leader
    */
   record Checkpoint(String group, String id, long version, Leader by, long offset)
       implements Proposal {
@@ -125,7 +125,7 @@ public sealed interface Proposal {
     return Long.toString(number);
   }
 
-  /** The proposal that these words are; null when they are none. */
+  /** Parses a proposal; null if it is malformed. */
   static @Nullable Proposal of(List<String> words) {
     if (words.stream().anyMatch(word -> !word.matches("[\\x21-\\x7e]{1,255}"))) {
       return null;

@@ -8,10 +8,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All groups, as they become by the proposals made to the voters, one after the other. Each voter
- * has one, and all come to the same.
+ * The voters' replicated state machine, which holds all groups. Each voter applies the same
+ * proposals in the same order and reaches the same state.
  *
- * <p>Changed by one thread; {@link #find} and {@link #all} are for any.
+ * <p>Changed by one thread; any thread may call {@link #find} and {@link #all}.
  */
 public class Register {
   private static final int GROUPS_MAX = 10_000;
@@ -28,7 +28,7 @@ public class Register {
     return groups;
   }
 
-  /** Decides on a proposal. */
+  /** Applies or refuses a proposal. */
   public final Answer decide(Proposal proposal) {
     String name = proposal.group();
     Group present = groups.get(name);
@@ -104,19 +104,19 @@ public class Register {
     return present.has(node) && Math.max(0, present.reported(node)) >= present.committed();
   }
 
-  /** Only who leads, and in the incarnation in which it was named, says who else is a member. */
+  /** Only the leader, in the incarnation that was elected, may change the membership. */
   protected boolean leads(Group present, String id, long version, Leader by) {
     return id.equals(present.id()) && version == present.version() && by.is(present.leader());
   }
 
-  /** All of it as lines, for {@link #restore}. */
+  /** Serializes all groups for {@link #restore}. */
   public final List<String> lines() {
     List<String> lines = new ArrayList<>();
     groups.forEach((name, group) -> lines.add(name + " " + String.join(" ", group.words())));
     return lines;
   }
 
-  /** Becomes what {@link #lines} gave. */
+  /** Replaces the state with the output of {@link #lines}. */
   public final void restore(List<String> lines) {
     Map<String, Group> restored = new TreeMap<>();
     for (String line : lines) {

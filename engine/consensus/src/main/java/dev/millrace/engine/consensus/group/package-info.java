@@ -1,6 +1,6 @@
 /**
- * What voters agree on: which node of a group leads, and which others have all that it has told its
- * clients. Begin with {@link dev.millrace.engine.consensus.group.Group}.
+ * The state that the voters replicate: each group's leader and in-sync replicas. Start with {@link
+ * dev.millrace.engine.consensus.group.Group}.
  */
 @NullMarked
 package dev.millrace.engine.consensus.group;

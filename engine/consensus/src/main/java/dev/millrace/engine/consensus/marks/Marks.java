@@ -8,7 +8,7 @@ package dev.millrace.engine.consensus.marks;
 final class Marks {
   private static final int TICKS_BETWEEN_IDLE_MARKS = 10;
 
-  /** The server, as far as marks concern it. */
+  /** The server operations that marks need. */
   interface Node {
     /** Whether this node is the leader. */
     boolean leads();
@@ -39,7 +39,7 @@ final class Marks {
     /** Appends a mark to the replication stream; false if that is not possible now. */
     boolean append(Mark mark);
 
-    /** Lets everything up to this offset leave the node while it is not the leader. */
+    /** Sets the offset up to which a non-leader may pass on writes and messages. */
     void show(long offset);
 
     /** Discards the messages that wait for a commit, and disconnects their receivers. */
@@ -85,22 +85,22 @@ final class Marks {
     }
   }
 
-  /** A follower has read its leader's clock, before it syncs. */
+  /** Called with the leader's clock, which a follower reads before it syncs. */
   void connected(long leaderMillis) {
     clock.set(leaderMillis);
     streamMillis = leaderMillis;
   }
 
   /**
-   * By how much the time by which keys expire is behind this wall clock reading. For linearizable
-   * reads it is that of the last mark: a later write, still on its way, may have renewed a key.
+   * How far the expiry clock is behind this wall clock reading. With linearizable follower reads it
+   * stays at the last mark's time, because a write still in flight may have extended a TTL.
    */
   long lagMillis(long wallMillis) {
     boolean followsStream = streamMillis != 0 && node.hasFollowerReads() && !node.leads();
     return followsStream ? wallMillis - streamMillis : clock.lagMillis(wallMillis);
   }
 
-  /** A follower has applied a mark, and the commands before it. */
+  /** Called when a follower has applied a mark and the commands before it. */
   void received(Mark mark) {
     if (node.leads()) {
       return;

@@ -84,7 +84,7 @@ public final class MarksPart implements ServerPart {
     return call.argc() == 3 && call.text(1).equalsIgnoreCase(CLOCK_OPTION);
   }
 
-  /** Applied between two rounds, when every message of this round is held. */
+  /** Applies a mark between two rounds, when all of the round's messages are in the reply gate. */
   private void receive(String text) {
     Mark mark = Mark.parse(text);
     Running now = running();
@@ -93,7 +93,7 @@ public final class MarksPart implements ServerPart {
           .executor()
           .execute(() -> {
             now.marks().received(mark);
-            // The reads of this round must see it, because it may have been acknowledged.
+            // This round's reads must see the mark, because it may already have been acknowledged.
             long _ = now.server().clock().refresh();
           });
     }

@@ -1,6 +1,6 @@
 /**
- * What a leader tells its followers beside the writes: its clock, so that the next leader expires
- * no key early, and its commit offset, so that followers pass on only committed writes.
+ * Marks carry the leader's clock and commit offset to its followers. The clock keeps the next
+ * leader from expiring keys early, and the offset lets followers pass on only committed writes.
  */
 @NullMarked
 package dev.millrace.engine.consensus.marks;

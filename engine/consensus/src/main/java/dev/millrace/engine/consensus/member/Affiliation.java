@@ -5,8 +5,8 @@ import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 
 /**
- * Who this node is, and whether a group that the voters report is its own. Following a leader
- * replaces the node's data, so it joins a group only if it loses nothing by that.
+ * Holds this node's identity, and decides whether a group that the voters report is its own.
+ * Following a leader replaces the node's data, so it joins a group only if no data is lost.
  */
 final class Affiliation {
   private final String name;

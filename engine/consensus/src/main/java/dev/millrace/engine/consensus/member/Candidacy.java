@@ -5,7 +5,10 @@ import dev.millrace.engine.consensus.group.Proposal;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** When a candidate may ask the voters to elect it: after its leases, and after better ones. */
+/**
+ * Decides when a candidate may ask to be elected: after the leases that it granted have expired,
+ * and after better candidates have had their turn.
+ */
 final class Candidacy {
   private final String name;
   private final Affiliation self;
@@ -14,7 +17,7 @@ final class Candidacy {
   private final Profiles profiles;
   private final long turnNanos;
 
-  /** Until then a leader may hold a lease from this node. */
+  /** Until this time a leader may hold a lease from this node. */
   private long mayLeadFrom;
 
   private long since;
@@ -49,7 +52,7 @@ final class Candidacy {
     return since;
   }
 
-  /** The node follows no leader any more, and will not lead before {@code notBefore}. */
+  /** Starts the candidacy. The node will not lead before {@code notBefore}. */
   void begin(long notBefore) {
     mayLeadFrom = Math.max(mayLeadFrom, notBefore);
     since = host.nanos();
@@ -61,12 +64,18 @@ final class Candidacy {
     isHurried = true;
   }
 
-  /** The leader has resigned. Earlier leaders lost their leases before it began to serve. */
+  /**
+   * Ends the wait, because the leader has resigned. Earlier leaders' leases expired before it began
+   * to serve.
+   */
   void released(long now) {
     mayLeadFrom = now;
   }
 
-  /** The leader has this node's name at another address: asks whether it is running there. */
+  /**
+   * If the recorded leader has this node's name but another address, checks whether a duplicate is
+   * running there.
+   */
   void ruleOutTwin(Group told, Message.Hello hello, BiConsumer<Message.Hello, Verdict> then) {
     String address = told.leader().address();
     if (!isAskingTwin && !address.equals(host.address())) {
@@ -82,7 +91,7 @@ final class Candidacy {
     }
   }
 
-  /** Tells the voters where this node's stream ends; null if they know. */
+  /** The proposal that reports this node's end offset; null if the voters already have it. */
   @Nullable Proposal stand(Group known) {
     long offset = rollCall.offset(known);
     return known.reported(self.node()) == offset
@@ -90,7 +99,7 @@ final class Candidacy {
         : new Proposal.Stand(name, known.id(), known.epoch(), self.node(), offset);
   }
 
-  /** What a node that may not lead proposes: its offset, if a roll call waits for that. */
+  /** Reports the offset of an ineligible node if a roll call is waiting for it; otherwise null. */
   @Nullable Proposal answerRollCall(Group known) {
     boolean isCalled =
         known.candidates().containsKey(self.node())
@@ -103,8 +112,8 @@ final class Candidacy {
   }
 
   /**
-   * Whether {@code replica-priority} lets this node stand. With 0 it still resumes its own
-   * leadership, and stands if a roll call has found that no electable member has as much.
+   * Whether {@code replica-priority} lets this node be a candidate. With 0 it may still resume its
+   * own leadership, or run if a roll call shows that no electable member has as much data.
    */
   boolean isWanted(Group known) {
     return host.profile().isElectable()
@@ -125,7 +134,7 @@ final class Candidacy {
     return profiles.of(other).isElectable() || other.equals(known.leader().node());
   }
 
-  /** What a candidate proposes now; null while it waits. */
+  /** The candidate's next proposal; null while it waits. */
   @Nullable Proposal next(Group known, long now) {
     if (isAskingTwin && askedTwinInEpoch != known.epoch()) {
       return null;
@@ -149,7 +158,7 @@ final class Candidacy {
         .sum();
   }
 
-  /** By priority, then by offset, then by name. */
+  /** The number of turns to yield to another member, ranked by priority, offset and name. */
   private long turnsOf(String other, Group known) {
     Long theirs = known.candidates().get(other);
     int byRank = Long.compare(profiles.of(other).rank(), host.profile().rank());

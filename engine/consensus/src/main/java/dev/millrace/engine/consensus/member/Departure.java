@@ -3,9 +3,9 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Group;
 
 /**
- * A planned stop. A leader hands over, and a follower has itself dismissed while it still
- * acknowledges, so that the other nodes need not wait for a timeout. The last member has its final
- * commit offset recorded, so that the voters recognise any older copy of its disk.
+ * A graceful shutdown. A leader hands over. A follower asks to be dismissed while it still sends
+ * ACKs, so that the other nodes need not wait for a timeout. The last member records its final
+ * commit offset, so that the voters can detect an older copy of its disk.
  */
 final class Departure {
   private enum Step {
@@ -30,7 +30,7 @@ final class Departure {
     return step == Step.OVER;
   }
 
-  /** The successor has replied, or there is none. */
+  /** Ends the departure once the successor has replied, or if there is no successor. */
   void end() {
     step = Step.OVER;
   }

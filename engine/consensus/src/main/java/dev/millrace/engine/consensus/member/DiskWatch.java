@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Detects a disk that takes no writes: it is full, has failed, or an fsync does not return. */
 class DiskWatch {
-  /** A longer gap between two checks is a pause of the process, which says nothing of the disk. */
+  /** A longer gap between two checks is a process pause and does not count as a disk stall. */
   private static final long GAP_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Host host;

@@ -3,22 +3,22 @@ package dev.millrace.engine.consensus.member;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection by which a node follows this one, and what it has acknowledged there. After the
- * connection has closed, the values stay as they were.
+ * A follower's connection and the offsets acknowledged on it. The values freeze when the connection
+ * closes.
  */
 public interface Follower {
-  /** The name it has as long as it has its AOF. */
+  /** The node's name, which lasts as long as its AOF. */
   String node();
 
-  /** Where clients and other nodes reach it. */
+  /** The follower's address for clients and other nodes. */
   String address();
 
-  /** How it opened the link; null for a node of a release that sends no such message. */
+  /** The follower's handshake message; null for an older release, which sends none. */
   Message.@Nullable Hello hello();
 
-  /** Up to where it has applied our stream. */
+  /** The offset that the follower has applied. */
   long applied();
 
-  /** Up to where it has fsynced our stream; -1 when it does not say. */
+  /** The offset that the follower has fsynced; -1 if it reports none. */
   long durable();
 }

@@ -3,7 +3,7 @@ package dev.millrace.engine.consensus.member;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The server that a {@link Member} controls. Nothing here waits. */
+/** The server that a {@link Member} controls. No method blocks. */
 public interface Host {
   /** A monotonic time, in nanoseconds from about 0. */
   long nanos();
@@ -11,13 +11,13 @@ public interface Host {
   /** Calls {@link Member#tick} within a few milliseconds, besides the regular calls. */
   void tickSoon();
 
-  /** Runs a task between two rounds, after that time. */
+  /** Runs a task between two rounds, after the given delay. */
   void after(long nanos, Runnable task);
 
-  /** Where its replication stream ends. */
+  /** The end offset of the replication stream. */
   long end();
 
-  /** Up to where the stream is fsynced; -1 while a restart would not find it. */
+  /** The fsynced offset; -1 while a restart would not load the AOF. */
   long durable();
 
   /** The replication ID under which the end of the stream was written. */
@@ -32,7 +32,7 @@ public interface Host {
   /** Whether the dataset is complete, is not being replaced, and the node is not stuck. */
   boolean mayBePromoted();
 
-  /** Whether it has stopped at a command of the stream that it cannot execute. */
+  /** Whether replication has stopped at a command that this node cannot execute. */
   boolean isStuck();
 
   /** Whether its disk is known to be full or to have failed. */
@@ -44,16 +44,16 @@ public interface Host {
   /** {@code consensus-follower-reads}. */
   boolean servesFollowerReads();
 
-  /** What other nodes should know about this one. */
+  /** The profile that this node announces to others. */
   Profile profile();
 
-  /** Where clients and other nodes reach it. */
+  /** This node's address for clients and other nodes. */
   String address();
 
-  /** Follows no leader from now on, and adds nothing to the stream. */
+  /** Stops leading or following, so that nothing is appended to the stream. */
   void await();
 
-  /** When it last received anything of a leader's stream; 0 for never. */
+  /** When data last arrived from a leader; 0 if never. */
   long lastHeard();
 
   /**
@@ -65,16 +65,16 @@ public interface Host {
   /** How long the leader has been silent; -1 while it is not connected. */
   long silence();
 
-  /** Whether its dataset is a prefix of the followed leader's stream, which is flowing. */
+  /** Whether the replication link is up and the dataset matches a prefix of the leader's stream. */
   boolean isLinkUp();
 
   /** Becomes a master. */
   void lead();
 
-  /** Asks the followers for an ACK; returns where the stream ends with that request. */
+  /** Requests an ACK from the followers; returns the stream's end offset including that request. */
   long askFollowers();
 
-  /** The nodes that follow its stream, the newest connection last. */
+  /** The connected followers, newest last. */
   List<Follower> followers();
 
   /** {@code cluster-enabled}. */
@@ -83,13 +83,18 @@ public interface Host {
   /** Whether a follower could serve this leader's slots; always true outside a cluster. */
   boolean isInShard(Follower follower);
 
-  /** The slots that clients have read on this follower since the last call, as one word. */
+  /**
+   * The slots that clients have read on this follower since the last call, encoded as one token.
+   */
   String takeSlotsRead();
 
   /** Whether this leader owns these slots of {@link #takeSlotsRead}. */
   boolean ownsSlots(String slots);
 
-  /** As {@link #send}, by a connection that stays open. It may wait until {@link #giveUpReads}. */
+  /**
+   * Like {@link #send}, but on a persistent connection. It may stay pending until {@link
+   * #giveUpReads}.
+   */
   void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then);
 
   /** Fails the held replies with this error, and abandons the open {@link #confirmReads}. */

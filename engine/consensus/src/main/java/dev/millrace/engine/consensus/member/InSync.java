@@ -13,18 +13,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes that a leader waits for before it acknowledges anything.
+ * The in-sync replicas: the nodes that a leader waits for before it acknowledges anything.
  *
- * <p>A node is waited for before the voters know it as a member, and until they no longer do. So
- * any node that may lead next has every acknowledged write.
+ * <p>The leader starts waiting for a node before the voters admit it, and stops only after they
+ * dismiss it. So every electable node has every acknowledged write.
  *
- * <p>The leader regularly puts a request for an ACK, a mark, into the stream. A follower that has
- * fsynced a mark grants a lease from the time of that mark, of the length it announced. Without the
- * lease of every member another node may lead by now, and a read here may be stale. A follower
- * whose disk stalls renews no lease, and is dismissed like one that is down.
+ * <p>The leader regularly appends an ACK request, called a mark, to the stream. By fsyncing a mark,
+ * a follower grants a lease of its announced length, starting at the time of the mark. Without a
+ * lease from every member, another node may be the leader, and local reads may be stale. A follower
+ * whose disk stalls cannot renew its lease, and is dismissed as if it were down.
  *
- * <p>A follower that is only slow ({@link FollowerPace}) or busy is dismissed if it is dispensable:
- * a majority of the nodes and {@code min-replicas-to-write} remain.
+ * <p>A follower that is only slow ({@link FollowerPace}) or busy is dismissed if a majority of the
+ * nodes and {@code min-replicas-to-write} remain without it.
  */
 class InSync {
   /** Nothing may be acknowledged. */
@@ -49,7 +49,7 @@ class InSync {
     OUTSIDE_SHARD
   }
 
-  /** One that is waited for. */
+  /** A node that commits wait for. */
   private static final class Peer {
     final String node;
     String address;
@@ -64,10 +64,10 @@ class InSync {
 
     boolean isMember;
 
-    /** Every acknowledged write that it had not fsynced lies before this offset. */
+    /** At or beyond this offset, the peer has every write that was acknowledged without it. */
     long floor;
 
-    /** When it last said that it runs a long command. */
+    /** When the peer last reported that it was running a long command. */
     long busyAt = Long.MIN_VALUE / 2;
 
     /** When the cluster last knew it as this leader's replica. */
@@ -76,7 +76,10 @@ class InSync {
     /** When it was last given a read lease. */
     long leasedAt = Long.MIN_VALUE / 2;
 
-    /** Why it was last to be dismissed. It is never reset: the voters may grant a proposal late. */
+    /**
+     * The reason for the last proposed dismissal. Never reset, because the voters may grant it
+     * late.
+     */
     Fault fault = Fault.NONE;
 
     Peer(String node, String address, long since) {
@@ -93,10 +96,10 @@ class InSync {
   private final FollowerPace pace = new FollowerPace();
   private final List<Peer> peers = new ArrayList<>();
 
-  /** The most nodes that the group has had at a time in this epoch, with this one. */
+  /** The peak number of nodes in this epoch, including the leader. */
   private int nodes;
 
-  // When followers were asked how far they are, and up to where the stream went with that.
+  // A ring of recent marks: the end offset and the time of each ACK request.
   private final long[] markOffsets = new long[MARKS];
   private final long[] markNanos = new long[MARKS];
   private int marks;
@@ -109,7 +112,7 @@ class InSync {
 
   private long committed;
 
-  /** Those of a group that this node leads from now on. */
+  /** Creates the in-sync set for a group that this node has just begun to lead. */
   InSync(Host host, long timeout, Group group, Profiles profiles) {
     this.profiles = profiles;
     nodes = group.members().size();
@@ -127,7 +130,7 @@ class InSync {
     }
   }
 
-  /** Up to where all have the stream on their disks; {@link #NOTHING} without all leases. */
+  /** The offset fsynced by all nodes, or {@link #NOTHING} if any lease is missing. */
   long committed(long now) {
     long least = host.durable();
     for (int i = 0; i < peers.size(); i++) {
@@ -170,7 +173,7 @@ class InSync {
     return Math.min(follower.applied(), follower.durable());
   }
 
-  /** A mark was put into the stream, which ends at {@code offset} with it. */
+  /** Records a mark that was appended to the stream and ends at {@code offset}. */
   void asked(long offset, long now) {
     int slot = marks % MARKS;
     markOffsets[slot] = offset;
@@ -195,12 +198,12 @@ class InSync {
     return -1;
   }
 
-  /** Whether the followers' pace is to be probed, which is useless unless one can be spared. */
+  /** Whether to probe the followers' pace. That is pointless unless one could be dismissed. */
   boolean isTimeToProbe(List<Follower> followers, long now) {
     return followers.size() > needed() && pace.isProbeDue(now);
   }
 
-  /** A request for an ACK was put into the stream, which ends at {@code offset} with it. */
+  /** Records a pace probe: an ACK request that ends at {@code offset}. */
   void probed(List<Follower> followers, long offset, long now) {
     pace.probe(followers, this::isMember, needed(), offset, now);
   }
@@ -214,12 +217,15 @@ class InSync {
     return peer != null && peer.isMember;
   }
 
-  /** How many followers must remain when one is dismissed that still works. */
+  /** The number of followers that must remain after a working follower is dismissed. */
   private int needed() {
     return Math.max(Math.max(1, nodes / 2), host.copiesWanted());
   }
 
-  /** Whether enough other members work, and one of them is electable if that node is. */
+  /**
+   * Whether enough healthy members would remain, including an electable one if this node is
+   * electable.
+   */
   private boolean isDispensable(String node, long now) {
     List<Peer> others =
         peers.stream()
@@ -231,7 +237,7 @@ class InSync {
             || others.stream().anyMatch(peer -> profiles.of(peer.node).isElectable()));
   }
 
-  /** That follower runs a long command. */
+  /** Records that a follower is running a long command. */
   void excuse(String node, long now) {
     Peer peer = find(node);
     if (peer != null) {
@@ -239,7 +245,7 @@ class InSync {
     }
   }
 
-  /** This node was busy for so long, and has neither asked nor listened. */
+  /** Extends the peers' deadlines by the time that this node was too busy to exchange ACKs. */
   void wasBusy(long nanos, long now) {
     for (Peer peer : peers) {
       peer.since = Math.min(now, peer.since + nanos);
@@ -256,7 +262,8 @@ class InSync {
   }
 
   /**
-   * Promises not to dismiss a member for {@link FollowerReads#LEASE_NANOS}, if that can be kept.
+   * Grants a read lease if possible: the member is not dismissed for {@link
+   * FollowerReads#LEASE_NANOS}.
    */
   boolean leaseForReads(String node, long now) {
     Peer peer = find(node);
@@ -326,7 +333,7 @@ class InSync {
     peer.address = follower.address();
   }
 
-  /** Has a node dismissed that is about to stop; false if it is not connected. */
+  /** Marks a node that is shutting down for dismissal; false if it is not connected. */
   boolean release(String node) {
     Peer peer = find(node);
     Follower follower = peer == null ? null : peer.follower;
@@ -336,7 +343,10 @@ class InSync {
     return follower != null;
   }
 
-  /** The member of that name, or with null the best electable one, if it could lead at once. */
+  /**
+   * The named member, or the best electable one if {@code node} is null. Returns null unless it
+   * could lead immediately.
+   */
   @Nullable Follower successor(@Nullable String node, long now) {
     Follower best = null;
     for (Peer peer : peers) {
@@ -362,7 +372,7 @@ class InSync {
     return peers.stream().anyMatch(peer -> peer.isMember && profiles.of(peer.node).isElectable());
   }
 
-  /** Whether a node is waited for that is to be dismissed. */
+  /** Whether commits are waiting for a node that should be dismissed. */
   boolean hasLostPeer(long now) {
     return peers.stream().anyMatch(peer -> isLost(peer, now));
   }
@@ -409,7 +419,7 @@ class InSync {
     return now - (follower == null ? peer.since : Math.max(peer.since, leaseStart(follower)));
   }
 
-  /** What is to be proposed to the voters; null for nothing. */
+  /** The next membership change to propose, or null. */
   @Nullable Proposal proposal(String name, Group group, Leader self, long now) {
     for (Peer peer : peers) {
       if (isLost(peer, now)) {
@@ -437,7 +447,7 @@ class InSync {
     return follower.durable() >= Math.max(committed, beginning);
   }
 
-  /** The voters have reported the members. */
+  /** Applies the membership reported by the voters. */
   void learn(Group group) {
     for (Peer peer : peers) {
       boolean wasMember = peer.isMember;
@@ -449,7 +459,7 @@ class InSync {
         dismissed(peer, group);
       }
     }
-    // What was proposed with an earlier version is never granted any more.
+    // A proposal with an older version can no longer be granted.
     peers.removeIf(
         peer -> !peer.isMember && peer.proposedAt != 0 && peer.proposedAt < group.version());
   }

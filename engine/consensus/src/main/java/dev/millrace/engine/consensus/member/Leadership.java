@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * with the voters, and drains the held replies before a handover.
  */
 final class Leadership {
-  /** So often, at most, the voters record the commit offset. */
+  /** The minimum interval between recording commit offsets with the voters. */
   private static final long CHECKPOINT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** A handover waits for an idle stream for a tenth of the timeout. */
@@ -28,7 +28,9 @@ final class Leadership {
     final Follower successor;
     final long since;
 
-    /** The end of the stream at the first tick; a request arrives in the middle of a round. */
+    /**
+     * The stream's end offset, captured at the first tick because the request arrives mid-round.
+     */
     long drainTo = Long.MAX_VALUE;
 
     Handover(Follower successor, long since) {
@@ -49,8 +51,8 @@ final class Leadership {
   private boolean quorumLost;
   private long nextCheckpoint;
 
-  // An fsync may end inside a transaction, which a restart drops. So the offsets that other disks
-  // are measured against are ends of the stream as seen between two rounds.
+  // An fsync may end inside a transaction, which a restart drops. So offsets that are compared with
+  // other nodes' disks are sampled between two rounds.
   private long seenEnd;
   private long lastWrite;
   private long awaited;
@@ -150,7 +152,7 @@ final class Leadership {
     }
   }
 
-  /** Those that follow this node as the leader of this epoch. */
+  /** The followers that connected in this epoch. */
   private List<Follower> followers() {
     return host.followers().stream()
         .filter(follower -> {
@@ -160,7 +162,7 @@ final class Leadership {
         .toList();
   }
 
-  /** What to propose to the voters now; null for nothing. */
+  /** The next proposal for the voters, or null. */
   @Nullable Proposal proposal(long now) {
     boolean isDue = committed > group.committed() && now >= nextCheckpoint;
     if (isDue && !inSync.hasLostPeer(now)) {
@@ -170,7 +172,7 @@ final class Leadership {
     return inSync.proposal(name, group, self, now);
   }
 
-  /** Has the commit offset recorded at once; returns whether the voters know the last write's. */
+  /** Requests an immediate checkpoint; returns whether the voters' offset covers the last write. */
   boolean recordCommit() {
     nextCheckpoint = 0;
     return group.committed() >= lastWrite;
@@ -183,7 +185,7 @@ final class Leadership {
       host.giveUpReplies();
     }
     if (told.version() != group.version()) {
-      // A roll call does not ask a dismissed node, so the voters must know how much it had.
+      // A roll call skips dismissed nodes, so record the commit offset with the voters now.
       nextCheckpoint = 0;
       host.tickSoon();
     }
@@ -248,7 +250,7 @@ final class Leadership {
     return lacksWrites ? Verdict.LACKS_WRITES : Verdict.OK;
   }
 
-  /** The in-sync replica of that name, or with null the best electable one; null for none. */
+  /** The named in-sync replica, or the best electable one if {@code node} is null; null if none. */
   @Nullable Follower successor(@Nullable String node) {
     return inSync.successor(node, host.nanos());
   }

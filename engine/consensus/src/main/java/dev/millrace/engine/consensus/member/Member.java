@@ -13,47 +13,47 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node of a group: finds the leader and follows it, replaces it when it is lost, and leads.
+ * A node's state machine: discovers and follows the leader, or replaces it when it is lost.
  *
  * <pre>
  *   SEARCHING ──► FOLLOWING ◄──► STANDING ──► LEADING ──► SEARCHING (deposed, or resigned)
  * </pre>
  *
  * <ol>
- *   <li>A reply leaves once all members have fsynced what it shows ({@link InSync#committed}).
- *   <li>A node is waited for before it is a member, and until it no longer is one.
+ *   <li>A reply is sent once all members have fsynced its data ({@link InSync#committed}).
+ *   <li>Commits wait for a node from before its admission until after its dismissal.
  *   <li>Only a member that has the commit offset recorded by the voters leads next.
- *   <li>A new leader acknowledges nothing before all members have what it began with.
+ *   <li>A new leader acknowledges nothing until all members have reached its starting offset.
  *   <li>A deposed leader fails every held reply with UNCOMMITTED.
- *   <li>A member replaces no leader before the lease it granted has expired or was given back.
+ *   <li>A member replaces a leader only after the lease it granted has expired or was released.
  *   <li>A node that has restarted or resigned leads only when it is elected again.
  *   <li>A node that has lost its AOF, or is a copy of a running one, takes another name.
- *   <li>A node syncs only with the elected leader, and not if that lacks what the node committed.
- *   <li>A restarted node does not lead while another member may have more ({@link RollCall}).
+ *   <li>A node syncs only with an elected leader that has all of the node's committed writes.
+ *   <li>A restarted node does not lead while another member may have more data ({@link RollCall}).
  * </ol>
  *
  * <p>Owned by: executor thread. Roles change only between two rounds, never inside a command.
  */
 public class Member implements CommitOffset.Source {
-  /** What it does at the moment. */
+  /** The node's current role. */
   public enum State {
-    /** It does not know the leader. */
+    /** Discovering the leader. */
     SEARCHING,
-    /** It follows the leader. */
+    /** Replicating from the leader. */
     FOLLOWING,
-    /** The leader is lost, and it is a candidate. */
+    /** A candidate, after losing the leader. */
     STANDING,
-    /** It leads. */
+    /** The leader. */
     LEADING
   }
 
-  /** Clocks may differ in speed by a tenth. */
+  /** Allows for clock rates that differ by 10 %. */
   private static final int MARGIN_DIVISOR = 10;
 
-  /** The voters are polled so many times per timeout. */
+  /** The number of times that the voters are polled per timeout. */
   private static final int LOOKS = 4;
 
-  /** What a takeover allows for the voters' replies. */
+  /** The time that a takeover allows for the voters' replies. */
   private static final long VOTERS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final String NO_LEADER =
@@ -80,10 +80,10 @@ public class Member implements CommitOffset.Source {
   private long resignedEpoch;
 
   /**
-   * A node that was just started.
+   * Creates the state machine at startup.
    *
-   * @param name of its group
-   * @param timeoutMillis the lease that it grants, and the longest that it relies on
+   * @param name the group's name
+   * @param timeoutMillis the lease that this node grants, and the longest that it relies on
    */
   @SuppressWarnings("this-escape") // The voters are not asked before the first tick.
   public Member(String name, long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
@@ -114,14 +114,14 @@ public class Member implements CommitOffset.Source {
     return state;
   }
 
-  /** Every change of state passes through here, and the server log gets its reason. */
+  /** Performs every state transition and logs its reason. */
   private void enter(State next, String reason) {
     state = next;
     reads.leaderChanged();
     host.note(reason);
   }
 
-  /** What the voters reported last; null before. */
+  /** The group as last reported by the voters; null before the first report. */
   public @Nullable Group group() {
     return group;
   }
@@ -152,7 +152,7 @@ public class Member implements CommitOffset.Source {
     return isLinked && known != null && isMemberOf(known) ? known : null;
   }
 
-  /** What this node and the others tell each other. */
+  /** The handler of node-to-node messages. */
   public final Peers peers() {
     return peers;
   }
@@ -162,7 +162,7 @@ public class Member implements CommitOffset.Source {
     return leadership;
   }
 
-  /** Whether this node leads, and neither hands over nor doubts it. */
+  /** Whether this node is the leader, is not handing over, and has not lost its quorum. */
   public final boolean isServing() {
     return leadership != null && leadership.refusal(false, 0) == null;
   }
@@ -227,12 +227,12 @@ public class Member implements CommitOffset.Source {
   public final void stay() {
     if (departure != null) {
       departure = null;
-      // The leader admits it again only on a new connection.
+      // The leader readmits this node only on a new connection.
       watch.forgetLink();
     }
   }
 
-  /** The node at the leader's address has refused {@code hello}. */
+  /** Called when the node at the leader's address has refused {@code hello}. */
   public final void refused(Message.Hello hello, Verdict verdict) {
     if (leadership != null || !hello.node().equals(self.node())) {
       return;
@@ -251,7 +251,7 @@ public class Member implements CommitOffset.Source {
     }
   }
 
-  /** Some time has gone by. */
+  /** Advances the state machine. Called periodically. */
   public final void tick() {
     long now = host.nanos();
     disk.check(now);
@@ -307,7 +307,7 @@ public class Member implements CommitOffset.Source {
       return isElected(known) ? null : candidacy.answerRollCall(known);
     }
     if (state != State.STANDING) {
-      // So that all know which member has the most before one of them may lead.
+      // Report the offset early, so that the best candidate is known before any may lead.
       return watch.isLost() ? candidacy.stand(known) : null;
     }
     boolean isUnanswered = now - Math.max(requests.lastReply(), candidacy.since()) >= 2 * timeout;
@@ -328,7 +328,7 @@ public class Member implements CommitOffset.Source {
         name,
         () -> {
           if (state == State.STANDING) {
-            // Its proposal has waited for this reply.
+            // The candidate's next proposal was waiting for this reply.
             host.tickSoon();
           }
         });
@@ -369,7 +369,7 @@ public class Member implements CommitOffset.Source {
     }
   }
 
-  /** Creates the group if it has never existed. Keys go first, and priority 0 goes last. */
+  /** Creates the group if it is new. Nodes with keys try first, and those with priority 0 last. */
   private void bootstrapGroup(@Nullable Answer answer) {
     boolean isNew = answer != null && answer.group() == null && self.identity().group().isEmpty();
     long turn = candidacy.mayLeadFrom() + (host.profile().isElectable() ? 0 : 2 * timeout);
@@ -379,7 +379,7 @@ public class Member implements CommitOffset.Source {
   }
 
   private void learn(Group told, String formerLeader) {
-    // A leader knows what it has committed, and says so in its next hello.
+    // A leader is exempt, because it reports its commit offset in its next hello.
     if (leadership == null && holdsBypassedWrites(told)) {
       if (state != State.SEARCHING) {
         host.await();
@@ -443,7 +443,7 @@ public class Member implements CommitOffset.Source {
     return host.end() >= told.committed();
   }
 
-  /** This node is elected: it leads as soon as no other leader holds a lease from it. */
+  /** Starts leading after an election, once no other leader holds a lease from this node. */
   private void begin(Group elected, String formerLeader) {
     cutLink("Elected for epoch " + elected.epoch() + ": waiting until this node may lead");
     if (host.nanos() < candidacy.mayLeadFrom() || (hasBadDisk() && elected.members().size() > 1)) {
@@ -478,7 +478,7 @@ public class Member implements CommitOffset.Source {
     }
   }
 
-  /** Stands against the leader of that epoch without deferring to other candidates, if it may. */
+  /** If eligible, runs to replace this epoch's leader without deferring to other candidates. */
   boolean standAtOnce(long epoch) {
     Group known = group;
     if (known == null || known.epoch() != epoch || leadership != null || !mayLead(known)) {
@@ -490,9 +490,7 @@ public class Member implements CommitOffset.Source {
     return true;
   }
 
-  /**
-   * Proposes this node as the only member, whatever it lacks; {@code told} is null for no group.
-   */
+  /** Proposes this node as the only member, even if it lacks data; {@code told} may be null. */
   void force(@Nullable Group told) {
     if (leadership != null) {
       stepDown(leadership, "Stepping down for a forced takeover");
@@ -501,7 +499,7 @@ public class Member implements CommitOffset.Source {
     group = null;
     String id = told == null ? self.groupId() : told.id();
     long epoch = told == null ? self.identity().epoch() : told.epoch();
-    // Voters that have lost state may count an epoch twice.
+    // Voters that have lost state may reuse an epoch.
     resignedEpoch = Math.min(resignedEpoch, epoch);
     requests.propose(new Proposal.Lead(name, id, epoch + 1, self.asLeader(), true), _ -> {});
   }
@@ -534,7 +532,7 @@ public class Member implements CommitOffset.Source {
               + " MILLRACE CONSENSUS TAKEOVER FORCE");
     }
     if (leader.node().equals(self.node())) {
-      // This node before a restart or a resignation, unless its directory was copied.
+      // This node led before a restart or resignation, unless its directory was copied.
       cutLink("This node was the last leader, and is now a candidate");
       candidacy.ruleOutTwin(told, watch.hello(told), this::refused);
       return;

@@ -4,7 +4,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What one node sends directly to another, which replies with a {@link Verdict}. */
+/** A node-to-node message. The receiver replies with a {@link Verdict}. */
 public sealed interface Message {
   /** The ID of the sender's group. */
   String groupId();
@@ -16,12 +16,12 @@ public sealed interface Message {
   String text();
 
   /**
-   * Opens every replication link: whom the follower expects, and who it is.
+   * The handshake of every replication link. Identifies the follower and the expected leader.
    *
-   * @param leader the name of the node that it expects
-   * @param leaseMillis for how long it will not replace the leader after hearing from it
-   * @param committed the most that it knows to have been acknowledged
-   * @param profile also for the other followers, to which this message is sent alone
+   * @param leader the name of the expected leader
+   * @param leaseMillis how long the follower will not replace the leader after hearing from it
+   * @param committed the highest offset that the follower knows to be acknowledged
+   * @param profile also needed by the other followers, which get this message without a link
    */
   record Hello(
       String groupId,
@@ -64,7 +64,7 @@ public sealed interface Message {
    *
    * @param from no read ran before this offset
    * @param to no read ran after this offset
-   * @param slots in a cluster, those that were read, as one word
+   * @param slots in a cluster, the slots that were read, encoded as one token
    */
   record Reads(
       String groupId, long epoch, String node, long incarnation, long from, long to, String slots)
@@ -88,7 +88,7 @@ public sealed interface Message {
     }
   }
 
-  /** A short message from the node of that name. */
+  /** A short notification from the named node. */
   record Notice(Kind kind, String groupId, long epoch, String node) implements Message {
     @Override
     public String text() {
@@ -96,7 +96,7 @@ public sealed interface Message {
     }
   }
 
-  /** What a {@link Notice} says. The names are sent over the network. */
+  /** The type of a {@link Notice}. The names are sent over the network. */
   enum Kind {
     /** To the leader: hand over to the sender. */
     HAND_OVER,
@@ -116,7 +116,7 @@ public sealed interface Message {
     return Stream.of(words).map(String::valueOf).collect(Collectors.joining(" "));
   }
 
-  /** The message in this line, or null. Further words, of a later version, are ignored. */
+  /** Parses a message; null if it is malformed. Extra fields from a later version are ignored. */
   static @Nullable Message of(String text) {
     String[] words = text.split(" ", -1);
     try {

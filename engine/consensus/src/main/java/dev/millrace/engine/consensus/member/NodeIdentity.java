@@ -5,10 +5,10 @@ package dev.millrace.engine.consensus.member;
  *
  * @param node its name
  * @param incarnation identifies one start of the process
- * @param group the ID of the group it belongs to; empty for none
- * @param epoch the newest that it knows of that group
+ * @param group the ID of its group; empty for none
+ * @param epoch the latest known epoch of that group
  * @param leaseMillis the longest lease that a leader may hold from it
- * @param committed what it had committed when it last stepped down
+ * @param committed its commit offset when it last stepped down
  */
 public record NodeIdentity(
     String node,
@@ -17,13 +17,13 @@ public record NodeIdentity(
     long epoch,
     long leaseMillis,
     Committed committed) {
-  /** Of a node that has granted no lease and committed nothing. */
+  /** The identity of a node that has granted no lease and committed nothing. */
   public NodeIdentity(String node, long incarnation, String group, long epoch) {
     this(node, incarnation, group, epoch, 0, Committed.NOTHING);
   }
 
   /**
-   * The same in its next incarnation.
+   * Returns the identity for the next incarnation.
    *
    * @param step positive and random, so that two starts from copies of one disk differ
    * @param nextLeaseMillis the lease that it will grant

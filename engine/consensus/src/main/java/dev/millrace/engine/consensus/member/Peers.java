@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Takes what other nodes send to a {@link Member}, and keeps it for the member's next tick. It
- * changes no role, because a message arrives in the middle of a round.
+ * Receives other nodes' messages and records them for the next tick of the {@link Member}. It never
+ * changes the role itself, because messages arrive in the middle of a round.
  */
 public final class Peers {
   private final Member member;
@@ -69,7 +69,7 @@ public final class Peers {
     return (verdict == Verdict.OK || verdict == Verdict.LEASED) && member.committed() < reads.to();
   }
 
-  /** A follower has sent an ACK. */
+  /** Called when a follower has sent an ACK. */
   public void acknowledged() {
     Leadership leadership = member.leadership();
     if (leadership != null) {
@@ -77,7 +77,7 @@ public final class Peers {
     }
   }
 
-  /** What to send to which address while busy: a leader tells its members, a member its leader. */
+  /** The BUSY notices by address: a leader notifies its members, and a member its leader. */
   public Map<String, Message> busyNotices() {
     Group known = member.group();
     Map<String, Message> notices = new TreeMap<>();
@@ -94,7 +94,7 @@ public final class Peers {
     return notices;
   }
 
-  /** This leader has neither asked nor listened for so long, which is no fault of its followers. */
+  /** Extends the followers' deadlines by the time that this leader was busy. */
   public void wasBusy(long nanos) {
     Leadership leadership = member.leadership();
     if (leadership != null) {

@@ -4,14 +4,14 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a node tells the others about itself in its {@link Message.Hello}.
+ * The properties that a node announces in its {@link Message.Hello}.
  *
- * @param priority its {@code replica-priority}: the lowest is elected first, and 0 is not
- * @param clusterNode how its cluster knows it, as one word; empty outside a cluster
+ * @param priority its {@code replica-priority}: the lowest is preferred, and 0 is not electable
+ * @param clusterNode its cluster identity as one token; empty outside a cluster
  * @param abilities the write commands and value types that it can apply; empty if unknown
  */
 public record Profile(int priority, String clusterNode, Set<String> abilities) {
-  /** Of a node that has not introduced itself, or whose release sends no profile. */
+  /** The default for a node that has sent no hello, or whose release sends no profile. */
   public static final Profile UNKNOWN = new Profile(100, "", Set.of());
 
   /** Copies the abilities. */
@@ -23,12 +23,12 @@ public record Profile(int priority, String clusterNode, Set<String> abilities) {
     return priority != 0;
   }
 
-  /** Lower for a node that should rather lead. */
+  /** The election preference; lower is better. */
   long rank() {
     return isElectable() ? priority : Long.MAX_VALUE;
   }
 
-  /** Three words, of which the last two may be empty. */
+  /** Encodes this as three fields, of which the last two may be empty. */
   String text() {
     return priority + " " + clusterNode + " " + String.join(",", new TreeSet<>(abilities));
   }

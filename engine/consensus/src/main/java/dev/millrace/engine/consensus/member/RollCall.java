@@ -10,12 +10,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a restarted node from leading while another member may have more.
+ * Prevents a restarted node from leading while another member may have more data.
  *
- * <p>A node cannot tell its disk from a recent snapshot of that disk, and the commit offset that
- * the voters record is slightly behind. So until a leader has confirmed its data, it leads only
- * after every other member has reported no more than it has. If one stays away, it leads after a
- * long wait, and the voters record that: the absent member then does not roll back unasked.
+ * <p>A node cannot distinguish its disk from a recent snapshot of it, and the voters' commit offset
+ * lags slightly. So until a leader has confirmed its data, it leads only after every other member
+ * has reported an offset no greater than its own. If a member stays unreachable, the node leads
+ * after a long wait. The voters record that, so that the absent member does not roll back
+ * automatically.
  */
 final class RollCall {
   private static final int PATIENCE_TIMEOUTS = 30;
@@ -26,7 +27,7 @@ final class RollCall {
     CALLING,
     /** The voters know that this node waits no longer. */
     BYPASSING,
-    /** Its disk is known to be the current one. */
+    /** This node's disk is known to be up to date. */
     CONFIRMED
   }
 
@@ -39,7 +40,7 @@ final class RollCall {
   private Step step = Step.CALLING;
   private boolean isAskingLeader;
 
-  // Of the roll call in one epoch.
+  // The state of the current epoch's roll call.
   private long epoch;
   private long since;
   private long nextPoll;
@@ -56,7 +57,7 @@ final class RollCall {
     epochAtStart = self.identity().epoch();
   }
 
-  /** This node has every acknowledged write, or will have before it is a member again. */
+  /** Records that this node has every acknowledged write, or will have before it is readmitted. */
   void confirm() {
     step = Step.CONFIRMED;
   }
@@ -83,7 +84,10 @@ final class RollCall {
         });
   }
 
-  /** What this node reports. The end of a disk from an earlier epoch may have been rolled back. */
+  /**
+   * The offset to report. It is capped for a disk from an earlier epoch, whose tail may have been
+   * rolled back since.
+   */
   long offset(Group known) {
     boolean isOld = isNeeded(known) && epochAtStart < known.epoch();
     return isOld ? Math.min(host.end(), known.committed()) : host.end();
@@ -106,7 +110,7 @@ final class RollCall {
     }
     for (String other : others(known)) {
       if (!called.contains(other)) {
-        // What it reported earlier in this epoch is out of date.
+        // Erase the member's earlier report in this epoch, which is stale.
         return new Proposal.Stand(name, known.id(), epoch, other, Group.UNREPORTED);
       }
     }
@@ -122,7 +126,7 @@ final class RollCall {
   private boolean isOutOfPatience(Group known, long now) {
     List<String> awaited = awaited(known);
     List<String> addresses = awaited.stream().map(node -> known.members().get(node)).toList();
-    // A member that has more is running a roll call too, which must end first.
+    // A member with more data is running a roll call too, which must end first.
     boolean isBehind = awaited.stream().anyMatch(other -> known.reported(other) > offset(known));
     long patience = Math.min(PATIENCE_TIMEOUTS * timeout, PATIENCE_MAX_NANOS) * (isBehind ? 2 : 1);
     if (now - since >= patience) {
@@ -144,7 +148,7 @@ final class RollCall {
     return false;
   }
 
-  /** The voters have replied to a proposal of this node. */
+  /** Handles the voters' reply to one of this node's proposals. */
   void answered(Proposal proposal, @Nullable Answer answer) {
     Group told = answer == null ? null : answer.group();
     if (told == null || told.epoch() != epoch || step != Step.CALLING) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * only by force.
  */
 public final class Takeover {
-  /** What the operator accepts. */
+  /** Whether the operator accepts data loss. */
   public enum Mode {
     /** No acknowledged write may be lost. */
     SAFE,
@@ -80,7 +80,7 @@ public final class Takeover {
     if (answer == null) {
       end(false, "TRYAGAIN No quorum of voters is reachable; nothing was changed");
     } else if (told != null && member.isElected(told)) {
-      // It leads already, or as soon as the last lease has expired.
+      // This node already leads, or will once the last lease has expired.
       return;
     } else if (member.hasBadDisk()) {
       end(false, "ERR This node cannot lead because its disk takes no writes");

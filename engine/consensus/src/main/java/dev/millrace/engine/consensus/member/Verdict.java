@@ -27,7 +27,7 @@ public enum Verdict {
     return reason;
   }
 
-  /** The verdict in a line of RESP. */
+  /** Parses a RESP status reply. */
   public static Verdict of(String reply) {
     for (Verdict each : values()) {
       if (reply.equals("+" + each.name())) {

@@ -36,7 +36,7 @@ final class VoterRequests {
     return open == 0;
   }
 
-  /** By {@link Host#nanos}; 0 if they never have. */
+  /** The {@link Host#nanos} time of the voters' last reply; 0 if there was none. */
   long lastReply() {
     return lastReply;
   }

@@ -5,19 +5,20 @@ import dev.millrace.engine.consensus.group.Proposal;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The voters, as a node reaches them. Answers come on the thread that asks, later. */
+/** A node's client for the voters. Callbacks run later, on the calling thread. */
 public interface Voters {
   /**
-   * Asks what any of them knows of a group, which may be out of date.
+   * Reads a group from any one voter, so the result may be stale.
    *
-   * @param then told the answer; null when none came in time
+   * @param then called with the reply, or with null on timeout
    */
   void look(String group, Consumer<@Nullable Answer> then);
 
   /**
-   * Has them decide.
+   * Submits a proposal.
    *
-   * @param then told the answer; null when none came in time, and then it may still be decided
+   * @param then called with the reply, or with null on timeout, in which case the proposal may
+   *     still be committed
    */
   void propose(Proposal proposal, Consumer<@Nullable Answer> then);
 }

@@ -1,8 +1,7 @@
 /**
- * What a node of a group does so that nothing is lost that its clients were told: as the leader,
- * and as one that may lead next. Begin with {@link dev.millrace.engine.consensus.member.Member}; it
- * has time, voters and the server itself from outside, so that thousands of failures are tried in a
- * test.
+ * The leader and follower logic that ensures no acknowledged write is lost. Start with {@link
+ * dev.millrace.engine.consensus.member.Member}. Its clock, voters and server are injected, so that
+ * tests can simulate thousands of failures.
  */
 @NullMarked
 package dev.millrace.engine.consensus.member;

@@ -94,9 +94,9 @@ final class CatchUp {
   }
 
   /**
-   * Whether this voter has all that the current leader had when it was first seen, which includes
-   * whatever this voter has lost. While proposals keep coming, it may never have the leader's last
-   * entry.
+   * Whether this voter has reached the index that the current leader had when first seen, which
+   * covers any lost entries. Under a steady flow of proposals it might never reach the leader's
+   * latest entry.
    */
   boolean hasWhatItLost(VoterReport own, @Nullable VoterReport leader) {
     if (leader == null) {

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any.
  */
 final class Deployment {
-  /** In place of the ID of a voter that has none. */
+  /** The placeholder for a voter without a deployment ID. */
   static final String NO_ID = "";
 
-  /** Whose voter a caller is. */
+  /** Whether a caller belongs to this deployment. */
   enum Membership {
     OURS,
     FOREIGN,
@@ -35,7 +35,7 @@ final class Deployment {
   private final Set<ReplicaOf> ofEarlierRelease = ConcurrentHashMap.newKeySet();
   private volatile Set<ReplicaOf> listed;
 
-  /** With the voters in {@code consensus-voters}. */
+  /** Starts with the voters listed in {@code consensus-voters}. */
   Deployment(Supplier<String> ownId, List<ReplicaOf> named) {
     this.ownId = ownId;
     listed = Set.copyOf(named);
@@ -45,7 +45,7 @@ final class Deployment {
     return ownId.get();
   }
 
-  /** Sets the voters that the configuration, the Raft log or one of those voters names. */
+  /** Sets the known voters, collected from the configuration, the Raft log and other voters. */
   void list(Set<ReplicaOf> voters) {
     listed = Set.copyOf(voters);
   }
@@ -60,7 +60,7 @@ final class Deployment {
     reportedIds.put(voter, id == null ? NO_ID : id);
   }
 
-  /** Judges a caller; {@code caller} is null for a release that does not send its address. */
+  /** Classifies a caller; {@code caller} is null for a release that does not send its address. */
   Membership of(@Nullable ReplicaOf caller, String id) {
     String own = id();
     if (!own.equals(NO_ID) && !id.equals(NO_ID)) {
@@ -81,8 +81,9 @@ final class Deployment {
   }
 
   /**
-   * The ID that the Raft leader proposes now, or null. An earlier release would drop the ID from
-   * its snapshots, and could later help to choose a second one. So no absent voter may be one.
+   * The ID that the Raft leader should propose now, or null. An earlier release would drop the ID
+   * from its snapshots and could later help to choose a second one, so this waits until no voter
+   * can be running one.
    *
    * @param others fresh reports of all other voters
    * @param isFounder whether this leader has created the Raft log

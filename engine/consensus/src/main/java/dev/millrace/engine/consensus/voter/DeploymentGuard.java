@@ -37,7 +37,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
       Metadata.Key.of("millrace-deployment", Metadata.ASCII_STRING_MARSHALLER);
   private static final String GROUP_INFO = "groupInfo";
 
-  /** They change nothing, and a voter needs their replies to verify its callers. */
+  /** Read-only calls, whose replies a voter needs to verify its callers. */
   private static final Set<String> QUERIES = Set.of(GROUP_INFO, "groupList");
 
   /** The first call to a voter that is being added, which may not know the caller yet. */
@@ -137,7 +137,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
         next.newCall(method, options), GROUP_INFO.equals(method.getBareMethodName()));
   }
 
-  /** Checks who replies, because a voter of an earlier release serves calls for any other. */
+  /** Verifies the sender of each reply, because earlier releases also serve misaddressed calls. */
   private final class OutgoingCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
     private final boolean isProbe;
     private volatile @Nullable ReplicaOf addressee;

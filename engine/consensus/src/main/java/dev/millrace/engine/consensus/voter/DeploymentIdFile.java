@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * that only after a leader has called, and needs the ID to check that call.
  */
 final class DeploymentIdFile {
-  /** One word without a group's state, which earlier releases skip in a log and in a snapshot. */
+  /** A single token with no group state, so earlier releases skip it in logs and snapshots. */
   private static final String PREFIX = "@deployment=";
 
   private final Path path;
@@ -27,7 +27,7 @@ final class DeploymentIdFile {
     return PREFIX + id;
   }
 
-  /** The ID in such a line; null if it is another line. */
+  /** Extracts the ID from a {@link #lineOf} line; null for any other line. */
   static @Nullable String idIn(String line) {
     return line.matches(PREFIX + "[0-9a-f-]{36}") ? line.substring(PREFIX.length()) : null;
   }

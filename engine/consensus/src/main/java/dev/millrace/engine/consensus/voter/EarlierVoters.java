@@ -35,7 +35,7 @@ final class EarlierVoters {
     this.resolver = resolver;
   }
 
-  /** Whether such a voter is known at that address. If not, it may be after the next refresh. */
+  /** Whether a voter of an earlier release is known at this address. Also triggers a refresh. */
   boolean isAt(InetAddress address) {
     wasAsked = true;
     return addresses.contains(address);
@@ -54,7 +54,7 @@ final class EarlierVoters {
           found.add(resolver.resolve(other.host()));
         }
       } catch (UnknownHostException stopped) {
-        // Its name went with it.
+        // The voter has stopped, and its DNS name is gone.
       }
     }
     if (!addresses.containsAll(found)) {

@@ -7,7 +7,7 @@ import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
 import org.slf4j.LoggerFactory;
 
-/** Takes gRPC's warnings to the server log, one line each, instead of to the standard error. */
+/** Redirects gRPC's warnings from standard error to the server log, one line each. */
 final class GrpcLog extends Handler {
   /** Held here, because an unreferenced logger is collected and loses its settings. */
   private static final Logger GRPC = Logger.getLogger("org.apache.ratis.thirdparty.io.grpc");

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** Asks the voters that run already whom they know: one that starts may be new to them. */
+/** Fetches the voter list from the running voters, which may not include a starting voter yet. */
 final class OtherVoters {
   private OtherVoters() {}
 
@@ -25,14 +25,14 @@ final class OtherVoters {
     }
   }
 
-  /** The voters that the running ones know; none if none of them replies. */
+  /** The voter list of the running voters; empty if none replies. */
   static List<ReplicaOf> known(List<ReplicaOf> named, ReplicaOf self, PartContext around) {
     return known(named, self, other -> listOf(other, around));
   }
 
   /**
-   * A list without the voter that was asked is from a foreign voter at its address. A list without
-   * this voter could be, so it counts only if no voter has a better one.
+   * Picks the best list. One that omits the queried voter comes from a foreign deployment. One that
+   * omits this voter might, so it is used only as a fallback.
    */
   static List<ReplicaOf> known(
       List<ReplicaOf> named, ReplicaOf self, Function<ReplicaOf, List<ReplicaOf>> ask) {

@@ -79,8 +79,8 @@ final class OwnAddress {
   }
 
   /**
-   * This voter's entry: one with a port of ours on a local address, preferably a bound one. Names
-   * that do not resolve are skipped, because a stopped container has no name.
+   * Finds this voter's entry, which has one of our ports and a local, preferably bound, address.
+   * Unresolvable names are skipped, because a stopped container has no DNS name.
    */
   ReplicaOf among(List<ReplicaOf> voters, List<Integer> ports) throws IOException {
     ReplicaOf unbound = null;

@@ -10,8 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is wrong with the addresses of other voters. Calls fail several times a second, so each
- * fault is logged only when it begins.
+ * Tracks address problems of other voters. Calls fail several times a second, so each fault is
+ * logged only when it begins.
  *
  * <p>Threads: any.
  */
@@ -33,7 +33,7 @@ final class PeerFaults {
     begin(voter, "its host name does not resolve");
   }
 
-  /** A call to that voter has reached another one. */
+  /** Records that a call to this voter reached a different one. */
   synchronized void misdirected(ReplicaOf voter, String how) {
     suspects.add(voter);
     begin(voter, how);
@@ -51,7 +51,7 @@ final class PeerFaults {
     }
   }
 
-  /** That voter has not verified this one. Ours soon will; a foreign one at its address never. */
+  /** Counts a call rejected as unverified. If that persists, a foreign voter has the address. */
   synchronized void unverified(ReplicaOf voter) {
     if (unverifiedCalls.merge(voter, 1, Integer::sum) % UNVERIFIED_CALLS_MAX == 0) {
       suspects.add(voter);
@@ -65,7 +65,7 @@ final class PeerFaults {
     return taken;
   }
 
-  /** This voter has refused an incoming call. */
+  /** Logs a refused incoming call, once per caller and reason. */
   synchronized void refused(@Nullable ReplicaOf caller, String why) {
     String name = caller == null ? "of an earlier release" : caller.text();
     String line = "Refusing the Raft calls of the voter " + name + ": " + why;

@@ -70,7 +70,7 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
     return !digests.isEmpty();
   }
 
-  /** The voter that has made a call; null if it is of a release that does not say. */
+  /** The calling voter; null for an earlier release, which does not identify itself. */
   static @Nullable ReplicaOf senderOf(Metadata headers) {
     return ReplicaOf.parse(Objects.requireNonNullElse(headers.get(SENDER), ""));
   }

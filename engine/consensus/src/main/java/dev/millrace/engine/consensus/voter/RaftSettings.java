@@ -27,7 +27,10 @@ import org.apache.ratis.util.TimeDuration;
 
 /** Ratis's configuration: timeouts, storage, and the Raft port with its password and TLS. */
 final class RaftSettings {
-  /** Short, because a failover waits for this election if a machine had both leaders. */
+  /**
+   * Short, because a failover waits for this election if the Raft leader and a group's leader fail
+   * together.
+   */
   static final int ELECTION_MILLIS_MIN = 500;
 
   static final int ELECTION_MILLIS_MAX = 900;
@@ -37,7 +40,7 @@ final class RaftSettings {
 
   private static final int SNAPSHOT_EACH = 1000;
 
-  /** What guards the outgoing calls of this process's voter. */
+  /** The interceptors for the outgoing calls of this process's voter. */
   private static final AtomicReference<List<ClientInterceptor>> OUTGOING = new AtomicReference<>();
 
   private final RaftProperties properties = new RaftProperties();
@@ -114,7 +117,7 @@ final class RaftSettings {
     RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("64KB"));
   }
 
-  /** With Java's engine, because gRPC's BoringSSL cannot restrict the suites of TLS 1.3. */
+  /** Uses the JDK's TLS engine, because gRPC's BoringSSL cannot restrict TLS 1.3 cipher suites. */
   private static GrpcTlsConfig tlsOf(TlsMaterial tls) {
     return GrpcTlsConfig.newBuilder()
         .setSslProvider(SslProvider.JDK)

@@ -36,14 +36,14 @@ import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This voter's Ratis server, and a client that takes proposals and membership changes to the Raft
- * leader. The methods wait, and are for any thread but the executor.
+ * This voter's Ratis server, and a client that sends proposals and membership changes to the Raft
+ * leader. The methods block, so the executor must not call them.
  */
 final class RaftVoters implements AutoCloseable {
   private static final String NO_QUORUM = "no quorum of voters is reachable";
   private static final int PROPOSAL_MILLIS = 1500;
 
-  /** A new voter has its storage to make, in a JVM that has only just started. */
+  /** Allows for a new voter to create its storage in a cold JVM. */
   private static final int CHANGE_MILLIS = 5000;
 
   private static final int RETRIES = 15;
@@ -178,9 +178,9 @@ final class RaftVoters implements AutoCloseable {
   }
 
   /**
-   * Has the voters decide a proposal.
+   * Submits a proposal and waits for the decision.
    *
-   * @throws IOException when they cannot, for want of a majority; it may still be decided
+   * @throws IOException if there is no quorum; the proposal may still be committed
    */
   Answer propose(Proposal proposal) throws IOException {
     RaftClient by = client(awaitLeader());
@@ -216,7 +216,7 @@ final class RaftVoters implements AutoCloseable {
     }
   }
 
-  /** Adds a voter that was started and is none yet. After a failure it may be asked for again. */
+  /** Adds a running voter to the Raft group. Safe to retry after a failure. */
   void add(ReplicaOf voter) throws IOException {
     List<ReplicaOf> present = present();
     MembershipRules.requireNoAlias(voter, present, InetAddress::getByName);
@@ -229,7 +229,7 @@ final class RaftVoters implements AutoCloseable {
     }
   }
 
-  /** Tells a new voter whom it is going to hear from, unless an earlier try has. */
+  /** Creates the Raft group on a new voter, unless an earlier attempt already did. */
   private static void introduce(GroupManagementApi at, ReplicaOf voter, List<ReplicaOf> present)
       throws IOException {
     if (!groupsOf(at, voter).contains(GROUP)) {
@@ -238,7 +238,7 @@ final class RaftVoters implements AutoCloseable {
         throw new IOException(voter.text() + " failed to join: " + told.getException());
       }
     } else if (couldVoteWithout(present, voter, at.info(GROUP).getGroup())) {
-      // Raft would take entries of that other log for ours where term and index are the same.
+      // Raft would mistake that log's entries for ours wherever term and index match.
       throw new IOException(
           voter.text()
               + " has Raft state of its own: start it on an empty directory while the current"
@@ -266,7 +266,7 @@ final class RaftVoters implements AutoCloseable {
     return isAlone || !peersOf(us).containsAll(others);
   }
 
-  /** Removes one, given the current reports of all. */
+  /** Removes a voter, given the current reports of all voters. */
   void remove(ReplicaOf voter, List<VoterReport> all) throws IOException {
     MembershipRules.requireQuorumWithout(voter, all);
     List<ReplicaOf> present = present();
@@ -282,8 +282,8 @@ final class RaftVoters implements AutoCloseable {
   }
 
   /**
-   * What this voter knows may be behind, or not be decided yet. So the leader is asked even where
-   * nothing seems to change, and refuses where the voters are others than {@code from}.
+   * Changes the membership by compare-and-set against {@code from}. The local view may be stale or
+   * uncommitted, so even an apparent no-op goes to the leader.
    */
   private static void change(RaftClient by, List<ReplicaOf> from, List<ReplicaOf> to)
       throws IOException {

@@ -31,10 +31,10 @@ import org.apache.ratis.util.MD5FileUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The register as Ratis has it: changed by the log that all voters share, kept in snapshots.
+ * The Ratis state machine for the register: applies the Raft log and takes snapshots.
  *
- * <p>Threads: Ratis' own, one at a time; {@link #register} and {@link #deploymentId} may be read by
- * any.
+ * <p>Threads: Ratis's own, one at a time; any thread may read {@link #register} and {@link
+ * #deploymentId}.
  */
 final class RegisterMachine extends BaseStateMachine {
   private static final String SEPARATOR = " ";
@@ -45,9 +45,9 @@ final class RegisterMachine extends BaseStateMachine {
   private volatile String deploymentId = Deployment.NO_ID;
   private @Nullable DeploymentIdFile idFile;
 
-  /** Is notified of what the voter must act on. */
+  /** Receives the events that the voter must act on. */
   interface Listener {
-    /** A group has another leader or other members. */
+    /** Called when a group's leader or membership has changed. */
     void changed(String name, Group before, Group now);
 
     /** The Raft log cannot be written. Ratis does not recover from that. */
@@ -76,12 +76,12 @@ final class RegisterMachine extends BaseStateMachine {
     }
   }
 
-  /** A proposal as it stands in the log. */
+  /** Encodes a proposal as a Raft log entry. */
   static Message message(Proposal proposal) {
     return Message.valueOf(String.join(SEPARATOR, proposal.words()));
   }
 
-  /** What the voters have answered to it. */
+  /** Decodes the state machine's reply to a proposal. */
   static Answer answer(Message message) {
     return Answer.of(words(message.getContent().toStringUtf8()));
   }
@@ -177,7 +177,7 @@ final class RegisterMachine extends BaseStateMachine {
       listener.failed("cannot write the deployment ID: " + e);
     }
     Proposal proposal = Proposal.of(words(text));
-    // What a later version may have proposed is nothing that this one can grant.
+    // Refuse an unknown proposal, which may come from a later version.
     Answer answer = proposal == null ? new Answer(false, null) : decide(proposal);
     boolean _ = updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
     return CompletableFuture.completedFuture(

@@ -37,8 +37,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * VOTER, which nodes and those who look after them speak, and as much of SENTINEL as clients ask to
- * find a leader.
+ * The VOTER command for nodes and operators, and the subset of SENTINEL that clients use to find a
+ * leader.
  *
  * <p>Runs on: executor thread.
  */
@@ -55,7 +55,7 @@ final class VoterCommands implements CommandGroup {
   private final Supplier<RaftVoters> voters;
   private final Supplier<VoterHealth> health;
 
-  /** The commands of parts that exist when the first of them runs. */
+  /** The suppliers must be ready by the time the first command runs. */
   VoterCommands(
       Register register,
       Supplier<String> deploymentId,
@@ -208,7 +208,7 @@ final class VoterCommands implements CommandGroup {
     }
   }
 
-  /** The groups that clients may be told of: none while this voter's knowledge may be stale. */
+  /** The groups to report to clients: none while this voter's state may be stale. */
   private Map<String, Group> current() {
     return health.get().problem() == null ? register.all() : Map.of();
   }
@@ -249,7 +249,7 @@ final class VoterCommands implements CommandGroup {
     write(call.reply(), health.get().voters().stream().map(ReplicaOf::text).toList());
   }
 
-  /** A change of who votes. */
+  /** A change to the set of voters. */
   private interface Change {
     void make(RaftVoters among, ReplicaOf voter) throws IOException;
   }
@@ -269,7 +269,7 @@ final class VoterCommands implements CommandGroup {
         (reply, _) -> reply.ok());
   }
 
-  /** Has the client wait for the voters, on a thread of its own. */
+  /** Blocks the client while the work runs on a separate thread. */
   private <T> void later(Call call, Callable<T> work, BiConsumer<ReplyWriter, T> answer) {
     Waiting waiting = Waiting.begin(server.get().clients(), call);
     Thread.ofVirtual()

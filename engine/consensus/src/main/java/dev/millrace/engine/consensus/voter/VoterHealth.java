@@ -47,16 +47,16 @@ final class VoterHealth implements AutoCloseable {
   private volatile long lagEntries;
   private volatile Finding finding = Finding.NONE;
 
-  // The polling thread's own.
+  // Accessed only by the polling thread.
   private int polls;
   private long progressIndex = -1;
   private long progressNanos = System.nanoTime();
   private long nextTransferNanos = System.nanoTime();
 
-  // The sampling thread's own.
+  // Accessed only by the sampling thread.
   private VoterState logged = VoterState.CANDIDATE;
 
-  /** What only the other voters can tell. */
+  /** A condition that can be detected only by querying the other voters. */
   private enum Finding {
     NONE,
     STUCK,

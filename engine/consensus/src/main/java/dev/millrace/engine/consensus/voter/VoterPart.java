@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a server that keeps no data a voter. Every other server makes one of these too, to ask it
- * whether it joins: what it takes more than that, Ratis among it, is loaded after it has said yes.
+ * The plugin that makes a dataless server a voter. Every server instantiates it to call {@code
+ * joins}, so its dependencies, including Ratis, are loaded only in voter mode.
  */
 public final class VoterPart implements ServerPart {
   private @Nullable Voter voter;

@@ -32,7 +32,7 @@ record VoterReport(
     return new VoterReport(voter, state, null, 0, 0, -1, -1, List.of(), Map.of());
   }
 
-  /** The state that Ratis's role amounts to. */
+  /** Maps a Ratis role to a voter state. */
   static VoterState stateOf(RoleInfoProto role) {
     if (role.hasLeaderInfo()) {
       return VoterState.LEADER;

@@ -1,6 +1,6 @@
 /**
- * A voter: it keeps with the others what is known of groups, by Apache Ratis, and tells it to nodes
- * and, as a Sentinel would, to clients. Begin with {@link
+ * The voter, which replicates the state of all groups with Apache Ratis. It serves that state to
+ * nodes, and to clients through the Sentinel protocol. Start with {@link
  * dev.millrace.engine.consensus.voter.VoterPart}.
  */
 @NullMarked

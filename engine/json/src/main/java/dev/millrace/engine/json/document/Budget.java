@@ -27,12 +27,12 @@ public final class Budget {
     left = UNLIMITED;
   }
 
-  /** Whether the bound holds. */
+  /** Whether the limit is in effect. */
   public boolean isLimited() {
     return left < UNLIMITED / 2;
   }
 
-  /** Allows for some passes over a document. */
+  /** Extends the budget in proportion to a document's size. */
   public void allowFor(long documentBytes) {
     left += documentBytes * STEPS_PER_DOCUMENT_BYTE;
   }

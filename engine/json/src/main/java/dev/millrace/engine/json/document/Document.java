@@ -8,13 +8,14 @@ import dev.millrace.engine.memory.Memory;
 import java.util.Arrays;
 
 /**
- * Reads canonical JSON text, in one run or in pieces. A value is named by the position of its first
- * byte; the root is at 0. A <i>child</i> is an element, or a member from its name on.
+ * Reads canonical JSON text, either contiguous or in pieces. A value is identified by the position
+ * of its first byte; the root is at 0. A <i>child</i> is an array element, or an object member
+ * including its name.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
 public final class Document {
-  /** In place of a position: there is no such value. */
+  /** The position returned when there is no such value. */
   public static final int NONE = -1;
 
   private static final int STEPS_PER_SEARCH = 8;
@@ -23,11 +24,11 @@ public final class Document {
   private final Budget budget;
   private int length;
 
-  /** The directory of the pieces; 0 if the text is in one run. */
+  /** The directory of the pieces; 0 if the text is contiguous. */
   private long directory;
 
-  // The piece that was read last: its row, where it is in the text, and the address of position 0
-  // if all the text lay before it.
+  // The current piece: its row, its range in the text, and the base address to which a position is
+  // added.
   private long row;
   private int start;
   private int end;
@@ -36,7 +37,7 @@ public final class Document {
   private int commasPassed;
   private final ChildIndex children = new ChildIndex(this);
 
-  // Where each piece starts. It is filled once far seeks have passed more rows than that takes.
+  // The start position of each piece. Built once long seeks have cost more than building it.
   private int[] starts = {};
   private boolean hasStarts;
   private long rowsPassed;
@@ -45,7 +46,7 @@ public final class Document {
     this.budget = budget;
   }
 
-  /** Turns to a stored document, until it changes. */
+  /** Opens a stored document. The view is valid until the document changes. */
   public void open(long entry) {
     if (!Entry.isExternal(entry)) {
       open(Entry.inlineAddress(entry), Entry.inlineBytes(entry));
@@ -57,7 +58,7 @@ public final class Document {
     turnTo(Pieces.row(directory, 0), 0);
   }
 
-  /** Turns to canonical text in memory. */
+  /** Opens canonical text in memory. */
   public void open(long address, int bytes) {
     clear();
     directory = 0;
@@ -67,7 +68,7 @@ public final class Document {
     origin = address;
   }
 
-  /** Forgets what repeated searches have built. */
+  /** Discards the indexes built by repeated searches. */
   public void clear() {
     children.clear();
     hasStarts = false;
@@ -90,7 +91,7 @@ public final class Document {
     return length;
   }
 
-  /** The address of a position. The token there is in one run from that address on. */
+  /** The address of a position. The token at that address is contiguous. */
   public long address(int position) {
     if (position < start || position >= end) {
       seek(position);
@@ -203,7 +204,7 @@ public final class Document {
     return isCloser(found) ? NONE : found;
   }
 
-  /** The element of an array at an index from 0 on, or {@link #NONE}. */
+  /** The array element at a zero-based index, or {@link #NONE}. */
   public int element(int array, int index) {
     if (children.size(array) != NONE) {
       return children.element(array, index);
@@ -235,8 +236,8 @@ public final class Document {
   }
 
   /**
-   * Passes over the children of a container from one of them on. Stops after so many commas, at a
-   * member with this name, or at the container's closing bracket.
+   * Scans a container's children, starting at {@code position}. Stops after {@code commas} commas,
+   * at a member with the given name, or at the closing bracket.
    */
   private int search(int position, int commas, long name, int nameBytes) {
     long nameHash = directory == 0 || nameBytes == 0 ? 0 : Memory.hash(name, nameBytes);

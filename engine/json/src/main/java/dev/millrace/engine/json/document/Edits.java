@@ -41,7 +41,7 @@ public final class Edits implements AutoCloseable {
     add(requested, from, to, textFrom, textTo, REPLACE);
   }
 
-  /** Removes the children in {@code [from, to)}, with the comma that they leave over. */
+  /** Removes the children in {@code [from, to)} and the adjacent comma. */
   public void remove(int from, int to) {
     add(requested, from, to, 0, 0, REMOVE);
   }
@@ -61,7 +61,7 @@ public final class Edits implements AutoCloseable {
   }
 
   /**
-   * Turns the edits into plain replacements in the order of the text, and settles the commas.
+   * Converts the edits to plain replacements in document order, and fixes up the commas.
    *
    * @return the document's new length
    */

@@ -2,7 +2,7 @@ package dev.millrace.engine.json.document;
 
 import java.util.Locale;
 
-/** The kind of a JSON value, which its first byte tells. */
+/** The kind of a JSON value, determined by its first byte. */
 public enum Kind {
   OBJECT,
   ARRAY,

@@ -13,7 +13,6 @@ public final class Order implements AutoCloseable {
   private final Text keys = new Text();
   private boolean isSorted = true;
 
-  /** Begins another list. */
   public void clear() {
     keys.clear();
     isSorted = true;

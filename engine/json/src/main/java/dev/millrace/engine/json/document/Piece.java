@@ -14,9 +14,9 @@ import dev.millrace.engine.memory.Memory;
  * </pre>
  *
  * <i>Change</i> and <i>low</i> are the nesting depth at the piece's end and its lowest depth, both
- * relative to its start. <i>Commas</i> counts those at the lowest depth. The names at that depth
- * are in a Bloom filter, which follows the text in the block. <i>Saved at</i> is the piece's
- * position at the cut of a snapshot that still needs it.
+ * relative to its start. <i>Commas</i> counts the commas at the lowest depth. The names at that
+ * depth are in a Bloom filter, which follows the text in the block. <i>Saved at</i> is the piece's
+ * position at the snapshot point, if a running snapshot still needs it.
  */
 final class Piece {
   static final int ROW_BYTES = 32;

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The large documents that a snapshot is saving. Each piece of the cut is emitted once: when the
- * walk reaches it, or just before an edit replaces it.
+ * Tracks the large documents that a snapshot is saving. Each piece that existed at the snapshot
+ * point is emitted once: when the walk reaches it, or just before an edit replaces it.
  *
  * <p>Owned by: executor thread.
  */

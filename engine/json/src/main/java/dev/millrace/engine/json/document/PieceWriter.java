@@ -7,16 +7,16 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * Cuts text into pieces, and applies edits to a large document by replacing only the pieces that
+ * Splits text into pieces, and applies edits to a large document by replacing only the pieces that
  * they touch.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
 final class PieceWriter implements AutoCloseable {
-  /** Only a piece that is one long string is larger. */
+  /** The maximum piece size, exceeded only by a single long string. */
   static final int BYTES_MAX = 4096;
 
-  /** A piece that an edit leaves smaller than this takes in the next one. */
+  /** A piece that shrinks below this size is merged with the next one. */
   private static final int BYTES_MIN = BYTES_MAX / 4;
 
   private final SlabAllocator memory;

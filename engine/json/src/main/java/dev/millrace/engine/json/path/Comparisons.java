@@ -35,7 +35,7 @@ public final class Comparisons implements AutoCloseable {
     if (!one.kind(value).isContainer()) {
       return Memory.equal(one.address(value), other.address(otherValue), length);
     }
-    // Canonical texts of equal length leave no room for further children in the other value.
+    // The canonical texts have equal length, so the other value cannot have extra children.
     boolean isObject = one.kind(value) == Kind.OBJECT;
     int otherChild = other.firstChild(otherValue);
     for (int child = one.firstChild(value); child != Document.NONE; ) {

@@ -4,8 +4,9 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.keyspace.JsonDialect;
 
 /**
- * The dialect of the running command. Each place where the JSON modules differ asks here, which
- * also stops a command of an unknown module, and keeps a command from being propagated as it came.
+ * The dialect of the running command. Code consults it wherever the JSON modules differ. Doing so
+ * fails the command if its source module is unknown, and prevents it from being propagated
+ * verbatim.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,7 +29,7 @@ public final class Dialect {
     isPortable = true;
   }
 
-  /** The dialect, for a caller that has not met a difference yet. */
+  /** Returns the dialect without marking the command as non-portable. */
   public JsonDialect current() {
     return current;
   }
@@ -38,19 +39,19 @@ public final class Dialect {
     return isPortable;
   }
 
-  /** Another module might understand the command differently. */
+  /** Records that another module might interpret the command differently. */
   public void notPortable() {
     isPortable = false;
   }
 
-  /** The command has a form that valkey-json refuses, so it cannot come from there. */
+  /** Selects the Redis dialect, because valkey-json rejects this form of the command. */
   public void onlyRedis() {
     current = JsonDialect.REDIS;
     isPortable = false;
   }
 
   /**
-   * The dialect that decides a difference.
+   * Returns the dialect to follow where the modules differ.
    *
    * @throws CommandError if it is unknown
    */
@@ -67,7 +68,7 @@ public final class Dialect {
     return deciding(difference) == JsonDialect.VALKEY;
   }
 
-  /** For a difference in which this server cannot reproduce valkey-json's result. */
+  /** Fails a valkey-json command whose result this server cannot reproduce. */
   public void refuseValkey(String difference) {
     if (isValkey(difference)) {
       throw new CommandError("ERR cannot reproduce valkey-json's result for " + difference);

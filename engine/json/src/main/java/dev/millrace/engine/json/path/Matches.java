@@ -20,7 +20,7 @@ public final class Matches implements AutoCloseable {
   private static final int VALUE = 0;
   private static final int PARENT = 1;
 
-  /** A member's name as its position; an element's index as its complement. */
+  /** The position of a member's name, or the bitwise complement of an element's index. */
   private static final int PLACE = 2;
 
   private static final int DEPTH = 3;
@@ -44,7 +44,7 @@ public final class Matches implements AutoCloseable {
     return valueOf(found.get(match, 0));
   }
 
-  /** The position of a match as a child: that of its name, if it is a member. */
+  /** The position of a match's name if it is a member, otherwise of its value. */
   public int child(int match) {
     int place = nodes.get(found.get(match, 0), PLACE);
     return place >= 0 ? place : value(match);
@@ -64,7 +64,7 @@ public final class Matches implements AutoCloseable {
     return nodes.get(node, PARENT);
   }
 
-  /** The innermost node that is or contains both. */
+  /** The lowest common ancestor of two nodes. */
   public int enclosing(int one, int other) {
     while (valueOf(one) != valueOf(other)) {
       if (valueOf(one) > valueOf(other)) {

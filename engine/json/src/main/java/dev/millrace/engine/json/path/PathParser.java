@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class PathParser implements AutoCloseable {
-  /** What the text begins with. */
+  /** The fixed prefix of the text buffer. */
   static final String EMPTY_NAME = "\"\":";
 
   private static final int BYTES_MAX = 1 << 20;
@@ -59,7 +59,7 @@ public final class PathParser implements AutoCloseable {
         || (length > 1 && Memory.getByte(address + 1) != '.' && Memory.getByte(address + 1) != '[');
   }
 
-  /** Stands for the path that a command leaves out: the root, as a legacy path. */
+  /** Selects the default for an omitted path: the root, as a legacy path. */
   public void useDefault() {
     isLegacy = true;
     query.first = null;
@@ -80,7 +80,7 @@ public final class PathParser implements AutoCloseable {
       steps.subList(STEPS_KEPT, steps.size()).clear();
     }
     text.clear();
-    // A document's root is at position 0, and no literal is a root.
+    // Keep literals away from position 0, which denotes a document's root.
     text.append(EMPTY_NAME);
     isLegacy = isLegacy(address, length);
     query.first = null;
@@ -269,7 +269,7 @@ public final class PathParser implements AutoCloseable {
     return selector;
   }
 
-  /** An integer, limited to what no array exceeds; {@link Step#OPEN} if there is none. */
+  /** Parses an integer, clamped to the maximum array size; {@link Step#OPEN} if there is none. */
   private int integer() {
     if (skipSpace() != '-' && (peek() < '0' || peek() > '9')) {
       return Step.OPEN;

@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PathSearch implements AutoCloseable {
 
-  /** By whose rules a condition is tested. */
+  /** Which module's semantics apply to a filter condition. */
   enum Rules {
     REDIS,
     VALKEY_ELEMENT,
-    /** valkey-json tests a value that is not an array itself, and only by its direct members. */
+    /** valkey-json applies a filter to a non-array value itself, using only its direct members. */
     VALKEY_SELF
   }
 
@@ -163,7 +163,7 @@ public final class PathSearch implements AutoCloseable {
         : Math.clamp(given < 0 ? size + (long) given : given, lowest, size + lowest);
   }
 
-  /** Goes on with each child that meets the condition, if there is one. */
+  /** Visits each child that meets the optional condition. */
   private void children(@Nullable Step condition, @Nullable Step rest, int node) {
     int container = matches.valueOf(node);
     boolean isObject = document.kind(container) == Kind.OBJECT;
@@ -227,7 +227,7 @@ public final class PathSearch implements AutoCloseable {
     if (rules == Rules.VALKEY_SELF
         && term.first == null
         && document.kind(matches.valueOf(node)) == Kind.OBJECT) {
-      // There, a bare @ is the member with the empty name.
+      // In valkey-json, a bare @ here means the member with the empty name.
       name(0, PathParser.EMPTY_NAME.length(), null, node);
     } else if (rules != Rules.VALKEY_SELF || term.first == null || term.first.next == null) {
       follow(term.first, node);

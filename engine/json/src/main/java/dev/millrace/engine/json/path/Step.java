@@ -38,19 +38,19 @@ final class Step {
     LITERAL
   }
 
-  /** A bound that a slice leaves out. */
+  /** An omitted slice bound. */
   static final int OPEN = Integer.MIN_VALUE;
 
   Type type = Type.ROOT;
   @Nullable Step first;
   @Nullable Step next;
 
-  /** An index; the bounds of a slice; where a name with its colon, or a literal, is in the text. */
+  /** An index, a slice's start, or the text position of a name (with its colon) or a literal. */
   int from;
 
   int to;
   int stride;
 
-  /** The search for which a ROOT term has its values remembered, at {@code [from, to)}. */
+  /** The search for which this ROOT term's values are cached, at {@code [from, to)}. */
   long search;
 }

@@ -4,13 +4,13 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Validates JSON (RFC 8259) and appends its canonical form to a text. Most input is canonical
- * already, so it is copied in long runs: only where something must change is the run cut.
+ * Validates JSON (RFC 8259) and appends its canonical form to a text. Most input is already
+ * canonical, so it is copied in long runs that break only where something must change.
  *
  * <p>Owned by: one thread.
  */
 public final class JsonParser implements AutoCloseable {
-  /** So many arrays and objects may be nested. */
+  /** The maximum nesting depth of arrays and objects. */
   public static final int DEPTH_MAX = 128;
 
   private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};

@@ -54,7 +54,7 @@ final class MemberNames implements AutoCloseable {
     return false;
   }
 
-  /** Removes the repetitions from the members with which {@code out} ends. */
+  /** Removes duplicate names from the members at the end of {@code out}. */
   void keepLastValues(int first, Text out) {
     if (!findRepetitions(first, out)) {
       return;

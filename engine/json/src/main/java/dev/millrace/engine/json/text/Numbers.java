@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
  * <p>Owned by: one thread.
  */
 public final class Numbers {
-  /** Every decimal of so many digits survives a round trip through a double. */
+  /** Any decimal with up to this many digits survives a round trip through a double. */
   private static final int EXACT_DIGITS = 15;
 
   private static final int PLAIN_DIGITS_BEFORE_POINT = 16;

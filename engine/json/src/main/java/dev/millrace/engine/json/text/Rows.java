@@ -26,7 +26,7 @@ public final class Rows implements AutoCloseable {
     return count++;
   }
 
-  /** Makes the table so many rows of -1. */
+  /** Resizes the table and sets every cell to -1. */
   public void fill(int rows) {
     truncate(0);
     long bytes = (long) rows * rowBytes;
@@ -46,7 +46,6 @@ public final class Rows implements AutoCloseable {
     return cells.address() + (long) row * rowBytes + (long) column * Integer.BYTES;
   }
 
-  /** Keeps the first so many rows. */
   public void truncate(int rows) {
     count = rows;
     cells.truncate(rows * rowBytes);

@@ -58,7 +58,7 @@ public final class Strings {
     return at;
   }
 
-  /** The lowest set bit is in the first such byte; higher ones mean nothing. */
+  /** Returns a mask whose lowest set bit marks the first quote or backslash; ignore higher bits. */
   private static long quotesAndBackslashes(long word) {
     long quotes = word ^ '"' * ONES;
     long backslashes = word ^ '\\' * ONES;

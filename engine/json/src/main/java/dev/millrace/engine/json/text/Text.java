@@ -26,7 +26,7 @@ public final class Text implements AutoCloseable {
   private int capacity;
   private int length;
 
-  /** Where the text is until it grows. */
+  /** The buffer's address, valid until it grows. */
   public long address() {
     return address;
   }
@@ -49,12 +49,11 @@ public final class Text implements AutoCloseable {
     return false;
   }
 
-  /** Keeps the first so many bytes. */
   public void truncate(int newLength) {
     length = newLength;
   }
 
-  /** Adds so many unspecified bytes, and returns their address. */
+  /** Appends uninitialized bytes and returns their address. */
   public long extend(long bytes) {
     if (bytes > capacity - length) {
       grow(length + bytes);

@@ -1,17 +1,17 @@
 package dev.millrace.engine.sentinel.watch;
 
 /**
- * Where somebody is reached.
+ * The address of an instance.
  *
- * @param host as it was told: a name, or an IP address
- * @param ip the address that it has; empty while none is known
- * @param port 0 where it is not reached at all
+ * @param host the host name or IP address as given
+ * @param ip the resolved address; empty while unknown
+ * @param port 0 if the instance has no usable address
  */
 record Address(String host, String ip, int port) {
-  /** The longest name that a host can have. */
+  /** The maximum length of a host name. */
   static final int MAX_HOST = 255;
 
-  /** True when both lead to the same place, by their IP addresses or by their names. */
+  /** Whether the ports match, and either the host names or the IP addresses. */
   boolean isSameAs(Address other) {
     boolean isSameHost = host.equalsIgnoreCase(other.host);
     return port == other.port && (isSameHost || !ip.isEmpty() && ip.equals(other.ip));

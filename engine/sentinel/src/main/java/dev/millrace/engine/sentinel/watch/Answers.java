@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Answers the SENTINEL commands that only ask; {@link Changes} has the others. */
+/** Handles the read-only SENTINEL subcommands; {@link Changes} has the others. */
 final class Answers {
   static final Reply OK = new Reply.Status("OK");
 
@@ -22,11 +22,11 @@ final class Answers {
   /**
    * A subcommand.
    *
-   * @param words how many there are, itself included; as a negative number, at least how many
+   * @param words its arity, including its name; a negative value is a minimum
    */
   private record Subcommand(int words, Handler handler) {}
 
-  /** What a subcommand does with the words after its own. */
+  /** Runs a subcommand with the arguments after its name. */
   interface Handler {
     void answer(List<String> words, Consumer<Reply> answered);
   }
@@ -74,17 +74,17 @@ final class Answers {
     add("info-cache", -2, this::reports);
   }
 
-  /** Adds a subcommand that is answered at once. */
+  /** Registers a subcommand that replies immediately. */
   void add(String name, int words, Function<List<String>, Reply> answer) {
     addLater(name, words, (given, answered) -> answered.accept(answer.apply(given)));
   }
 
-  /** Adds a subcommand that may have to wait for something. */
+  /** Registers a subcommand that may reply asynchronously. */
   void addLater(String name, int words, Handler handler) {
     subcommands.put(name, new Subcommand(words, handler));
   }
 
-  /** Answers, perhaps later. */
+  /** Dispatches a subcommand, whose reply may be asynchronous. */
   void answer(List<String> words, Consumer<Reply> answered) {
     if (words.isEmpty()) {
       answered.accept(failure("wrong number of arguments for 'sentinel' command"));
@@ -106,7 +106,7 @@ final class Answers {
     attempt(answered, () -> subcommand.handler.answer(words.subList(1, words.size()), answered));
   }
 
-  /** Does something that may be refused, and tells so. */
+  /** Runs an action and converts a {@link Refusal} to an error reply. */
   static void attempt(Consumer<Reply> answered, Runnable action) {
     try {
       action.run();
@@ -115,16 +115,16 @@ final class Answers {
     }
   }
 
-  /** An error; a text that begins with a dash has a code of its own. */
+  /** Builds an error reply. A message that starts with a dash supplies its own error code. */
   static Reply failure(String message) {
     String line = message.replace('\r', ' ').replace('\n', ' ');
     return new Reply.Failure(line.startsWith("-") ? line.substring(1) : "ERR " + line);
   }
 
   /**
-   * The master that is named first.
+   * The master named by the first argument.
    *
-   * @throws Refusal when there is none
+   * @throws Refusal if it is unknown
    */
   Master master(List<String> words) {
     Master master = roster.master(words.getFirst());

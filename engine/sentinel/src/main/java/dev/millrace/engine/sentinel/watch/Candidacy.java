@@ -9,7 +9,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
-/** Begins to replace masters, and waits until enough Sentinels want this one to go on. */
+/** Starts failovers and waits for this Sentinel to be elected leader. */
 final class Candidacy {
   private static final DateTimeFormatter LOG_TIME =
       DateTimeFormatter.ofPattern("EEE MMM ppd HH:mm:ss yyyy", Locale.ROOT);
@@ -31,7 +31,7 @@ final class Candidacy {
     this.events = events;
   }
 
-  /** Begins when enough Sentinels hold the master to be down, and nobody has begun lately. */
+  /** Starts a failover if the master is ODOWN and there was no recent attempt. */
   void beginIfDue(Master master) {
     if (!master.isObjectivelyDown || master.failover != null) {
       return;
@@ -49,7 +49,7 @@ final class Candidacy {
     }
   }
 
-  /** Begins now. */
+  /** Starts a failover in a new epoch. */
   void begin(Master master, Cause cause) {
     votes.reach(self.epoch + 1, master);
     events.tell(Level.WARNING, "+try-failover", master);
@@ -57,15 +57,15 @@ final class Candidacy {
     master.failover = new Failover(self.epoch, cause, clock.now());
   }
 
-  /** Goes on once this Sentinel is elected, and gives up when that takes too long. */
+  /** Proceeds once this Sentinel is elected, or aborts on timeout. */
   void tick(Master master, Failover failover) {
     if (failover.epoch != self.epoch) {
-      // Votes are given in the latest epoch only, and no two leaders may have one epoch.
+      // Votes are granted only in the latest epoch, and each epoch has at most one leader.
       failover.epoch = self.epoch;
       failover.retryAt = Clock.NEVER;
     }
     String leader = votes.leader(master, failover.epoch);
-    // Votes may be late: the master can be back by then.
+    // The master may have recovered by the time the votes arrive.
     boolean isWanted = master.isObjectivelyDown && leader.equalsIgnoreCase(self.id);
     boolean mayLead = failover.isForced || isWanted;
     if (mayLead && stateFile.isSaved(self.epochChange)) {
@@ -86,7 +86,7 @@ final class Candidacy {
     }
   }
 
-  /** Seeks votes in another epoch, at random so that not all do so at once again. */
+  /** Retries a split vote in a new epoch, after a random delay to avoid another split. */
   private void retry(Master master, Failover failover) {
     if (failover.retryAt == Clock.NEVER) {
       failover.retryAt = clock.now() + world.random(Votes.MAX_DELAY);

@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Answers the SENTINEL commands that change something. */
+/** Handles the SENTINEL subcommands that change state. */
 final class Changes {
   private final Clock clock;
   private final Self self;
@@ -43,7 +43,7 @@ final class Changes {
     this.selfOptions = new SelfOptions(world, self, names, roster);
   }
 
-  /** Adds them to the commands that are answered. */
+  /** Registers the subcommands. */
   void declare(Answers answers, Failovers failovers) {
     answers.addLater("flushconfig", 1, (words, answered) -> save(answered));
     answers.addLater("monitor", 5, this::monitor);
@@ -67,7 +67,7 @@ final class Changes {
         });
   }
 
-  /** Answers once everything is on disk. */
+  /** Replies once the state is on disk. */
   private void save(Consumer<Reply> answered) {
     save(Answers.OK, answered);
   }

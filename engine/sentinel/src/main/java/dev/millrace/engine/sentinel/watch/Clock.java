@@ -3,7 +3,7 @@ package dev.millrace.engine.sentinel.watch;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** The time in milliseconds, and the periods by which a Sentinel does things. */
+/** The time in milliseconds, and the Sentinel's timing parameters. */
 final class Clock {
   /** Longer ago than any period. */
   static final long NEVER = Long.MIN_VALUE / 2;
@@ -19,8 +19,8 @@ final class Clock {
   }
 
   /**
-   * The outer clock's time, which goes on from where it was when that is set back: what was done a
-   * moment ago must not seem to lie ahead.
+   * The system time, adjusted never to go backwards, so that past events cannot appear to be in the
+   * future.
    */
   long now() {
     long now = world.now();
@@ -29,7 +29,7 @@ final class Clock {
     return now + setBackBy;
   }
 
-  /** How long ago a moment was. */
+  /** The time elapsed since {@code moment}. */
   long since(long moment) {
     return now() - moment;
   }

@@ -1,6 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
-/** A line of the configuration that cannot be taken. */
+/** An invalid configuration line. */
 public final class ConfigurationError extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -11,7 +11,7 @@ public final class ConfigurationError extends RuntimeException {
     this.line = line;
   }
 
-  /** Which of the lines it is, from 0. */
+  /** The zero-based index of the line. */
   public int line() {
     return line;
   }

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** Takes the {@code sentinel} directives of a configuration, in any order. */
+/** Parses the {@code sentinel} directives of a configuration, in any order. */
 final class ConfigurationReader {
   private static final Set<String> GENERAL =
       Set.of(
@@ -31,12 +31,12 @@ final class ConfigurationReader {
   }
 
   /**
-   * Takes the arguments of each directive.
+   * Applies the directives, each given as its arguments.
    *
-   * @throws ConfigurationError when one cannot be taken
+   * @throws ConfigurationError if one is invalid
    */
   void read(List<List<String>> lines) {
-    // Hosts need to know how names are used, and what is known of a master needs the master.
+    // Three passes: global options (they affect host names), monitor lines, then per-master lines.
     for (int stage = 0; stage < 3; stage++) {
       for (int i = 0; i < lines.size(); i++) {
         List<String> line = lines.get(i);
@@ -153,7 +153,7 @@ final class ConfigurationReader {
         }
         roster.addReplica(master, address);
       }
-      // Old files do not name its run ID; it will be heard of again.
+      // Old files omit the run ID. Skip the Sentinel, because it will be rediscovered.
       case "known-sentinel 4" -> {}
       case "known-sentinel 5" -> {
         Master master = master(line.get(1));

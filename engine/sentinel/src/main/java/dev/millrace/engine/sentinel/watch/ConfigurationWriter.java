@@ -3,7 +3,7 @@ package dev.millrace.engine.sentinel.watch;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The {@code sentinel} directives that bring a Sentinel back to where it is, in Redis' order. */
+/** Serializes a Sentinel's state as {@code sentinel} directives, in Redis's order. */
 final class ConfigurationWriter {
   private final Self self;
   private final Names names;
@@ -62,7 +62,7 @@ final class ConfigurationWriter {
       // The promoted replica is the master already, and the old master will be a replica.
       boolean isMaster = replica.address.isSameAs(master.currentAddress());
       Address address = isMaster ? master.address : replica.address;
-      // Two names may lead to one address by now, and would be refused at the next start.
+      // Two names may now resolve to one address, and the next start would reject the duplicate.
       if (known.stream().noneMatch(address::isSameAs)) {
         lines.add("known-replica", name, address.host(), address.port());
         known.add(address);
@@ -76,7 +76,7 @@ final class ConfigurationWriter {
         (command, other) -> lines.add("rename-command", name, command, other));
   }
 
-  /** Lines in the making. */
+  /** Accumulates configuration lines. */
   private static final class Lines {
     final List<List<String>> all = new ArrayList<>();
 

@@ -6,21 +6,21 @@ import java.util.function.Consumer;
 
 /** A connection to a server or to another Sentinel. */
 public interface Connection {
-  /** Hears what comes of a connection; nothing any more after {@link #lost} or {@link #close}. */
+  /** Receives a connection's events. None follow {@link #lost} or {@link #close}. */
   interface Listener {
-    /** A message of a channel that was subscribed to, or its confirmation. */
+    /** Called for a Pub/Sub message or a subscription confirmation. */
     default void pushed(Reply message) {}
 
-    /** It could not be made, or is broken. What was not answered never will be. */
+    /** Called when connecting fails or the connection breaks. Pending commands get no reply. */
     void lost(String why);
   }
 
   /** Sends a command. */
   void send(List<String> words, Consumer<Reply> answered);
 
-  /** The address of this end; empty while the connection does not stand. */
+  /** The local address; empty until connected. */
   String localAddress();
 
-  /** Ends it. */
+  /** Closes the connection. */
   void close();
 }

@@ -5,7 +5,7 @@ import dev.millrace.engine.sentinel.watch.World.Level;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Keeps the connections to an instance. */
+/** Maintains the connections to an instance. */
 final class Contact {
   private final World world;
   private final Clock clock;
@@ -23,7 +23,7 @@ final class Contact {
     this.hellos = hellos;
   }
 
-  /** Connects anew where a connection is missing. */
+  /** Reopens any missing connection. */
   void tick(Instance one) {
     Link link = one.link;
     if (!link.isBroken()

@@ -3,8 +3,8 @@ package dev.millrace.engine.sentinel.watch;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
- * Sets replicas right that follow nobody, or somebody else. Only after a while, as another Sentinel
- * may know better and say so.
+ * Reconfigures replicas that act as a master or follow the wrong one. It waits first, because
+ * another Sentinel may announce a newer configuration.
  */
 final class Corrections {
   private static final int GREETINGS = 4;

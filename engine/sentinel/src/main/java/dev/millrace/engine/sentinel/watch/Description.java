@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** All that is known of an instance, field by field as Redis tells it. */
+/** Formats an instance's state with the same reply fields as Redis Sentinel. */
 final class Description {
   private final Clock clock;
   private final Names names;
@@ -118,7 +118,7 @@ final class Description {
     fields.add("replica-announced", following.isAnnounced() ? 1 : 0);
   }
 
-  /** Fields in the making: all are texts, numbers too. */
+  /** Accumulates reply fields. All values are strings, including numbers. */
   private static final class Fields {
     final Map<String, Reply> all = new LinkedHashMap<>();
 

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Answers other Sentinels that ask whether a master is down, and for a vote. */
+/**
+ * Handles IS-MASTER-DOWN-BY-ADDR, by which other Sentinels query a master's state and request
+ * votes.
+ */
 final class DownQuestion {
   private final Names names;
   private final Roster roster;
@@ -23,9 +26,9 @@ final class DownQuestion {
   }
 
   /**
-   * Answers once the vote is on disk.
+   * Replies once the vote is on disk.
    *
-   * @param words the master's host and port, the epoch, and who wants to be voted for, or a star
+   * @param words the master's host and port, the epoch, and the candidate's run ID or {@code *}
    */
   void answer(List<String> words, Consumer<Reply> answered) {
     String host = words.get(0);

@@ -4,9 +4,9 @@ import dev.millrace.engine.sentinel.watch.World.Level;
 import dev.millrace.engine.statefile.StateFileWriter;
 
 /**
- * Notices that two entries are one server, which has moved or has two addresses. Their run ID
- * proves it: each process makes its own. That two run IDs differ proves nothing, as a server that
- * was started again has a new one.
+ * Detects two entries for the same server, which has moved or has two addresses. Equal run IDs
+ * prove it, because each process generates its own. Different run IDs prove nothing, because a
+ * restarted server gets a new one.
  */
 final class DuplicateInstances {
   private final Roster roster;
@@ -19,7 +19,7 @@ final class DuplicateInstances {
     this.stateFile = stateFile;
   }
 
-  /** Lets go of the entry that is not needed, now that a server has reported. */
+  /** Removes any redundant entry after a server's INFO report. */
   void reported(Server server) {
     Master master = server.master();
     if (server.runId.isEmpty()) {
@@ -31,7 +31,7 @@ final class DuplicateInstances {
         remove(isBetter ? (Replica) server : replica, master);
       }
     }
-    // While the master is out of reach at its own address, this may be the way to it.
+    // Keep the entry while the master is unreachable, because it may be the only route to it.
     if (server instanceof Replica replica
         && replica.runId.equals(master.runId)
         && !master.isDown
@@ -40,7 +40,7 @@ final class DuplicateInstances {
     }
   }
 
-  /** True when the master sees the server where this entry is, and not where it has reported. */
+  /** Whether the other entry is reachable and was listed by the master more recently. */
   private static boolean isBetter(Replica other, Replica reporting) {
     return other.listedAt > reporting.listedAt && !other.isDown && !other.link.isBroken();
   }

@@ -3,7 +3,7 @@ package dev.millrace.engine.sentinel.watch;
 import dev.millrace.engine.sentinel.watch.World.Level;
 import java.util.List;
 
-/** Tells of events in Redis' words; of the loud ones also the master's notification script. */
+/** Emits events in Redis's format. Warnings also run the master's notification script. */
 final class Events {
   private static final int MAX_LENGTH = 1_023;
 
@@ -17,12 +17,12 @@ final class Events {
     this.scripts = scripts;
   }
 
-  /** Something has happened to an instance. */
+  /** Emits an event about an instance. */
   void tell(Level level, String type, Instance whom) {
     tell(level, type, whom, "");
   }
 
-  /** The same, with more to say. */
+  /** Emits an event about an instance, with extra detail. */
   void tell(Level level, String type, Instance whom, String more) {
     String text = describe(whom);
     if (!(whom instanceof Master)) {
@@ -31,7 +31,7 @@ final class Events {
     tellOnly(level, type, whom.master(), more.isEmpty() ? text : text + " " + more);
   }
 
-  /** The same, in a text that does not begin by naming the instance. */
+  /** Emits an event whose text is not prefixed with an instance description. */
   void tellOnly(Level level, String type, Master master, String text) {
     String told = text.substring(0, Math.min(text.length(), MAX_LENGTH));
     world.event(level, type, told);

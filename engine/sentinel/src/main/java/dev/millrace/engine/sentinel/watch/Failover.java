@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** One attempt to replace a master. */
 final class Failover {
-  /** Its steps, by the words that SENTINEL MASTER has for them. */
+  /** The failover states, named as in SENTINEL MASTER. */
   enum State {
     WAIT_START,
     SELECT_SLAVE,
@@ -25,17 +25,20 @@ final class Failover {
     }
   }
 
-  /** Whether the old master hands over by itself. */
+  /** The progress of a coordinated handover by the old master. */
   enum Handover {
     NOT_ASKED,
     ASKED,
     AGREED,
     REFUSED,
-    /** It knows that the replica is stale or cannot accept writes, so the failover is aborted. */
+    /**
+     * The master knows that the replica is stale or cannot accept writes, so the failover is
+     * aborted.
+     */
     VETOED
   }
 
-  /** Why it was begun. */
+  /** Why the failover was started. */
   enum Cause {
     MASTER_DOWN,
     /** SENTINEL FAILOVER: the replica is promoted even if the master does not hand over. */
@@ -51,7 +54,7 @@ final class Failover {
 
   long epoch;
 
-  /** When it seeks votes again, after nobody got enough; {@link Clock#NEVER} before that. */
+  /** When to retry the election after a split vote; {@link Clock#NEVER} until there is one. */
   long retryAt = Clock.NEVER;
 
   State state = State.WAIT_START;

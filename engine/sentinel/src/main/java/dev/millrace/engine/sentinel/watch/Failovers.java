@@ -5,7 +5,7 @@ import dev.millrace.engine.sentinel.watch.Failover.State;
 import dev.millrace.engine.sentinel.watch.World.Level;
 import dev.millrace.engine.statefile.StateFileWriter;
 
-/** Replaces masters, one step after the other. */
+/** Drives the failover state machine. */
 final class Failovers {
   private final World world;
   private final Self self;
@@ -35,7 +35,7 @@ final class Failovers {
     this.succession = succession;
   }
 
-  /** Begins, or takes the next step. */
+  /** Starts a failover if one is due, or advances the current one. */
   void tick(Master master) {
     candidacy.beginIfDue(master);
     Failover failover = master.failover;
@@ -53,9 +53,9 @@ final class Failovers {
   }
 
   /**
-   * Replaces a master that may be up, as a user wants it.
+   * Starts a manual failover of a master that may be up.
    *
-   * @throws Refusal when that cannot be
+   * @throws Refusal if that is not possible
    */
   void force(Master master, Cause cause) {
     if (master.failover != null) {
@@ -72,7 +72,7 @@ final class Failovers {
     candidacy.begin(master, cause);
   }
 
-  /** Sees from the report of a replica how far it is. */
+  /** Advances the failover based on a replica's INFO report. */
   void reported(Replica replica) {
     Master master = replica.master();
     Failover failover = master.failover;
@@ -92,7 +92,7 @@ final class Failovers {
     }
   }
 
-  /** Lets everybody know soon where the master is. */
+  /** Makes a hello due on every instance, to announce the new master promptly. */
   private static void tellAll(Master master) {
     master.greetedAt = Clock.NEVER;
     master.replicas.forEach(replica -> replica.greetedAt = Clock.NEVER);

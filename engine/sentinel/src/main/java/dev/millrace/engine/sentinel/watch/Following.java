@@ -3,15 +3,15 @@ package dev.millrace.engine.sentinel.watch;
 import java.util.Map;
 
 /**
- * What a replica says of its role by INFO.
+ * A replica's replication status from INFO.
  *
- * @param host its master; empty when it was never told
- * @param offset up to where it has applied its master's writes
- * @param isAnnounced whether clients may be told of it
+ * @param host its master; empty if never reported
+ * @param offset the replication offset that it has applied
+ * @param isAnnounced whether it may be listed to clients
  * @param isStuck whether it has stopped at a command that it cannot execute
- * @param age what it knows of its data's age
- * @param isWritable false if it says that it could not accept writes as a master
- * @param wasNeverLinked true if it says that it has not been connected to its present master
+ * @param age whether it knows its data's age
+ * @param isWritable false if it could not accept writes as a master
+ * @param wasNeverLinked true if it has never connected to its current master
  */
 record Following(
     String host,
@@ -24,21 +24,21 @@ record Following(
     Age age,
     boolean isWritable,
     boolean wasNeverLinked) {
-  /** What a replica knows of its data's age. */
+  /** Whether a replica knows the age of its data. */
   enum Age {
-    /** It is a stock server, or cannot tell: only its master's report says whether it lags. */
+    /** A stock server, or the age is unknown. Only its master's report shows whether it lags. */
     UNKNOWN,
-    /** The time that it reports as {@code master_link_down_since_seconds} covers its age. */
+    /** Its {@code master_link_down_since_seconds} accounts for the age of its data. */
     KNOWN,
-    /** The same, and it exceeds the replica's {@code replica-max-staleness}. */
+    /** The age is known and exceeds the replica's {@code replica-max-staleness}. */
     STALE
   }
 
-  /** What is taken for true until a replica tells. */
+  /** The defaults until a replica's first report. */
   static final Following UNKNOWN =
       new Following("", 0, false, 100, 0, true, false, Age.UNKNOWN, true, false);
 
-  /** Reads the fields of INFO; what is missing stays as it was. */
+  /** Parses the fields of INFO; missing fields keep their previous values. */
   static Following read(Map<String, String> fields, Following before) {
     return new Following(
         host(fields.getOrDefault("master_host", before.host)),

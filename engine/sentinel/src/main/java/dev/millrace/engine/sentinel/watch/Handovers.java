@@ -5,12 +5,11 @@ import dev.millrace.engine.sentinel.watch.Failover.Handover;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
- * Has a master that is up hand over to its replica by itself. It holds its clients' writes until
- * the replica has all of them, so that none is lost, as would happen if the replica were just told
- * to lead.
+ * Asks a healthy master to hand over with the FAILOVER command. The master pauses writes until the
+ * replica has caught up, whereas promoting the replica directly could lose writes.
  */
 final class Handovers {
-  /** How long a master may hold writes back. */
+  /** How long a master may pause writes. */
   private static final long MAX_PAUSE = 10_000;
 
   private static final long MAX_ANSWER = 2_000;
@@ -27,7 +26,7 @@ final class Handovers {
     this.orders = orders;
   }
 
-  /** Asks the master where that makes sense; true while it has not answered. */
+  /** Requests a handover if one is possible; returns true while the reply is pending. */
   boolean isOpen(Master master, Failover failover) {
     boolean isPossible = failover.isForced && !master.isDown && !master.link.isBroken();
     if (failover.handover == Handover.NOT_ASKED) {
@@ -78,20 +77,20 @@ final class Handovers {
     return Math.min(MAX_PAUSE, master.settings.failoverTimeout);
   }
 
-  /** True when the master has agreed, but its replica does not lead in time. */
+  /** Whether the master has agreed, but the replica has not become the master in time. */
   boolean isOverdue(Master master, Failover failover) {
     return clock.since(failover.stateSince) > pause(master) * 2;
   }
 
-  /** Makes sure that a master which has agreed does not hand over later. */
+  /** Aborts an agreed handover, so that it cannot complete later. */
   void cancel(Master master, Failover failover) {
     refuse(master, failover, "the replica did not become the master in time");
     master.link.send(Orders.command(master, "FAILOVER", "ABORT"), reply -> {});
   }
 
   /**
-   * Has the clients of the old master ask who is the master now. Where it still takes their writes
-   * it follows the new one at once: they would be lost later.
+   * Disconnects the old master's clients, so that they discover the new one. An old master that
+   * still accepts writes is demoted immediately, because those writes would be lost.
    */
   void settle(Master master, Failover failover) {
     if (failover.handover == Handover.AGREED) {
@@ -102,7 +101,10 @@ final class Handovers {
     }
   }
 
-  /** A new process there may have got keys of its own since its last report; the next one tells. */
+  /**
+   * A restarted server may have gained unrelated keys since its last report, so wait for the next
+   * one unless it saves replaced data.
+   */
   private static boolean mayConvertAtOnce(Master master) {
     return master.restart == null || master.report.origin().savesReplacedData();
   }

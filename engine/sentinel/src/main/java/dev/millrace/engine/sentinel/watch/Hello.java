@@ -3,11 +3,11 @@ package dev.millrace.engine.sentinel.watch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Sentinels tell each other through the servers: where they are, and who is the master.
+ * The hello message by which a Sentinel announces its address and the current master.
  *
  * @param id the run ID of the Sentinel
- * @param epoch the latest that it knows
- * @param configEpoch the one in which that server became the master
+ * @param epoch its current epoch
+ * @param configEpoch the epoch in which that server became the master
  */
 record Hello(
     String ip,
@@ -18,13 +18,13 @@ record Hello(
     String masterHost,
     int masterPort,
     long configEpoch) {
-  /** The channel for it on every server. */
+  /** The Pub/Sub channel for hello messages on every server. */
   static final String CHANNEL = "__sentinel__:hello";
 
   private static final int PARTS = 8;
   private static final int MAX_LENGTH = 1_100;
 
-  /** Reads a message; null when it is none of these. */
+  /** Parses a hello message; null if it is malformed. */
   static @Nullable Hello read(String message) {
     String[] parts = message.split(",", -1);
     boolean hasId = parts.length == PARTS && !parts[2].isEmpty();

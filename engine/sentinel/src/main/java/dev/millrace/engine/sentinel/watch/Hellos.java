@@ -5,7 +5,7 @@ import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Takes up what other Sentinels tell: that they are there, and a master that is newer. */
+/** Processes hello messages: discovers other Sentinels and adopts newer master configurations. */
 final class Hellos {
   private final Clock clock;
   private final Self self;
@@ -60,8 +60,8 @@ final class Hellos {
   }
 
   /**
-   * Failovers that users force can end in one epoch, with two masters. Of these the one with the
-   * smaller address stays, in a new epoch, so that all others follow.
+   * Resolves two masters in the same epoch, which forced failovers can cause. The smaller address
+   * wins and gets a new epoch, so that all Sentinels adopt it.
    */
   private void settle(Peer peer, Hello hello) {
     Master master = peer.master();
@@ -83,7 +83,7 @@ final class Hellos {
     return address.ip() + " " + address.port();
   }
 
-  /** The Sentinel that has sent it, where it is now; null when it cannot be watched. */
+  /** Finds or adds the sending Sentinel and updates its address; null if it cannot be monitored. */
   private @Nullable Peer sender(Master master, Hello hello) {
     Address address = usable(hello.ip(), hello.port());
     if (address == null) {
@@ -160,7 +160,7 @@ final class Hellos {
     master.configEpoch = hello.configEpoch();
     stateFile.changed();
     if (master.failover != null && master.failover.epoch < hello.configEpoch()) {
-      // Another Sentinel has replaced it since: what this one does is out of date.
+      // Another Sentinel has completed a newer failover, so this one is obsolete.
       master.failover = null;
     }
     if (!master.address.isSameAs(next)) {

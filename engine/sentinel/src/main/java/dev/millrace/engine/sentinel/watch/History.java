@@ -1,12 +1,12 @@
 package dev.millrace.engine.sentinel.watch;
 
 /**
- * Which writes a server holds. Offsets say something only within one history.
+ * A server's replication history. Offsets are comparable only within one history.
  *
- * @param id the history that it continues
- * @param offset how far it holds it
- * @param formerId the one from which this history went on
- * @param formerEnd the first offset that is not common with that
+ * @param id the current replication ID
+ * @param offset the replication offset
+ * @param formerId the previous replication ID
+ * @param formerEnd the first offset not shared with the previous history
  */
 record History(String id, long offset, String formerId, long formerEnd) {
   static final History UNKNOWN = new History("", 0, "", 0);
@@ -15,7 +15,7 @@ record History(String id, long offset, String formerId, long formerEnd) {
     return !id.isEmpty();
   }
 
-  /** Up to which offset it holds what another history has; -1 when they have nothing in common. */
+  /** The offset up to which this history is shared with another; -1 if they are unrelated. */
   long commonWith(History other) {
     if (id.equals(other.id)) {
       return offset;
@@ -29,7 +29,7 @@ record History(String id, long offset, String formerId, long formerEnd) {
     return -1;
   }
 
-  /** True when a server that holds another history can go on with this one, and lose nothing. */
+  /** Whether a server with the other history could continue with this one without losing data. */
   boolean continues(History other) {
     return id.equals(other.id) || formerId.equals(other.id) && other.offset < formerEnd;
   }

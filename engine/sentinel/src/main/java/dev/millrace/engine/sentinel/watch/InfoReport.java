@@ -9,18 +9,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server says of itself by INFO.
+ * A server's parsed INFO reply.
  *
- * @param text all of it, as far as it is kept
- * @param isMillrace whether it is one of ours, which understands more than Redis does
- * @param runId the ID of its process; empty when it is not told
- * @param role null when it is not told
- * @param replicas those that a master lists
- * @param absent those that a Millrace master lists as disconnected
- * @param following what it told last as a replica
- * @param linkDownMillis for how long a replica has had no connection to its master
- * @param durableOffset up to where its writes are on its disk, which Millrace tells
- * @param keys how many it holds; -1 when it is not told
+ * @param text the raw reply, possibly truncated
+ * @param isMillrace whether it is a Millrace server, which supports extra commands
+ * @param runId its run ID; empty if not reported
+ * @param role null if not reported
+ * @param replicas the replicas that a master lists
+ * @param absent the replicas that a Millrace master lists as disconnected
+ * @param following its last reported status as a replica
+ * @param linkDownMillis how long a replica has been disconnected from its master
+ * @param durableOffset its fsynced offset (Millrace only)
+ * @param keys its key count; -1 if not reported
  * @param origin where its data and its configuration come from
  */
 record InfoReport(
@@ -37,7 +37,7 @@ record InfoReport(
     long durableOffset,
     long keys,
     Origin origin) {
-  /** What is known of a server that has not reported yet. */
+  /** The placeholder for a server that has not reported yet. */
   static final InfoReport NONE =
       new InfoReport(
           "",
@@ -63,7 +63,7 @@ record InfoReport(
    */
   record Listed(String host, int port, long lagMillis) {}
 
-  /** Reads INFO; what only a replica tells stays as it was when this is a master's. */
+  /** Parses INFO. For a master, the replica-only fields keep their previous values. */
   static InfoReport read(String text, InfoReport before) {
     Map<String, String> fields = new HashMap<>();
     List<Listed> replicas = new ArrayList<>();
@@ -107,7 +107,7 @@ record InfoReport(
         Origin.read(fields));
   }
 
-  /** The same, with the replication IDs of a reply to {@code MILLRACE HISTORY}. */
+  /** Returns a copy with the replication IDs from a {@code MILLRACE HISTORY} reply. */
   InfoReport withHistory(Reply ids) {
     return new InfoReport(
         text,
@@ -125,14 +125,14 @@ record InfoReport(
         origin.withHistory(ids));
   }
 
-  /** All replication IDs that its data has had, as far as it tells. */
+  /** All current and earlier replication IDs that the server reports. */
   List<String> historyIds() {
     return Stream.concat(origin.earlierIds().stream(), Stream.of(history.formerId(), history.id()))
         .filter(id -> !id.isEmpty())
         .toList();
   }
 
-  /** The hosts that it names. */
+  /** The hosts of the server's replicas and of its master. */
   List<String> hosts() {
     List<String> hosts = new ArrayList<>();
     replicas.forEach(one -> hosts.add(one.host));
@@ -162,7 +162,7 @@ record InfoReport(
         && Character.isDigit(name.charAt(kind.length()));
   }
 
-  /** Of {@code ip=…,port=…,…}, or of {@code …,port,state} as old servers have it. */
+  /** Parses {@code ip=…,port=…,…}, or the {@code …,port,state} format of old servers. */
   private static void addListed(String value, String lagName, List<Listed> to) {
     String[] parts = value.split(",", -1);
     boolean isOld = !value.contains("ip=");

@@ -5,9 +5,9 @@ import dev.millrace.engine.sentinel.watch.World.Level;
 import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.List;
 
-/** Asks the other Sentinels whether they see a master down, too, and for their votes. */
+/** Asks the other Sentinels whether they also consider a master down, and requests their votes. */
 final class Inquiry {
-  /** After so many periods without an answer, the last one does not count any more. */
+  /** A peer's reply expires after this many ask periods. */
   private static final int VALID_PERIODS = 5;
 
   private final World world;
@@ -24,9 +24,9 @@ final class Inquiry {
     this.stateFile = stateFile;
   }
 
-  /** Asks those whom it is time to ask. */
+  /** Queries the peers that are due. */
   void tick(Master master) {
-    // An epoch that is not on disk could be taken again after a crash, with the same votes.
+    // An epoch that is not on disk could be reused after a crash, with the same votes.
     boolean seeksVotes = master.failover != null && stateFile.isSaved(self.epochChange);
     for (Peer peer : master.peers) {
       if (clock.since(peer.toldAt) > clock.period(Period.ASK) * VALID_PERIODS) {

@@ -5,19 +5,19 @@ abstract sealed class Instance permits Server, Peer {
   final Link link;
   Address address;
 
-  /** The ID of its process, or of the Sentinel; empty until it is known. */
+  /** The run ID of the server or Sentinel; empty until it is known. */
   String runId = "";
 
-  /** When it was last told what this Sentinel knows. */
+  /** When the last hello was sent to this instance. */
   long greetedAt;
 
-  /** True while this Sentinel holds it to be down. */
+  /** Whether the instance is subjectively down (SDOWN). */
   boolean isDown;
 
-  /** Since when it is down, or was the last time. */
+  /** When the instance last entered SDOWN. */
   long downSince = Clock.NEVER;
 
-  /** True when a script that keeps it busy was told to end. */
+  /** Whether SCRIPT KILL has been sent to the busy instance. */
   boolean wasFreed;
 
   Instance(Address address, Link link, long now) {
@@ -26,10 +26,10 @@ abstract sealed class Instance permits Server, Peer {
     this.greetedAt = now;
   }
 
-  /** The master by which it is known; a master is its own. */
+  /** The master that this instance belongs to; a master returns itself. */
   abstract Master master();
 
-  /** What events call it. */
+  /** The instance type shown in events. */
   abstract String kind();
 
   /** Whether hellos are exchanged through it. An unrelated server may have other Sentinels. */
@@ -42,7 +42,7 @@ abstract sealed class Instance permits Server, Peer {
     return this instanceof Replica replica && replica.kinship == Server.Kinship.UNRELATED;
   }
 
-  /** How long it may be silent. */
+  /** The {@code down-after-milliseconds} that applies to this instance. */
   final long downAfter() {
     return master().settings.downAfter;
   }

@@ -3,13 +3,13 @@ package dev.millrace.engine.sentinel.watch;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 
-/** IP addresses as texts, always in the one spelling that Redis gives them. */
+/** Normalizes IP addresses to the text form that Redis uses. */
 final class IpText {
   private static final int GROUPS = 8;
 
   private IpText() {}
 
-  /** The address that a text is; empty when it is a name. */
+  /** Normalizes an IP literal; returns an empty string for a host name. */
   static String of(String text) {
     InetAddress address;
     try {
@@ -24,7 +24,7 @@ final class IpText {
     return String.valueOf(address.getHostAddress());
   }
 
-  /** With the longest run of zeros left out, and the first of equally long ones. */
+  /** Formats an IPv6 address, compressing the longest run of zeros (the first on a tie). */
   private static String shortened(byte[] bytes) {
     int[] groups = new int[GROUPS];
     for (int i = 0; i < GROUPS; i++) {

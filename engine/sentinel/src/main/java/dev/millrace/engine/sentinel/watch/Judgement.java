@@ -2,7 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.World.Level;
 
-/** Decides who is down: in the eyes of this Sentinel, and of enough of them. */
+/** Decides whether instances are subjectively down (SDOWN) or objectively down (ODOWN). */
 final class Judgement {
   private final Clock clock;
   private final Events events;
@@ -14,10 +14,10 @@ final class Judgement {
     this.lostData = new LostData(clock, events);
   }
 
-  /** Decides whether an instance is down for this Sentinel. */
+  /** Updates an instance's SDOWN state. */
   void tick(Instance one) {
     one.link.closeSilent(one.downAfter());
-    // Clients read from every replica that is not down.
+    // An unrelated server counts as down, because clients read from every replica that is up.
     boolean isDown =
         silence(one.link) > one.downAfter()
             || one.isUnrelatedReplica()
@@ -39,7 +39,9 @@ final class Judgement {
     return link.isBroken() ? clock.since(link.availableAt) : 0;
   }
 
-  /** True for a master that answers, but does not do its work. */
+  /**
+   * Whether a responsive master has lost its data, or has been a replica or loading for too long.
+   */
   private boolean fails(Master master) {
     long twoReports = clock.period(Period.INFO) * 2;
     boolean follows =
@@ -51,7 +53,7 @@ final class Judgement {
     return lostData.isSeen(master) || follows || loads;
   }
 
-  /** Decides whether enough Sentinels hold a master to be down. */
+  /** Updates a master's ODOWN state by checking the quorum. */
   void count(Master master) {
     long votes = 1 + master.peers.stream().filter(peer -> peer.seesMasterDown).count();
     int quorum = master.settings.quorum;

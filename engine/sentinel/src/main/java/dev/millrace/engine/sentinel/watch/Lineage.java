@@ -9,7 +9,7 @@ final class Lineage {
 
   private final SequencedSet<String> all = new LinkedHashSet<>();
 
-  /** Those under which the current master has written. Each restart of it may add one. */
+  /** The IDs under which the current master has written. Each restart may add one. */
   private final SequencedSet<String> current = new LinkedHashSet<>();
 
   /** Records the IDs of a server that belongs to this master. */

@@ -6,27 +6,25 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to an instance, and the times by which it is judged. Peers that are one Sentinel,
- * known from several masters, share one link.
+ * The connections to an instance, with the timestamps for failure detection. A Sentinel that is a
+ * peer for several masters has one shared link.
  */
 final class Link {
   private static final int MAX_PENDING = 100;
 
-  /** When somebody last tried to connect. */
+  /** The time of the last connection attempt. */
   long triedAt = Clock.NEVER;
 
-  /**
-   * When the oldest PING without a good answer was sent; {@link Clock#NEVER} when there is none.
-   */
+  /** When the oldest PING without a valid reply was sent; {@link Clock#NEVER} if there is none. */
   long openPingAt;
 
-  /** When it was last sent a PING by the present connection; {@link Clock#NEVER} before that. */
+  /** The time of the last PING on the current connection; {@link Clock#NEVER} if there was none. */
   long pingedAt = Clock.NEVER;
 
-  /** When a PING was last answered well. */
+  /** The time of the last valid reply to a PING. */
   long availableAt;
 
-  /** When a PING was last answered at all. */
+  /** The time of the last reply of any kind to a PING. */
   long answeredAt;
 
   private final World world;
@@ -38,9 +36,9 @@ final class Link {
   private int users = 1;
 
   /**
-   * One that is not connected yet.
+   * Creates a disconnected link.
    *
-   * @param needsChannel whether it is broken, too, while it has no connection that listens
+   * @param needsChannel whether it also requires a Pub/Sub connection
    */
   Link(World world, Clock clock, boolean needsChannel) {
     this.world = world;
@@ -49,7 +47,7 @@ final class Link {
     restart();
   }
 
-  /** Gives the instance all the time again before it counts as silent. */
+  /** Restarts the failure detection timers. */
   void restart() {
     long now = clock.now();
     triedAt = Clock.NEVER;
@@ -59,13 +57,13 @@ final class Link {
     answeredAt = now;
   }
 
-  /** One more instance uses it. */
+  /** Increments the reference count. */
   Link share() {
     users++;
     return this;
   }
 
-  /** One instance less uses it; it ends with the last. */
+  /** Decrements the reference count, and closes the link at zero. */
   void release() {
     if (--users == 0) {
       close();
@@ -76,7 +74,7 @@ final class Link {
     return users;
   }
 
-  /** True when nobody uses it any more. */
+  /** Whether the reference count is zero. */
   boolean isReleased() {
     return users == 0;
   }
@@ -98,12 +96,12 @@ final class Link {
     return needsChannel && channel == null;
   }
 
-  /** False while too much was asked that is not answered. */
+  /** False while too many commands are awaiting a reply. */
   boolean hasRoom() {
     return pending < MAX_PENDING * users;
   }
 
-  /** Connects; the first commands are sent before any other. */
+  /** Opens the command connection and sends the handshake commands in {@code first}. */
   void connect(Address address, List<List<String>> first, Consumer<String> lost) {
     Line line = new Line(address, message -> {}, lost);
     if (line.isLost) {
@@ -117,7 +115,7 @@ final class Link {
     }
   }
 
-  /** Connects to hear messages, which the last of the first commands subscribes to. */
+  /** Opens the Pub/Sub connection. The last command in {@code first} must be the SUBSCRIBE. */
   void listen(
       Address address, List<List<String>> first, Consumer<Reply> heard, Consumer<String> lost) {
     Line line = new Line(address, heard, lost);
@@ -131,7 +129,7 @@ final class Link {
     line.connection.send(
         first.getLast(),
         reply -> {
-          // Who may not listen there is not connected, whatever the socket says.
+          // A rejected SUBSCRIBE counts as a failed connection, even though the socket is open.
           if (reply instanceof Reply.Failure(String why) && line == channel) {
             closeChannel();
             lost.accept(why);
@@ -140,9 +138,9 @@ final class Link {
   }
 
   /**
-   * Sends a command, when there is a connection.
+   * Sends a command if connected.
    *
-   * @param answered told the answer; never when the connection is gone before it
+   * @param answered called with the reply, unless the connection is lost first
    */
   void send(List<String> command, Consumer<Reply> answered) {
     Line line = commands;
@@ -160,7 +158,7 @@ final class Link {
         });
   }
 
-  /** What runs only if the present connection for commands still stands by then. */
+  /** Wraps an action so that it runs only if the current command connection is still open. */
   Runnable whileConnected(Runnable action) {
     Line line = commands;
     return () -> {
@@ -175,13 +173,13 @@ final class Link {
     return commands == null ? "" : commands.connection.localAddress();
   }
 
-  /** Ends both connections, to make new ones. */
+  /** Closes both connections, which forces a reconnect. */
   void close() {
     closeCommands();
     closeChannel();
   }
 
-  /** Ends connections that seem to stand, but bring nothing. */
+  /** Closes connections that look open but deliver nothing. */
   void closeSilent(long downAfter) {
     long half = downAfter / 2;
     boolean isUnanswered =
@@ -191,7 +189,7 @@ final class Link {
     if (commands != null && commands.isOld() && isUnanswered) {
       closeCommands();
     }
-    // This Sentinel hears its own messages there, too.
+    // A healthy channel is never silent, because it echoes this Sentinel's own hellos.
     long silence = clock.period(Period.PUBLISH) * 3;
     if (channel != null && channel.isOld() && clock.since(channel.heardAt) > silence) {
       closeChannel();
@@ -214,7 +212,7 @@ final class Link {
     }
   }
 
-  /** One of the connections. */
+  /** The command connection or the Pub/Sub connection. */
   private final class Line implements Connection.Listener {
     private final long since = clock.now();
     private final Consumer<Reply> heard;

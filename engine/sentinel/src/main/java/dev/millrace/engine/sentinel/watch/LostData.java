@@ -4,9 +4,8 @@ import dev.millrace.engine.sentinel.watch.World.Level;
 import java.util.Collections;
 
 /**
- * Notices a master that has come back without its data, or another server in its place. Its
- * replicas would soon be emptied, too, so it counts as down at once, and one of them takes its
- * place.
+ * Detects a master that has restarted without its data, or was replaced by another server. Its
+ * replicas would soon be emptied too, so it immediately counts as down and is failed over.
  */
 final class LostData {
   private final Clock clock;
@@ -17,7 +16,7 @@ final class LostData {
     this.events = events;
   }
 
-  /** True while a replica still holds what this master has lost. */
+  /** Whether a replica still holds data that this master has lost. */
   boolean isSeen(Master master) {
     Restart restart = master.restart;
     if (restart == null || master.report.isLoading()) {
@@ -33,7 +32,7 @@ final class LostData {
       }
       return true;
     }
-    // What replicas said before the restart may be old.
+    // Wait for fresh replica reports, because those from before the restart may be stale.
     if (!isOpen || ReplicaChoice.isInformed(master, restart.at())) {
       master.restart = null;
     }
@@ -47,7 +46,7 @@ final class LostData {
     if (replica.isDown || !holdsOld || now.history().continues(its.history())) {
       return false;
     }
-    // Only the AOF of a stock server, whoever loads it, keeps data without its replication IDs.
+    // Data survives without its replication IDs only if it was loaded from a stock server's AOF.
     boolean losesIds =
         now.origin().mayHaveLostIds() && !(now.isMillrace() && master.lastRecognized.isMillrace());
     if (!losesIds && its.keys() > 0 && Collections.disjoint(now.historyIds(), its.historyIds())) {

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** A master, those who follow it, and the other Sentinels that watch it. */
+/** A monitored master, with its replicas and the other Sentinels that monitor it. */
 final class Master extends Server {
   final Settings settings;
 
-  /** May change while somebody goes through them. */
+  /** May be modified during iteration. */
   final List<Replica> replicas = new CopyOnWriteArrayList<>();
 
   final List<Peer> peers = new CopyOnWriteArrayList<>();
@@ -20,37 +20,36 @@ final class Master extends Server {
   /** The epoch in which it became the master; the latest wins. */
   long configEpoch;
 
-  /** True while enough Sentinels hold it to be down. */
+  /** Whether a quorum of Sentinels considers the master down (ODOWN). */
   boolean isObjectivelyDown;
 
   long objectivelyDownSince = Clock.NEVER;
 
   /**
-   * Whom this Sentinel wants to replace it, and the number that {@link StateFileWriter} gave to
-   * this.
+   * This Sentinel's vote for the failover leader, and its {@link StateFileWriter} change number.
    */
   Vote vote = Vote.NONE;
 
   long voteChange;
 
-  /** How it is being replaced; null while it is not. */
+  /** The failover in progress, or null. */
   @Nullable Failover failover;
 
-  /** When somebody last began to replace it, and for which such time the delay was logged. */
+  /** The start of the last failover by any Sentinel, and the value for which a delay was logged. */
   long failoverAt = Clock.NEVER;
 
   long delayLoggedFor = Clock.NEVER;
 
-  /** Since when it loads after a restart. */
+  /** When the master began loading after a restart. */
   long rebootingSince = Clock.NEVER;
 
-  /** Its last restart, while it is not clear whether its data came back. */
+  /** The last restart, until it is known whether the data survived. */
   @Nullable Restart restart;
 
-  /** Where replicas were that have another address now, as long as it still lists them there. */
+  /** Old addresses of replicas that have moved, kept while the master still lists them. */
   final List<Address> left = new ArrayList<>();
 
-  /** When it was last told that it has too many replicas or Sentinels. */
+  /** The time of the last warning about too many replicas or Sentinels. */
   long fullToldAt = Clock.NEVER;
 
   private final String name;
@@ -65,7 +64,7 @@ final class Master extends Server {
     return name;
   }
 
-  /** Where clients find the master: the promoted replica, once it is one. */
+  /** The address given to clients. It switches as soon as a replica has been promoted. */
   Address currentAddress() {
     return failover != null && failover.state.hasNewMaster() ? failover.chosen().address : address;
   }

@@ -22,8 +22,8 @@ final class MasterOptions {
   /**
    * Sets options.
    *
-   * @param words each with its values
-   * @throws Refusal when one cannot be set; those before it are
+   * @param words each option followed by its values
+   * @throws Refusal if one is invalid; the options before it stay applied
    */
   void set(Master master, List<String> words) {
     for (int at = 0; at < words.size(); ) {

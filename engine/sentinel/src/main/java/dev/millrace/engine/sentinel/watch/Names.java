@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Hosts by name: whether they are looked up, and whether others are told names or IP addresses. */
+/** Host name handling: whether names are resolved, and whether names or IPs are announced. */
 final class Names {
   private static final int MAX_PENDING = 1_000;
 
@@ -22,9 +22,7 @@ final class Names {
     this.world = world;
   }
 
-  /**
-   * The address of a host as far as it is known; null when it is a name, and names are not used.
-   */
+  /** The cached address of a host; null for a host name if resolve-hostnames is off. */
   @Nullable Address find(String host, int port) {
     String ip = ip(host);
     return ip.isEmpty() && !areResolved ? null : new Address(host, ip, port);
@@ -35,18 +33,18 @@ final class Names {
     return literal.isEmpty() && areResolved ? IpText.of(world.addressOf(host)) : literal;
   }
 
-  /** True when a host, as somebody told it, is where this address leads. */
+  /** Whether a reported host and port refer to this address. */
   boolean isAt(Address address, String host, int port) {
     Address other = find(host, port);
     return other != null && other.isSameAs(address);
   }
 
-  /** How others are told where somebody is. */
+  /** The host name or IP address to announce. */
   String told(Address address) {
     return areAnnounced || address.ip().isEmpty() ? address.host() : address.ip();
   }
 
-  /** The name of an instance; replicas have none but their address. */
+  /** The name of an instance; a replica is named by its address. */
   String of(Instance instance) {
     return switch (instance) {
       case Master master -> master.name();
@@ -59,7 +57,7 @@ final class Names {
     };
   }
 
-  /** Looks a host up anew, for one that may have moved; tells the old address when it has none. */
+  /** Resolves a host again in case it has moved. Keeps the old address if the lookup fails. */
   void renew(Address address, Consumer<Address> then) {
     if (!areResolved || !IpText.of(address.host()).isEmpty() || pending == MAX_PENDING) {
       then.accept(address);
@@ -73,7 +71,7 @@ final class Names {
         });
   }
 
-  /** Goes on once the addresses of these hosts are known, as far as they have any. */
+  /** Runs {@code then} once the lookups of these hosts have succeeded or failed. */
   void whenKnown(Collection<String> hosts, Runnable then) {
     List<String> unknown =
         areResolved

@@ -4,17 +4,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Numbers as Redis reads them. */
+/** Parses numbers as Redis does. */
 final class Numbers {
   private static final Pattern LEADING = Pattern.compile("\\s*([-+]?)([0-9]+)");
   private static final Pattern WHOLE = Pattern.compile("0|-?[1-9][0-9]*");
 
-  /** Beyond this there may soon be no later epoch, and nobody could be elected any more. */
+  /** A greater epoch could soon overflow, which would make elections impossible. */
   private static final long MAX_EPOCH = 1L << 62;
 
   private Numbers() {}
 
-  /** The number that a text begins with, as in files and reports; 0 when there is none. */
+  /** Parses the numeric prefix of a config or INFO value; 0 if there is none. */
   static long leading(String text) {
     Matcher matcher = LEADING.matcher(text);
     if (!matcher.lookingAt()) {
@@ -29,18 +29,18 @@ final class Numbers {
     }
   }
 
-  /** The same, within the range of an int. */
+  /** Like {@link #leading}, clamped to the range of an int. */
   static int leadingInt(String text) {
     return Math.clamp(leading(text), Integer.MIN_VALUE, Integer.MAX_VALUE);
   }
 
-  /** An epoch that others tell; 0 for what can be none. */
+  /** Parses an untrusted epoch; 0 if it is invalid or out of range. */
   static long epoch(String text) {
     long epoch = leading(text);
     return epoch < 0 || epoch > MAX_EPOCH ? 0 : epoch;
   }
 
-  /** The number that an argument is; null when it is none. */
+  /** Strictly parses an integer argument; null if it is invalid. */
   static @Nullable Long whole(String text) {
     if (!WHOLE.matcher(text).matches()) {
       return null;

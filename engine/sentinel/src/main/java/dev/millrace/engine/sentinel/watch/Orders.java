@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tells servers whom to follow. What comes of it shows in their next reports, so nobody waits for
- * the answers.
+ * Sends reconfiguration commands to servers. The replies are ignored, because the result shows in
+ * the next INFO.
  */
 final class Orders {
   private final Names names;
@@ -14,23 +14,23 @@ final class Orders {
     this.names = names;
   }
 
-  /** Lets a server follow a master, which replaces its data; false when it cannot be told now. */
+  /** Makes a server a replica, which replaces its data; false if the command cannot be sent now. */
   boolean follow(Server server, Address master) {
     return server.kinship == Server.Kinship.OURS
         && change(server, List.of(names.told(master), Integer.toString(master.port())));
   }
 
-  /** Makes a replica a master; false when it cannot be told now. */
+  /** Promotes a replica; false if the command cannot be sent now. */
   boolean lead(Replica replica) {
     return change(replica, List.of("NO", "ONE"));
   }
 
-  /** Lets a server that has changed its role by itself keep it, and its clients ask again. */
+  /** Rewrites the config of a server that changed its own role, and disconnects its clients. */
   void settle(Server server) {
     change(server, List.of());
   }
 
-  /** In one transaction, so that no client stays that saw the role before. */
+  /** Uses one transaction, so that no client that saw the old role stays connected. */
   private static boolean change(Server server, List<String> master) {
     if (server.kinship == Server.Kinship.UNRELATED
         || server.link.isBroken()
@@ -52,7 +52,7 @@ final class Orders {
     server.link.send(command(server, words), reply -> {});
   }
 
-  /** A command by the name that an instance knows it by. */
+  /** Builds a command, applying the instance's rename-command settings. */
   static List<String> command(Instance instance, String... words) {
     List<String> command = new ArrayList<>(List.of(words));
     command.set(0, instance.master().settings.command(words[0]));

@@ -5,16 +5,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a server reports about where its data and its configuration come from.
+ * INFO fields that show where a server's data and configuration come from.
  *
  * @param configFile empty if it has none
- * @param mayBeFromDisk false if it certainly loaded no keys when it started
- * @param mayHaveLostIds false if it certainly loaded no AOF, nor is older than Redis 7
- * @param uptimeMillis for how long its process has run; -1 if it is not told
- * @param startedEmpty whether all of its data is known to have been written since then
+ * @param mayBeFromDisk false if it certainly loaded no keys at startup
+ * @param mayHaveLostIds true if it may have loaded an AOF, or is older than Redis 7
+ * @param uptimeMillis its uptime; -1 if not reported
+ * @param startedEmpty whether all of its data is known to have been written since startup
  * @param savesReplacedData whether it saves its data to a file before another master replaces it
  * @param hasMoreIds whether it has had more replication IDs than the two in INFO
- * @param earlierIds all of them, once it has been asked
+ * @param earlierIds all of its replication IDs, once they have been queried
  */
 record Origin(
     String configFile,
@@ -48,7 +48,7 @@ record Origin(
         List.of());
   }
 
-  /** The same with the IDs in a reply to {@code MILLRACE HISTORY}; an error has none. */
+  /** Returns a copy with the IDs from a {@code MILLRACE HISTORY} reply; an error yields none. */
   Origin withHistory(Reply reply) {
     List<Reply> idsAndOffsets = reply instanceof Reply.Items items ? items.all() : List.of();
     List<String> ids =

@@ -2,16 +2,16 @@ package dev.millrace.engine.sentinel.watch;
 
 /** Another Sentinel that watches the same master. */
 final class Peer extends Instance {
-  /** When it last told what it knows. */
+  /** The time of the peer's last hello. */
   long heardAt;
 
-  /** True when it holds the master to be down, too. */
+  /** Whether the peer also considers the master down. */
   boolean seesMasterDown;
 
-  /** Whom it wants to replace the master. */
+  /** The peer's vote for the failover leader. */
   Vote vote = Vote.NONE;
 
-  /** When it was last asked for that, when it answered, and in which epoch its vote was sought. */
+  /** When the peer was last queried, when it replied, and the epoch of the last vote request. */
   long askedAt = Clock.NEVER;
 
   long toldAt;

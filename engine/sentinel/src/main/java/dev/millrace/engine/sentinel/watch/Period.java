@@ -2,7 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import org.jspecify.annotations.Nullable;
 
-/** How often something is done, or how long it may take; SENTINEL DEBUG shows and sets them. */
+/** The intervals and timeouts that SENTINEL DEBUG shows and sets. */
 enum Period {
   INFO("info-period", 10_000),
   PING("ping-period", 1_000),
@@ -26,7 +26,7 @@ enum Period {
     this.byDefault = byDefault;
   }
 
-  /** The one of this name; null when there is none. */
+  /** The period with this name, or null. */
   static @Nullable Period named(String word) {
     for (Period period : values()) {
       if (period.word.equalsIgnoreCase(word)) {
@@ -40,7 +40,7 @@ enum Period {
     return word;
   }
 
-  /** Milliseconds, unless they are set otherwise. */
+  /** The default, in milliseconds. */
   long byDefault() {
     return byDefault;
   }

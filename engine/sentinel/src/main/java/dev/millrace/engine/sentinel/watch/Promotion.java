@@ -27,7 +27,7 @@ final class Promotion {
 
   void choose(Master master, Failover failover) {
     long moment = clock.period(Period.PING);
-    // Nothing comes from a master any more that is down; from another, not much in a moment.
+    // Offsets are final once the master is down. If it is up, a recent report is close enough.
     long fresh = master.isDown ? master.downSince : failover.stateSince - moment;
     if (clock.since(failover.stateSince) <= moment && !ReplicaChoice.isInformed(master, fresh)) {
       return;
@@ -85,7 +85,7 @@ final class Promotion {
     }
   }
 
-  /** The replica is the master now: from here on there is no way back. */
+  /** Records the replica's promotion, after which the failover cannot be aborted. */
   void done(Master master, Failover failover) {
     master.configEpoch = failover.epoch;
     failover.enter(State.RECONF_SLAVES, clock.now());

@@ -3,12 +3,12 @@ package dev.millrace.engine.sentinel.watch;
 import dev.millrace.engine.client.Reply;
 import java.util.List;
 
-/** What every instance is asked and told by the clock: PING, INFO, and who this Sentinel is. */
+/** Sends the periodic PING, INFO and hello to every instance. */
 final class Questions {
-  /** How often replicas report while it matters what they are doing. */
+  /** The INFO interval during an outage, a restart or a failover. */
   private static final long CLOSE_WATCH = 1_000;
 
-  /** How often the replica reports that is about to become the master. */
+  /** The INFO interval for the replica that is being promoted. */
   private static final long PROMOTION_WATCH = 200;
 
   private final World world;
@@ -94,7 +94,7 @@ final class Questions {
     names.whenKnown(report.hosts(), server.link.whileConnected(taken));
   }
 
-  /** Has a replica keep its data when its master comes back without: see {@link LostData}. */
+  /** Makes a replica keep its data if its master restarts empty; see {@link LostData}. */
   private void guard(Replica replica) {
     Settings settings = replica.master().settings;
     long millis = settings.allowsEmptyMaster ? 0 : settings.failoverTimeout;

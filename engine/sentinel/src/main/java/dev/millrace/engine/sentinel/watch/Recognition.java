@@ -19,7 +19,7 @@ final class Recognition {
     this.events = events;
   }
 
-  /** Judges a server by the report that it has just sent. */
+  /** Classifies a server by its latest INFO report. */
   void reported(Server server) {
     Kinship before = server.kinship;
     if (isProvenOurs(server)) {
@@ -28,13 +28,14 @@ final class Recognition {
     } else if (server.report.isLoading()) {
       return;
     } else if (server.report.keys() == 0 && !replicatesElsewhere(server)) {
-      // It has nothing to lose. That is not recorded, because it may be about to get its first key.
+      // An empty server has nothing to lose. Do not record it, because it may get a key at any
+      // moment.
       server.kinship = Kinship.OURS;
     } else if (hasOnlyStrayWrites(server)
         && server.report.origin().savesReplacedData()
         && !replicatesElsewhere(server)) {
-      // Left alone it would keep those clients. They may also be another application's, hence the
-      // file. Its history is not recorded: it is not the master's.
+      // Demote it, or stale clients would keep writing to it. They might be another application's,
+      // so it must save its data first. Its history is not the master's and is not recorded.
       server.kinship = Kinship.OURS;
     } else {
       server.kinship = server.master().lineage.isKnown() ? Kinship.UNRELATED : Kinship.UNKNOWN;
@@ -67,8 +68,8 @@ final class Recognition {
   }
 
   /**
-   * Clients are sent there, so its data is theirs. While it is down, and until {@link LostData} has
-   * judged a restart, it may be any process.
+   * Whether this is the master announced to clients, whose data is ours by definition. That does
+   * not hold while it is down, or until {@link LostData} has evaluated a restart.
    */
   private static boolean isAnnouncedMaster(Server server) {
     return server instanceof Master master
@@ -106,8 +107,8 @@ final class Recognition {
   }
 
   /**
-   * A stock server that loads its AOF forgets its replication IDs, so nothing proves who it is. It
-   * passes if it has the same configuration file and about as many keys as one of ours.
+   * A stock server that loads its AOF loses its replication IDs, so its identity cannot be proven.
+   * It is accepted if it has the same config file and a plausible key count.
    */
   private boolean resemblesRestartedStockServer(Server server) {
     InfoReport now = server.report;
@@ -123,13 +124,16 @@ final class Recognition {
         && hasPlausibleSize(now.keys(), last.keys(), server.master().lastRecognized.keys());
   }
 
-  /** Between what it had last and what the master has, within a factor of 2; -1 is unknown. */
+  /**
+   * Whether the key count is between its last count and the master's, within a factor of 2; -1 is
+   * unknown.
+   */
   private static boolean hasPlausibleSize(long keys, long own, long masters) {
     long fewest = own < 0 || masters < 0 ? Math.max(own, masters) : Math.min(own, masters);
     return keys > 0 && 2 * keys >= fewest && keys <= 2 * Math.max(own, masters);
   }
 
-  /** Whether it is connected to a master that is not ours, or only to replicas that are not. */
+  /** Whether the server is connected to a foreign master, or has only foreign replicas. */
   private boolean replicatesElsewhere(Server server) {
     InfoReport report = server.report;
     if (report.role() == Role.REPLICA && report.following().isLinkUp()) {

@@ -1,6 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
-/** Why something that was asked for is not done, in Redis' words. */
+/** A rejected request, with Redis's error message. */
 final class Refusal extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -2,7 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 /** A replica of a master. */
 final class Replica extends Server {
-  /** How far it is in following the master that was promoted. */
+  /** The replica's progress in switching to the promoted master. */
   enum Turn {
     NOT_YET(""),
     SENT("reconf_sent"),
@@ -15,13 +15,13 @@ final class Replica extends Server {
       this.word = word;
     }
 
-    /** What the flags of SENTINEL REPLICAS say. */
+    /** The flag shown by SENTINEL REPLICAS. */
     String word() {
       return word;
     }
   }
 
-  /** What this Sentinel has seen of it since the master last changed. */
+  /** The replica's observed history since the master last changed. */
   enum Past {
     UNKNOWN,
     /** It was replaced as the master, and has not been seen to follow a successor. */
@@ -30,9 +30,9 @@ final class Replica extends Server {
   }
 
   /**
-   * How far it lagged by its master's last report.
+   * The replica's lag according to its master's last report.
    *
-   * @param masterOffset where the master's stream ended then
+   * @param masterOffset the master's offset at that time
    */
   record Lag(long millis, long masterOffset) {}
 
@@ -41,13 +41,13 @@ final class Replica extends Server {
   Turn turn = Turn.NOT_YET;
   long turnSentAt = Clock.NEVER;
 
-  /** Until when this Sentinel sent clients to its address. */
+  /** When this Sentinel stopped announcing this address as the master. */
   long announcedUntil = Clock.NEVER;
 
   /** When the master that it follows last changed. */
   long masterSince;
 
-  /** When its master last listed it, and by which host. */
+  /** When its master last listed this replica, and under which host. */
   long listedAt = Clock.NEVER;
 
   String listedHost;
@@ -61,12 +61,12 @@ final class Replica extends Server {
     this.listedHost = address.host();
   }
 
-  /** True when it is to become the master. */
+  /** Whether the current failover has selected this replica. */
   boolean isPromoted() {
     return master.failover != null && master.failover.promoted == this;
   }
 
-  /** False once it was let go. */
+  /** False once the replica has been removed from monitoring. */
   boolean isWatched() {
     return master.replicas.contains(this);
   }

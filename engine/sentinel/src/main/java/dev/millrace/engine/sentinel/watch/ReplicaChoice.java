@@ -11,16 +11,16 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the replica that becomes the master: one that holds the master's own history, then the
- * one with the smallest priority number, then the one that has applied the most, has the most on
- * its disk, and has the smallest run ID. A stale one is chosen only at an operator's request.
+ * Selects the replica to promote. It prefers, in order: the master's own history, the lowest
+ * priority number, the highest applied offset, the highest fsynced offset, the smallest run ID. A
+ * stale replica is selected only at an operator's request.
  */
 final class ReplicaChoice {
   private static final int MAX_MISSED_PINGS = 5;
   private static final int MAX_MISSED_REPORTS = 3;
   private static final int MAX_LINK_DOWN_PERIODS = 10;
 
-  /** A replica that has no bound of its age reports the Unix time. */
+  /** A replica that cannot bound its data's age reports the Unix time, which exceeds this. */
   private static final long UNBOUNDED_MILLIS = 1_000_000_000_000L;
 
   private final Clock clock;
@@ -29,13 +29,13 @@ final class ReplicaChoice {
     this.clock = clock;
   }
 
-  /** True when all replicas that may be chosen have told how far they are since then. */
+  /** Whether all reachable replicas have reported since the given time. */
   static boolean isInformed(Master master, long since) {
     return master.replicas.stream()
         .allMatch(one -> one.isDown || one.link.isBroken() || one.reportedAt >= since);
   }
 
-  /** The best replica; null when none will do. */
+  /** The best replica, or null if none is eligible. */
   @Nullable Replica best(Master master, Failover.Cause cause) {
     List<Replica> fit =
         master.replicas.stream()
@@ -72,7 +72,7 @@ final class ReplicaChoice {
             : "; wait until it has caught up, or send it REPLICAOF NO ONE to discard the writes that it lacks");
   }
 
-  /** Whether it was further behind than a replica may be disconnected, although its link was up. */
+  /** Whether the replica's lag exceeds the allowed disconnection time, even if its link was up. */
   private boolean isTooOld(Replica replica) {
     Master master = replica.master();
     if (master.role == Role.REPLICA) {
@@ -84,7 +84,7 @@ final class ReplicaChoice {
         || reportedLag(replica) > master.settings.downAfter * MAX_LINK_DOWN_PERIODS;
   }
 
-  /** The lag that its master reported last, unless it knows better or has caught up since. */
+  /** The lag last reported by the master; 0 if the replica knows its own age or has caught up. */
   private static long reportedLag(Replica replica) {
     Following following = replica.report.following();
     return following.age() == Following.Age.UNKNOWN
@@ -96,7 +96,7 @@ final class ReplicaChoice {
   private boolean wasAwayTooLong(Replica replica) {
     Master master = replica.master();
     long downTime = master.isDown ? clock.since(master.downSince) : 0;
-    // A master that has become a replica does not lead again by waiting for it.
+    // If the master has become a replica, waiting for it to recover is pointless.
     return master.role != Role.REPLICA
         && replica.report.linkDownMillis()
             > downTime + master.settings.downAfter * MAX_LINK_DOWN_PERIODS;
@@ -115,7 +115,8 @@ final class ReplicaChoice {
     if (replica.role == Role.MASTER || (report.keys() == 0 && master.lastRecognized.keys() > 0)) {
       return true;
     }
-    // It ran until its master was replaced, and has had no time to sync with the successor.
+    // The replica was connected until the last failover, and has not synced with the new master
+    // yet.
     boolean hasLostItsLink =
         !report.following().isLinkUp()
             && report.linkDownMillis() >= 0
@@ -137,11 +138,11 @@ final class ReplicaChoice {
         && clock.since(replica.link.availableAt) <= ping
         && replica.report.following().priority() != 0
         && clock.since(replica.reportedAt) <= report
-        // An operator may accept the age of a replica that reports one.
+        // A replica that reports its age stays fit, because an operator may accept the data loss.
         && (replica.report.following().age() != Following.Age.UNKNOWN || !wasAwayTooLong(replica));
   }
 
-  /** What the master held last; when nobody has anything of it, what most replicas hold. */
+  /** The master's last history or, if no candidate shares it, the most common one among them. */
   private static History history(Master master, List<Replica> candidates) {
     Restart restart = master.restart;
     History last = restart == null ? master.report.history() : restart.before();

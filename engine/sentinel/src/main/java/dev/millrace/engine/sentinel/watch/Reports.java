@@ -4,7 +4,7 @@ import dev.millrace.engine.sentinel.watch.InfoReport.Listed;
 import dev.millrace.engine.sentinel.watch.World.Level;
 import dev.millrace.engine.statefile.StateFileWriter;
 
-/** What follows from what a server says of itself. */
+/** Processes servers' INFO reports. */
 final class Reports {
   private final Clock clock;
   private final Names names;
@@ -61,7 +61,7 @@ final class Reports {
     }
   }
 
-  /** The replica's name may lead elsewhere by now, and only a new connection resolves it again. */
+  /** Reconnects to resolve the replica's host name again, because it may have a new address. */
   private static void lookElsewhere(Server server, long reportedBefore) {
     boolean hasName = IpText.of(server.address.host()).isEmpty();
     // Not at the first report of a connection, or it would reconnect every second.

@@ -3,7 +3,7 @@ package dev.millrace.engine.sentinel.watch;
 /**
  * A restart of a master.
  *
- * @param before what it held until then
- * @param lostData true once it is found to hold much less now
+ * @param before its replication history before the restart
+ * @param lostData whether it was found to have lost much of its data
  */
 record Restart(History before, long at, boolean lostData) {}

@@ -1,6 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
-/** The role of a server, by the word that INFO and events have for it. */
+/** The role of a server, with its name in INFO and events. */
 enum Role {
   MASTER("master"),
   REPLICA("slave");

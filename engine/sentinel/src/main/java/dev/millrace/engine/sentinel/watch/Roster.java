@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Who is watched: takes masters, replicas and other Sentinels in, and lets them go. */
+/** The registry of monitored masters, replicas and other Sentinels. */
 final class Roster {
   /** How many replicas, and how many other Sentinels, one master may have. */
   static final int LIMIT = 1_000;
@@ -34,7 +34,7 @@ final class Roster {
     return masters.get(name);
   }
 
-  /** Gives all the time to answer that counts from now on. */
+  /** Restarts the failure detection timers of all instances. */
   void restartClocks() {
     for (Master master : masters.values()) {
       master.link.restart();
@@ -54,9 +54,9 @@ final class Roster {
   }
 
   /**
-   * An address that somebody may be watched at.
+   * Validates the address of an instance to monitor.
    *
-   * @throws Refusal when there is none
+   * @throws Refusal if it is invalid
    */
   Address address(String host, long port) {
     if (port < 0 || port > MAX_PORT) {
@@ -70,9 +70,9 @@ final class Roster {
   }
 
   /**
-   * Watches a master.
+   * Starts monitoring a master.
    *
-   * @throws Refusal when there is one of this name
+   * @throws Refusal if the name is in use
    */
   Master addMaster(String name, Address address, int quorum) {
     if (masters.containsKey(name)) {
@@ -115,7 +115,9 @@ final class Roster {
     master.replicas.forEach(this::removeReplica);
   }
 
-  /** Watches another Sentinel, by the link that it has from another master; null when too many. */
+  /**
+   * Adds another Sentinel, sharing its link from another master if any; null if there are too many.
+   */
   @Nullable Peer addPeer(Master master, String id, Address address) {
     if (isFull(master, master.peers, "+too-many-sentinels")) {
       return null;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
-/** Looks after everybody, again and again. */
+/** Runs the periodic work for every monitored instance. */
 final class Rounds {
   private final Roster roster;
   private final Tilt tilt;
@@ -32,7 +32,7 @@ final class Rounds {
     for (Master master : roster.masters()) {
       tick(master);
       if (!tilt.isOn()) {
-        // First, as what others said too long ago is forgotten here.
+        // This must run first, because it expires stale replies from peers.
         inquiry.tick(master);
         judgement.count(master);
         failovers.tick(master);

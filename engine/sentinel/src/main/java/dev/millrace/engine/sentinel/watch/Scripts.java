@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Users' programs that are told of events and of new masters: the oldest first, a few at once, and
- * again later when one asks for it.
+ * Schedules notification and client-reconfig scripts: in FIFO order, with limited concurrency and
+ * retries.
  */
 final class Scripts {
   private static final int MAX_WAITING = 256;
@@ -13,10 +13,10 @@ final class Scripts {
   private static final int MAX_TRIES = 10;
   private static final int EXIT_TRY_AGAIN = 1;
 
-  /** What is reported in place of a signal when there is no process. */
+  /** The pseudo signal reported for a script that could not be started. */
   private static final int NOT_STARTED = 99;
 
-  /** A call that has not succeeded yet. */
+  /** A queued or running script. */
   static final class Call {
     private final List<String> words;
     private boolean isRunning;
@@ -24,7 +24,7 @@ final class Scripts {
     private int tries;
     private long process;
 
-    /** When it was started, or may be. */
+    /** The start time if running, otherwise the earliest time to start. */
     private long at = Clock.NEVER;
 
     Call(List<String> words) {
@@ -61,7 +61,7 @@ final class Scripts {
     this.clock = clock;
   }
 
-  /** Calls a program soon; the oldest call that waits gives way when there are too many. */
+  /** Queues a script, dropping the oldest waiting one if the queue is full. */
   void call(List<String> words) {
     calls.add(new Call(words));
     if (calls.size() > MAX_WAITING) {
@@ -69,7 +69,7 @@ final class Scripts {
     }
   }
 
-  /** All calls that have not succeeded yet. */
+  /** All queued and running scripts. */
   List<Call> calls() {
     return List.copyOf(calls);
   }
@@ -78,7 +78,7 @@ final class Scripts {
     return (int) calls.stream().filter(Call::isRunning).count();
   }
 
-  /** Starts what is due, and ends what takes too long. */
+  /** Starts the scripts that are due, and kills those that have timed out. */
   void tick() {
     int running = running();
     for (Call call : List.copyOf(calls)) {

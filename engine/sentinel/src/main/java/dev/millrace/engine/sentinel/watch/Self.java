@@ -4,12 +4,12 @@ import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** What this Sentinel is, and what it tells others of itself. */
+/** This Sentinel's identity, epoch and global settings. */
 final class Self {
   /** The length of a run ID. */
   static final int ID_LENGTH = 40;
 
-  /** Where SENTINEL SIMULATE-FAILURE lets it end. */
+  /** The crash points of SENTINEL SIMULATE-FAILURE. */
   enum Crash {
     AFTER_ELECTION(1),
     AFTER_PROMOTION(2);
@@ -20,19 +20,19 @@ final class Self {
       this.flag = flag;
     }
 
-    /** What INFO adds up for it. */
+    /** The bit in INFO's {@code sentinel_simulate_failure_flags}. */
     int flag() {
       return flag;
     }
   }
 
-  /** Its run ID, the same after each start; empty until it has one. */
+  /** The run ID, which persists across restarts; empty until assigned. */
   String id = "";
 
-  /** The latest epoch that it has heard of. */
+  /** The current epoch: the greatest seen so far. */
   long epoch;
 
-  /** The number that {@link StateFileWriter} gave to this epoch. */
+  /** The {@link StateFileWriter} change number that persists this epoch. */
   long epochChange;
 
   String announcedIp = "";

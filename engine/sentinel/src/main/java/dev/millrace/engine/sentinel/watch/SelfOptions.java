@@ -24,7 +24,7 @@ final class SelfOptions {
     this.roster = roster;
   }
 
-  /** Those whose names match any of the patterns; {@code loglevel} only by name. */
+  /** Returns the options that match any pattern; {@code loglevel} matches only its exact name. */
   Reply get(List<String> patterns) {
     Map<String, Reply> found = new LinkedHashMap<>();
     for (String pattern : patterns) {
@@ -73,7 +73,7 @@ final class SelfOptions {
     changes.values().forEach(Runnable::run);
   }
 
-  /** Validates a value, and returns what sets it. */
+  /** Validates a value, and returns the action that applies it. */
   private Runnable change(String option, String value) {
     return switch (option.toLowerCase(Locale.ROOT)) {
       case "resolve-hostnames" -> {

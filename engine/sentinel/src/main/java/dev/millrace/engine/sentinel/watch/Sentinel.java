@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * One Sentinel: the masters it watches, what it does about them by the clock, and its answers.
+ * The Sentinel state machine: monitored masters, periodic work and command handling.
  *
  * <p>Owned by: one thread, which calls every method here.
  */
@@ -26,7 +26,7 @@ public final class Sentinel {
   private final Rounds rounds;
   private final Answers answers;
 
-  /** One that watches nothing yet. */
+  /** Creates a Sentinel that monitors nothing yet. */
   public Sentinel(World world) {
     this.world = world;
     Clock clock = new Clock(world);
@@ -73,21 +73,21 @@ public final class Sentinel {
   }
 
   /**
-   * Takes the configuration.
+   * Loads the configuration.
    *
    * @param lines the arguments of every {@code sentinel} directive, in the file's order
-   * @throws ConfigurationError when a line cannot be taken
+   * @throws ConfigurationError if a line is invalid
    */
   public void configure(List<List<String>> lines) {
     new ConfigurationReader(world, self, names, roster).read(lines);
   }
 
-  /** What {@link #configure} takes, as things are now. */
+  /** The current state, in the form that {@link #configure} accepts. */
   public List<List<String>> lines() {
     return new ConfigurationWriter(self, names, roster).lines();
   }
 
-  /** Begins to watch. */
+  /** Starts monitoring. */
   public void start() {
     if (self.id.isEmpty()) {
       StringBuilder id = new StringBuilder();
@@ -105,7 +105,7 @@ public final class Sentinel {
     tilt.restart();
   }
 
-  /** Looks after everything; called ten to twenty times a second. */
+  /** Runs the periodic work; called 10 to 20 times a second. */
   public void tick() {
     rounds.tick();
     scripts.tick();
@@ -113,15 +113,15 @@ public final class Sentinel {
   }
 
   /**
-   * Answers SENTINEL; later where a file has to be written first.
+   * Runs a SENTINEL command. The reply is deferred if the config file must be saved first.
    *
-   * @param words what follows that word
+   * @param words the arguments after SENTINEL
    */
   public void answer(List<String> words, Consumer<Reply> answered) {
     answers.answer(words, answered);
   }
 
-  /** Another Sentinel has said what it knows. */
+  /** Processes another Sentinel's hello message. */
   public void hello(String message) {
     hellos.take(message);
   }

@@ -1,6 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
-/** A Redis server, and what it says of itself. */
+/** A monitored master or replica, with its latest INFO report. */
 abstract sealed class Server extends Instance permits Master, Replica {
   /** Whether the process at its address belongs to the master; see {@link Recognition}. */
   enum Kinship {
@@ -14,13 +14,13 @@ abstract sealed class Server extends Instance permits Master, Replica {
 
   Kinship kinship = Kinship.UNKNOWN;
 
-  /** The last report from this address that came from one of ours. */
+  /** The last report from this address that was recognized as belonging to the master. */
   InfoReport lastRecognized = InfoReport.NONE;
 
-  /** When it last reported. */
+  /** The time of the last INFO reply. */
   long reportedAt = Clock.NEVER;
 
-  /** When it was last asked to. */
+  /** The time of the last INFO request. */
   long askedAt = Clock.NEVER;
 
   /** The role that it reports, and since when. */
@@ -34,7 +34,7 @@ abstract sealed class Server extends Instance permits Master, Replica {
     this.roleSince = now;
   }
 
-  /** A new connection may lead to another process. */
+  /** Resets the identity check, because a new connection may reach a different process. */
   final void reconnected() {
     askedAt = Clock.NEVER;
     if (kinship == Kinship.OURS) {
@@ -42,6 +42,6 @@ abstract sealed class Server extends Instance permits Master, Replica {
     }
   }
 
-  /** The role that it has for this Sentinel. */
+  /** The role that this Sentinel expects the server to have. */
   abstract Role expectedRole();
 }

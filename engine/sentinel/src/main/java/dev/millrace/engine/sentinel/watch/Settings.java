@@ -3,9 +3,9 @@ package dev.millrace.engine.sentinel.watch;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What is set for one master; empty texts where nothing is. */
+/** The settings of one master. Unset strings are empty. */
 final class Settings {
-  /** The longest time that can be set: several of them still are a number. */
+  /** The longest configurable duration, small enough that multiples do not overflow. */
   static final long MAX_MILLIS = 1L << 50;
 
   int quorum;
@@ -17,13 +17,13 @@ final class Settings {
   String user = "";
   String password = "";
 
-  /** How long it may load after a restart; 0 when that is not limited. */
+  /** How long the master may take to load after a restart; 0 means unlimited. */
   long rebootDownAfter;
 
-  /** Whether it stays the master when it comes back without its data. */
+  /** Whether the master keeps its role after restarting without its data. */
   boolean allowsEmptyMaster;
 
-  /** Commands that its servers know by another name. */
+  /** The rename-command mappings for this master's servers. */
   final Map<String, String> renamed = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
   Settings(int quorum, long downAfter, long failoverTimeout) {
@@ -32,7 +32,7 @@ final class Settings {
     this.failoverTimeout = failoverTimeout;
   }
 
-  /** What a command is called by the servers. */
+  /** A command's name after applying rename-command. */
   String command(String name) {
     return renamed.getOrDefault(name, name);
   }

@@ -5,7 +5,7 @@ import dev.millrace.engine.sentinel.watch.World.Level;
 import dev.millrace.engine.statefile.StateFileWriter;
 import java.util.List;
 
-/** Gives a master's name to another server, and forgets what was known of the one before. */
+/** Switches a master to a new address and resets its state. */
 final class Succession {
   private final Clock clock;
   private final Names names;
@@ -29,7 +29,7 @@ final class Succession {
     this.stateFile = stateFile;
   }
 
-  /** From now on the master is at another address; the one before becomes its replica. */
+  /** Switches the master's address, and registers the old master as a replica. */
   void change(Master master, Address next) {
     Address old = master.address;
     String places =
@@ -60,7 +60,7 @@ final class Succession {
     stateFile.changed();
   }
 
-  /** Its run ID stays known: by it the server is found again when it has another address. */
+  /** Keeps the replica's run ID, so that it is recognized if its address changes. */
   private void addReplica(
       Master master, Address address, String runId, InfoReport lastRecognized, Past past) {
     if (address.isSameAs(master.address)) {
@@ -75,7 +75,7 @@ final class Succession {
     }
   }
 
-  /** Forgets the replicas, and all that was found out about a master. */
+  /** Removes a master's replicas and clears its runtime state. */
   void reset(Master master) {
     long now = clock.now();
     roster.removeReplicas(master);
@@ -102,7 +102,7 @@ final class Succession {
     stateFile.changed();
   }
 
-  /** Has the master's script tell clients where the master is now. */
+  /** Runs the client-reconfig script, if one is set. */
   void tellClients(Master master, boolean isLeader, Address old, Address next) {
     String script = master.settings.reconfigurationScript;
     if (!script.isEmpty()) {

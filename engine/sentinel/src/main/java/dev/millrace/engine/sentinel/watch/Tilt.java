@@ -3,8 +3,8 @@ package dev.millrace.engine.sentinel.watch;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
- * Notices that the clock has jumped, or that this process stood still. Everything seems to have
- * been silent then, so for a while nothing is done about it.
+ * TILT mode: detects a clock jump or a process stall. Either makes all instances look unresponsive,
+ * so failure detection and failovers are suspended for a while.
  */
 final class Tilt {
   private final World world;
@@ -19,7 +19,7 @@ final class Tilt {
     this.tickedAt = world.now();
   }
 
-  /** The time until now was spent well. */
+  /** Ignores the time since the last tick, so that startup does not trigger TILT. */
   void restart() {
     tickedAt = world.now();
   }
@@ -42,7 +42,7 @@ final class Tilt {
     return isOn;
   }
 
-  /** For how long it has been on, in seconds; -1 when it is not. */
+  /** The seconds spent in TILT mode; -1 if it is off. */
   long seconds() {
     return isOn ? clock.since(since) / 1000 : -1;
   }

@@ -4,7 +4,10 @@ import dev.millrace.engine.sentinel.watch.Failover.State;
 import dev.millrace.engine.sentinel.watch.Replica.Turn;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
-/** Lets the other replicas follow a new master, a few at a time: they may not serve meanwhile. */
+/**
+ * Repoints the other replicas to a new master, a few at a time, because they may be unavailable
+ * while they sync.
+ */
 final class Turns {
   private final Clock clock;
   private final Names names;
@@ -38,7 +41,7 @@ final class Turns {
     endIfDone(master, failover);
   }
 
-  /** A replica that does not take up its new master is set right later, as any other. */
+  /** Skips a replica that does not switch in time. {@link Corrections} reconfigures it later. */
   private void giveUpIfLate(Replica replica) {
     long limit = clock.period(Period.RECONFIGURATION);
     if (replica.turn == Turn.SENT && clock.since(replica.turnSentAt) > limit) {
@@ -48,7 +51,7 @@ final class Turns {
   }
 
   private void endIfDone(Master master, Failover failover) {
-    // A new master that is down already can only be replaced once this has ended.
+    // If the new master is already down, end this failover so that another can start.
     boolean isLate =
         clock.since(failover.stateSince) > master.settings.failoverTimeout
             || failover.chosen().isDown;
@@ -65,7 +68,7 @@ final class Turns {
   }
 
   private static boolean isMissing(Replica replica) {
-    // It gets no order before it has loaded, which may take long.
+    // An unidentified replica is not reconfigured until it has loaded, which may take long.
     boolean isUndecided = replica.report.isLoading() && replica.kinship != Server.Kinship.OURS;
     return !replica.isPromoted() && !replica.isDown && !isUndecided && replica.turn != Turn.DONE;
   }
@@ -81,7 +84,7 @@ final class Turns {
     }
   }
 
-  /** Sees from the report of a replica how far it is. */
+  /** Updates a replica's reconfiguration state from its INFO report. */
   void reported(Replica replica) {
     Failover failover = replica.master().failover;
     if (failover == null || failover.promoted == null) {

@@ -1,9 +1,9 @@
 package dev.millrace.engine.sentinel.watch;
 
 /**
- * Who is to replace a master. A Sentinel votes once in an epoch.
+ * A vote for the failover leader. A Sentinel votes once per epoch.
  *
- * @param leader the run ID of a Sentinel; empty when it is not known any more
+ * @param leader the run ID of a Sentinel; empty if it is no longer known
  */
 record Vote(String leader, long epoch) {
   static final Vote NONE = new Vote("", 0);

@@ -8,11 +8,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Who is to replace a master. Each Sentinel votes once in an epoch, and its vote counts only when
- * it is on disk.
+ * Elects the failover leader. Each Sentinel votes once per epoch, and its vote counts only once it
+ * is on disk.
  */
 final class Votes {
-  /** Within this time Sentinels begin at random, so that not all vote for themselves. */
+  /** The maximum random delay, which keeps Sentinels from all voting for themselves. */
   static final int MAX_DELAY = 1_000;
 
   private final World world;
@@ -29,7 +29,7 @@ final class Votes {
     this.events = events;
   }
 
-  /** Takes up an epoch, when it is later than the one known. */
+  /** Advances the current epoch if the given one is greater. */
   void reach(long epoch, Master master) {
     if (epoch > self.epoch) {
       self.epoch = epoch;
@@ -38,7 +38,7 @@ final class Votes {
     }
   }
 
-  /** Votes, unless the epoch is over, or has this Sentinel's vote. */
+  /** Votes, unless the epoch is stale or this Sentinel has already voted in it. */
   void cast(Master master, long epoch, String leader) {
     reach(epoch, master);
     if (epoch < self.epoch || epoch <= master.vote.epoch()) {
@@ -58,14 +58,14 @@ final class Votes {
         });
   }
 
-  /** Lets others replace a master first. */
+  /** Postpones this Sentinel's next failover attempt, so that others can go first. */
   void delay(Master master) {
     master.failoverAt = clock.now() + world.random(MAX_DELAY);
   }
 
   /**
-   * The Sentinel that has enough votes in an epoch; empty when none has. This one votes, too: for
-   * whom most have voted, or for itself.
+   * The winner of an epoch, or an empty string. Also casts this Sentinel's vote: for the
+   * front-runner, or for itself if there is none.
    */
   String leader(Master master, long epoch) {
     Map<String, Integer> others = count(master, epoch);
@@ -75,7 +75,9 @@ final class Votes {
     return votes.getOrDefault(first, 0) >= enough(master) ? first : "";
   }
 
-  /** True when another epoch could bring what this one cannot: enough votes for somebody. */
+  /**
+   * Whether the vote is split: no candidate can win this epoch, but enough voters are reachable.
+   */
   boolean areSplit(Master master, long epoch) {
     Map<String, Integer> votes = count(master, epoch);
     int given = votes.values().stream().mapToInt(Integer::intValue).sum();

@@ -5,13 +5,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a Sentinel has from outside. None of it waits; whatever is told later is told on the
- * Sentinel's own thread.
+ * A Sentinel's access to the clock, network, config file and scripts. No method blocks, and
+ * callbacks run on the Sentinel's own thread.
  *
- * <p>Texts hold one byte per char.
+ * <p>Strings hold one byte per char.
  */
 public interface World {
-  /** How loud an event is: by this it is logged; all but {@link #DEBUG} are published, too. */
+  /** An event's log level. Events above {@link #DEBUG} are also published. */
   enum Level {
     DEBUG,
     VERBOSE,
@@ -19,36 +19,35 @@ public interface World {
     WARNING
   }
 
-  /** Milliseconds since the epoch, by a clock that can be set, and can jump. */
+  /** Wall clock time in Unix milliseconds, which can jump. */
   long now();
 
-  /** A random number from 0 to below {@code bound}. */
+  /** A random number from 0 (inclusive) to {@code bound} (exclusive). */
   int random(int bound);
 
   /** The port by which others reach this Sentinel. */
   int port();
 
-  /** Begins to connect; commands may be sent at once, and go out when the connection stands. */
+  /** Starts connecting. Commands are queued until the connection is up. */
   Connection connect(String ip, int port, Connection.Listener listener);
 
-  /** The address of a host as it was found last, without waiting; empty while none is known. */
+  /** The cached address of a host, without blocking; empty if unknown. */
   String addressOf(String host);
 
-  /** Looks a host up anew, and tells its address; an empty one when there is none. */
+  /** Resolves a host, bypassing the cache. The callback gets an empty string on failure. */
   void lookUp(String host, Consumer<String> then);
 
   /**
-   * Writes {@link Sentinel#lines} to the configuration file, as they are now. Not called again
-   * before the last call has ended.
+   * Writes the current {@link Sentinel#lines} to the config file. Calls never overlap.
    *
-   * @param then told once it is on disk: null, or what failed
+   * @param then called with null once it is on disk, or with the error
    */
   void save(Consumer<@Nullable String> then);
 
-  /** Something has happened. */
+  /** Logs and publishes an event. */
   void event(Level level, String type, String text);
 
-  /** Something for the log only. */
+  /** Writes to the server log without publishing. */
   default void log(Level level, String text) {}
 
   /** The password that clients of this Sentinel need; empty when they need none. */
@@ -56,7 +55,7 @@ public interface World {
     return "";
   }
 
-  /** True when there is a program at this path that may be started. */
+  /** Whether the path is an executable file. */
   default boolean canRun(String path) {
     return true;
   }
@@ -64,24 +63,24 @@ public interface World {
   /**
    * Starts a program.
    *
-   * @param ended told how it has ended
-   * @return its process ID; -1 when it cannot be started
+   * @param ended called when it exits
+   * @return its process ID, or -1 if it cannot be started
    */
   long start(List<String> words, ProgramEnd ended);
 
-  /** Ends a program that takes too long. */
+  /** Kills a program that has timed out. */
   void kill(long process);
 
   /** Ends this process at once, as SENTINEL SIMULATE-FAILURE asked. */
   void crash();
 
-  /** How a program has ended. */
+  /** Callback for a program's exit. */
   @FunctionalInterface
   interface ProgramEnd {
     /**
-     * It is over.
+     * Called when the program has exited.
      *
-     * @param signal that ended it; 0 when it ended by itself
+     * @param signal the terminating signal; 0 for a normal exit
      */
     void ended(int exitCode, int signal);
   }

@@ -2,7 +2,7 @@ package dev.millrace.engine.sentinel.watch;
 
 import org.jspecify.annotations.Nullable;
 
-/** How switches are written. */
+/** Formats and parses yes/no options. */
 final class YesOrNo {
   private YesOrNo() {}
 
@@ -10,7 +10,7 @@ final class YesOrNo {
     return value ? "yes" : "no";
   }
 
-  /** Null when a text is neither. */
+  /** Returns null unless the text is "yes" or "no". */
   static @Nullable Boolean read(String text) {
     return text.equalsIgnoreCase("yes")
         ? Boolean.TRUE
