@@ -29,7 +29,7 @@ final class DiskStream implements AutoCloseable {
   private static final int BLOCK_BYTES = 1 << 20;
   private static final long LIMIT_BYTES = 256L << 20;
   private static final int RING_EVENTS = 4096;
-  private static final long LOOK_NANOS = TimeUnit.MICROSECONDS.toNanos(20);
+  private static final long POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(20);
 
   private final ScratchDirectory directory = ScratchDirectory.create();
   private final SegmentedLog log;
@@ -73,7 +73,7 @@ final class DiskStream implements AutoCloseable {
     backlog.publish();
     ring.tryPublishAppended(backlog.appendedOffset(), 0);
     while (!backlog.hasRoom(1)) {
-      rest();
+      backOff();
     }
   }
 
@@ -85,7 +85,7 @@ final class DiskStream implements AutoCloseable {
   /** Waits until everything published has been written to the file. */
   void awaitWritten() {
     while (log.writtenOffset() < backlog.appendedOffset()) {
-      rest();
+      backOff();
     }
   }
 
@@ -100,23 +100,23 @@ final class DiskStream implements AutoCloseable {
   private void control(StreamEvent.Kind kind, Object payload) {
     backlog.publish();
     while (!ring.tryPublishControl(kind, backlog.appendedOffset(), 0, payload)) {
-      rest();
+      backOff();
     }
   }
 
-  private void rest() {
+  private void backOff() {
     ring.flush();
     if (journal.state() == JournalState.FAILED) {
       throw new IllegalStateException("the journal has failed");
     }
-    LockSupport.parkNanos(this, LOOK_NANOS);
+    LockSupport.parkNanos(this, POLL_NANOS);
   }
 
   @Override
   public void close() throws IOException {
     control(StreamEvent.Kind.STOP, journal);
     while (journal.state() != JournalState.STOPPED) {
-      rest();
+      backOff();
     }
     ring.close();
     log.close();

@@ -31,7 +31,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class RequestRingBenchmark {
   private static final int BURST = 64;
   private static final int CAPACITY = 4096;
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The ring, with a consumer thread that acts as the executor. */
   @State(Scope.Benchmark)
@@ -57,7 +57,7 @@ public class RequestRingBenchmark {
 
     private void consume() {
       while (!stopped) {
-        ring.await(System.nanoTime() + LOOK_NANOS, true);
+        ring.await(System.nanoTime() + POLL_NANOS, true);
         int taken = 0;
         while (ring.poll() != null) {
           taken++;

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public class ServerProcess implements AutoCloseable {
   private static final long START_NANOS_MAX = TimeUnit.SECONDS.toNanos(120);
   private static final int REPLY_MILLIS_MAX = 20_000;
-  private static final int LOOK_MILLIS = 10;
+  private static final int POLL_MILLIS = 10;
   private static final int STOP_SECONDS_MAX = 60;
   private static final int LOG_LINES_SHOWN = 30;
 
@@ -45,7 +45,7 @@ public class ServerProcess implements AutoCloseable {
   private static final int PORTS = 10_000;
 
   /** The distance between the first ports of processes with consecutive PIDs. */
-  private static final int PORTS_OF_A_PROCESS = 1009;
+  private static final int PORT_STRIDE = 1009;
 
   /** The lock file. A process reserves a port by locking the byte at that offset. */
   private static final Path CLAIMS =
@@ -54,7 +54,7 @@ public class ServerProcess implements AutoCloseable {
           "millrace-ports-" + System.getProperty("user.name"));
 
   private static final AtomicInteger NEXT_PORT =
-      new AtomicInteger((int) (ProcessHandle.current().pid() * PORTS_OF_A_PROCESS % PORTS));
+      new AtomicInteger((int) (ProcessHandle.current().pid() * PORT_STRIDE % PORTS));
 
   private static final Set<Process> RUNNING = ConcurrentHashMap.newKeySet();
   private static final Set<Path> DIRECTORIES = ConcurrentHashMap.newKeySet();
@@ -166,7 +166,7 @@ public class ServerProcess implements AutoCloseable {
   public final void awaitAnswer() throws IOException, InterruptedException {
     long deadline = System.nanoTime() + START_NANOS_MAX;
     while (!answers() || !process.isAlive()) {
-      if (process.waitFor(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
+      if (process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
         throw new IOException(
             name
                 + " did not start; it exited with status "

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** A text table with right-aligned numbers and left-aligned text. */
 final class Columns {
-  private final boolean[] toTheRight;
+  private final boolean[] rightAligned;
   private final List<String[]> rows = new ArrayList<>();
 
   /**
@@ -16,11 +16,11 @@ final class Columns {
    * @param headings one per column; a leading {@code >} right-aligns the column
    */
   Columns(String... headings) {
-    toTheRight = new boolean[headings.length];
+    rightAligned = new boolean[headings.length];
     String[] row = new String[headings.length];
     for (int i = 0; i < headings.length; i++) {
-      toTheRight[i] = headings[i].startsWith(">");
-      row[i] = toTheRight[i] ? headings[i].substring(1) : headings[i];
+      rightAligned[i] = headings[i].startsWith(">");
+      row[i] = rightAligned[i] ? headings[i].substring(1) : headings[i];
     }
     rows.add(row);
   }
@@ -30,7 +30,7 @@ final class Columns {
   }
 
   void print(PrintWriter out) {
-    int[] widths = new int[toTheRight.length];
+    int[] widths = new int[rightAligned.length];
     for (String[] row : rows) {
       for (int i = 0; i < widths.length; i++) {
         widths[i] = Math.max(widths[i], row[i].length());
@@ -41,7 +41,7 @@ final class Columns {
       for (int i = 0; i < widths.length; i++) {
         String gap = " ".repeat(widths[i] - row[i].length());
         line.append("  ");
-        line.append(toTheRight[i] ? gap + row[i] : row[i] + gap);
+        line.append(rightAligned[i] ? gap + row[i] : row[i] + gap);
       }
       out.println(line.toString().stripTrailing());
     }

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true)
 final class DumpCommand implements Callable<Integer> {
   private static final int DAMAGED = 1;
-  private static final int LOOK_PERIOD = 1000;
+  private static final int OUTPUT_CHECK_INTERVAL = 1000;
 
   private final PrintWriter out;
 
@@ -146,7 +146,7 @@ final class DumpCommand implements Callable<Integer> {
       if (offset >= from) {
         out.println(offset + " " + text.of(command));
         // Stop if the reader has closed the pipe, as with `| head`.
-        if (++printed % LOOK_PERIOD == 0 && out.checkError()) {
+        if (++printed % OUTPUT_CHECK_INTERVAL == 0 && out.checkError()) {
           to = offset;
           return;
         }

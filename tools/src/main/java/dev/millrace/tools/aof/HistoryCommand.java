@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true)
 public final class HistoryCommand implements Callable<Integer> {
   /** Commands that affect every key without naming one. */
-  private static final Set<String> ON_ALL = Set.of("flushall", "flushdb", "swapdb");
+  private static final Set<String> KEYSPACE_WIDE = Set.of("flushall", "flushdb", "swapdb");
 
   private final PrintWriter out;
 
@@ -118,7 +118,7 @@ public final class HistoryCommand implements Callable<Integer> {
         return true;
       }
     }
-    return ON_ALL.contains(first);
+    return KEYSPACE_WIDE.contains(first);
   }
 
   /** What to print after the commands that follow a PING with this argument. */

@@ -123,11 +123,11 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     Downloads downloads =
         made == null || dryRun
-            ? new Downloads(Downloads.Mode.ALL, locations.workDirectory(), this::say)
-            : new Downloads(Downloads.Mode.RESUMABLE, made.resolve(DOWNLOADS), this::say);
+            ? new Downloads(Downloads.Mode.ALL, locations.workDirectory(), this::report)
+            : new Downloads(Downloads.Mode.RESUMABLE, made.resolve(DOWNLOADS), this::report);
     try (Location location = locations.open(where, downloads)) {
       if (ifExists && !location.exists() && location.shards().isEmpty()) {
-        say(where + " holds no backup yet; nothing was restored.");
+        report(where + " holds no backup yet; nothing was restored.");
       } else if (made == null) {
         restoreKeys(pointsIn(location, line));
       } else if (master == null) {
@@ -140,13 +140,13 @@ public final class RestoreCommand implements Callable<Integer> {
     return CommandLine.ExitCode.OK;
   }
 
-  private void say(String line) {
+  private void report(String line) {
     out.println(line);
     out.flush();
   }
 
   private List<RestorePoint> pointsIn(Location location, CommandLine line) throws IOException {
-    List<RestorePoint> points = time.pointsIn(location, line, note -> say("note: " + note));
+    List<RestorePoint> points = time.pointsIn(location, line, note -> report("note: " + note));
     if (!location.shards().isEmpty()) {
       requireNoLostKeys(location, time.clusterMillis(line), points);
     }
@@ -166,11 +166,11 @@ public final class RestoreCommand implements Callable<Integer> {
     List<String> refusals = new ArrayList<>();
     for (LostShard lost : LostShard.allAt(location, millis, reachedMillis)) {
       if (withoutLostShards) {
-        say("left out: " + lost.describe());
+        report("left out: " + lost.describe());
       } else if (lost.mayHold(choice, reachedMillis)) {
         refusals.add(lost.describe() + ". " + lost.remedy());
       } else {
-        say(
+        report(
             "left out: "
                 + lost.shard().name()
                 + ", which had left the cluster with none of these keys");

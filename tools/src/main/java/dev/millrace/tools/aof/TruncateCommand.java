@@ -68,7 +68,7 @@ final class TruncateCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     long until = time == null ? 0 : lastMillis(time);
     if ((offset == null) == (time == null)) {
-      throw misunderstood("specify either OFFSET or --time");
+      throw usageError("specify either OFFSET or --time");
     }
     LogDirectory log = LogDirectory.find(directory);
     if (new DirectoryBranch(log).kind() == Branch.Kind.BACKUP) {
@@ -93,14 +93,14 @@ final class TruncateCommand implements Callable<Integer> {
     try {
       return Moment.lastMillisOf(text);
     } catch (DateTimeException e) {
-      throw misunderstood(
+      throw usageError(
           "--time must be a time such as \"2026-01-31 18:30:00\" or Unix time in seconds,"
               + " not "
               + text);
     }
   }
 
-  private ParameterException misunderstood(String why) {
+  private ParameterException usageError(String why) {
     return new ParameterException(Objects.requireNonNull(spec).commandLine(), why);
   }
 

@@ -87,7 +87,7 @@ public final class CompareCommand implements Callable<Integer> {
         out.printf(
             "at offset %d the first differing key in part %d is %s: %s on the first server,"
                 + " %s on the second%n",
-            some.one.offset(), part, key, told(some.one, key), told(some.other, key));
+            some.one.offset(), part, key, digestOf(some.one, key), digestOf(some.other, key));
       }
       return DIFFERENT;
     }
@@ -106,7 +106,7 @@ public final class CompareCommand implements Callable<Integer> {
     return equal ? CommandLine.ExitCode.OK : DIFFERENT;
   }
 
-  private static String told(DatasetDigest of, DatasetDigest.Key key) {
+  private static String digestOf(DatasetDigest of, DatasetDigest.Key key) {
     return of.keys().getOrDefault(key, "missing");
   }
 
@@ -141,12 +141,12 @@ public final class CompareCommand implements Callable<Integer> {
       try {
         here = DatasetDigest.of(one.value());
       } catch (IOException e) {
-        last = requirePassing(e, offset);
+        last = requireRetryable(e, offset);
       }
       try {
         there = DatasetDigest.of(other.value());
       } catch (IOException e) {
-        last = requirePassing(e, offset);
+        last = requireRetryable(e, offset);
       }
       if (here != null && there != null && here.offset() == there.offset()) {
         return new Pair(here, there);
@@ -158,7 +158,7 @@ public final class CompareCommand implements Callable<Integer> {
   }
 
   /** Returns the failure if a retry may help, and throws otherwise. */
-  private static IOException requirePassing(IOException failure, long offset) throws IOException {
+  private static IOException requireRetryable(IOException failure, long offset) throws IOException {
     if (failure instanceof SocketTimeoutException) {
       throw new IOException(
           "timed out: the servers have not reached offset " + offset + ", or are overloaded",

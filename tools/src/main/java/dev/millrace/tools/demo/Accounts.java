@@ -18,7 +18,7 @@ final class Accounts implements AutoCloseable {
   private static final String CONFIRM_MILLIS = "100";
 
   private static final int REPLY_MILLIS_MAX = 5_000;
-  private static final int REST_MILLIS = 5;
+  private static final int RETRY_MILLIS = 5;
   private static final String MOVED = "MOVED ";
 
   private final int[] ports;
@@ -45,7 +45,7 @@ final class Accounts implements AutoCloseable {
     String ask(RespConnection node) throws IOException;
   }
 
-  private String askWhoHas(int account, Question question) throws InterruptedException {
+  private String askOwner(int account, Question question) throws InterruptedException {
     while (true) {
       int port = places[account];
       try {
@@ -60,17 +60,17 @@ final class Accounts implements AutoCloseable {
           String address = elsewhere.text();
           places[account] = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
         } else {
-          TimeUnit.MILLISECONDS.sleep(REST_MILLIS);
+          TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
         }
       } catch (IOException gone) {
-        leave(port);
+        disconnect(port);
         places[account] = after(port);
-        TimeUnit.MILLISECONDS.sleep(REST_MILLIS);
+        TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
       }
     }
   }
 
-  private void leave(int port) {
+  private void disconnect(int port) {
     RespConnection gone = connections.remove(port);
     if (gone != null) {
       close(gone);
@@ -94,12 +94,12 @@ final class Accounts implements AutoCloseable {
   /** Stores filler data for an account, so that the migration has something to move. */
   void history(int account, String text) throws InterruptedException {
     String key = "history:{" + account + "}";
-    askWhoHas(account, node -> node.ask("SET", key, text));
+    askOwner(account, node -> node.ask("SET", key, text));
   }
 
   /** Increments an account and returns the new balance. */
   long deposit(int account) throws InterruptedException {
-    return Long.parseLong(askWhoHas(account, node -> node.ask("INCR", balance(account))));
+    return Long.parseLong(askOwner(account, node -> node.ask("INCR", balance(account))));
   }
 
   /** Whether a replica has acknowledged the last deposit, which must have been to this account. */
@@ -108,13 +108,13 @@ final class Accounts implements AutoCloseable {
     try {
       return node != null && Long.parseLong(node.ask("WAIT", "1", CONFIRM_MILLIS)) > 0;
     } catch (IOException gone) {
-      leave(places[account]);
+      disconnect(places[account]);
       return false;
     }
   }
 
   long balanceOf(int account) throws InterruptedException {
-    String balance = askWhoHas(account, node -> node.ask("GET", balance(account)));
+    String balance = askOwner(account, node -> node.ask("GET", balance(account)));
     return balance.isEmpty() ? 0 : Long.parseLong(balance);
   }
 

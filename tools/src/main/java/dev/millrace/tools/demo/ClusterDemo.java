@@ -86,7 +86,7 @@ final class ClusterDemo {
         for (int i = 0; i < CLIENTS; i++) {
           depositors.add(new Depositor(clients.get(i), i * each, each, random.split()));
         }
-        writeCalmly();
+        measureBaseline();
         move(cluster);
         replaceMaster(cluster);
       } finally {
@@ -124,7 +124,7 @@ final class ClusterDemo {
     phases.add(new Phase(phase, depositors.stream().map(Depositor::recordInto).toList()));
   }
 
-  private void writeCalmly() throws InterruptedException {
+  private void measureBaseline() throws InterruptedException {
     screen.say(
         format(
             ROOT,

@@ -34,7 +34,7 @@ final class Demo {
   /** The INFO polling interval during latency measurements, including the baseline. */
   private static final int WATCH_MILLIS = 200;
 
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
   private static final long RETENTION_BYTES_MIN = 1L << 30;
   private static final int SETTLE_SECONDS = 1;
   private static final double MEGABYTE = 1e6;
@@ -133,9 +133,9 @@ final class Demo {
       try (RespConnection toReplica = connect(replica)) {
         follow(toMaster, toReplica);
         Counters before = Counters.of(toMaster);
-        long leftAt = leave(replica, toMaster, toReplica);
+        long leftAt = disconnect(replica, toMaster, toReplica);
         missWrites(toMaster);
-        Outcome outcome = comeBack(master, replica, toMaster, toReplica, leftAt, before);
+        Outcome outcome = reconnect(master, replica, toMaster, toReplica, leftAt, before);
         boolean held = outcome.print(screen);
         if (kept) {
           screen.say("");
@@ -260,7 +260,7 @@ final class Demo {
   private void follow(RespConnection toMaster, RespConnection toReplica)
       throws IOException, InterruptedException {
     long began = System.nanoTime();
-    awaitLevel(toMaster, toReplica, began + PATIENCE_NANOS);
+    awaitCaughtUp(toMaster, toReplica, began + TIMEOUT_NANOS);
     screen.say(
         format(
             ROOT,
@@ -268,7 +268,7 @@ final class Demo {
             secondsSince(began)));
   }
 
-  private static void awaitLevel(RespConnection toMaster, RespConnection toReplica, long deadline)
+  private static void awaitCaughtUp(RespConnection toMaster, RespConnection toReplica, long deadline)
       throws IOException, InterruptedException {
     while (true) {
       long end = toMaster.info("replication").number("master_repl_offset");
@@ -285,7 +285,7 @@ final class Demo {
   }
 
   /** Disconnects the replica and returns its offset. */
-  private long leave(ServerProcess replica, RespConnection toMaster, RespConnection toReplica)
+  private long disconnect(ServerProcess replica, RespConnection toMaster, RespConnection toReplica)
       throws IOException, InterruptedException {
     long offset = toReplica.info("replication").number("slave_repl_offset");
     replica.pause();
@@ -326,7 +326,7 @@ final class Demo {
     }
   }
 
-  private Outcome comeBack(
+  private Outcome reconnect(
       ServerProcess master,
       ServerProcess replica,
       RespConnection toMaster,
@@ -368,7 +368,7 @@ final class Demo {
       timing = new Timing(returned, linked, System.nanoTime(), levelOffset - leftAt);
     }
     screen.say("6. Stop the client and compare master and replica.");
-    awaitLevel(toMaster, toReplica, System.nanoTime() + PATIENCE_NANOS);
+    awaitCaughtUp(toMaster, toReplica, System.nanoTime() + TIMEOUT_NANOS);
     Counters after = Counters.of(toMaster);
     String masterDigest = toMaster.ask("DEBUG", "DIGEST");
     String replicaDigest = toReplica.ask("DEBUG", "DIGEST");
@@ -376,7 +376,7 @@ final class Demo {
   }
 
   private static long awaitLink(RespConnection toMaster) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + PATIENCE_NANOS;
+    long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (toMaster.info("replication").number("connected_slaves") == 0) {
       if (System.nanoTime() > deadline) {
         throw new IOException("the replica did not reconnect");
@@ -389,7 +389,7 @@ final class Demo {
   /** Shows the replica's progress; returns the offset at which it caught up. */
   private long watch(RespConnection toMaster, RespConnection toReplica, long leftAt, long began)
       throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + PATIENCE_NANOS;
+    long deadline = System.nanoTime() + TIMEOUT_NANOS;
     long seen = leftAt;
     while (true) {
       // Read the master's offset first: the replica has caught up once it reaches that value.
@@ -412,7 +412,7 @@ final class Demo {
       }
       if (at > seen) {
         seen = at;
-        deadline = System.nanoTime() + PATIENCE_NANOS;
+        deadline = System.nanoTime() + TIMEOUT_NANOS;
       } else if (System.nanoTime() > deadline) {
         throw new IOException("the replica is stuck at offset " + at + ", the master is at " + end);
       }

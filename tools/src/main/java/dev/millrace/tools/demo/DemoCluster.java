@@ -25,7 +25,7 @@ final class DemoCluster {
   private static final int NODE_TIMEOUT_MILLIS = 2_000;
   private static final int REPLY_MILLIS_MAX = 30_000;
   private static final int POLL_MILLIS = 20;
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(120);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
 
   /** A node and its current process. */
   static final class Node {
@@ -201,7 +201,7 @@ final class DemoCluster {
    */
   static void await(String otherwise, Condition condition)
       throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + PATIENCE_NANOS;
+    long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (!holds(condition)) {
       if (System.nanoTime() > deadline) {
         throw new IOException(otherwise);

@@ -59,10 +59,10 @@ record Processors(List<Integer> all) {
 
   /** The {@code taskset} prefix for the master's command line. */
   List<String> ofMaster() {
-    return areDealtOut() ? prefix(ofOthers()) : List.of();
+    return areDealtOut() ? prefix(masterCores()) : List.of();
   }
 
-  private List<Integer> ofOthers() {
+  private List<Integer> masterCores() {
     return all.subList(0, all.size() - 1);
   }
 
@@ -77,18 +77,18 @@ record Processors(List<Integer> all) {
   /** Pins all threads of this process to the master's cores. */
   void confineThisProcess() throws IOException, InterruptedException {
     if (areDealtOut()) {
-      keepThisProcessTo(ofOthers());
+      pinThisProcess(masterCores());
     }
   }
 
   /** Undoes {@link #confineThisProcess}. */
   void releaseThisProcess() throws IOException, InterruptedException {
     if (areDealtOut()) {
-      keepThisProcessTo(all);
+      pinThisProcess(all);
     }
   }
 
-  private static void keepThisProcessTo(List<Integer> numbers)
+  private static void pinThisProcess(List<Integer> numbers)
       throws IOException, InterruptedException {
     new ProcessBuilder(
             TASKSET.toString(),

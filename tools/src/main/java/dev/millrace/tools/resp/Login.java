@@ -64,7 +64,7 @@ public final class Login {
     String secret = passwordFor(address);
     RespConnection opened = open(address, replySecondsMax);
     try {
-      greet(opened, user.isEmpty() ? address.user() : user, secret);
+      authenticate(opened, user.isEmpty() ? address.user() : user, secret);
       return opened;
     } catch (ErrorReply e) {
       opened.close();
@@ -107,7 +107,7 @@ public final class Login {
     return other;
   }
 
-  private static void greet(RespConnection server, String name, String secret) throws IOException {
+  private static void authenticate(RespConnection server, String name, String secret) throws IOException {
     ErrorReply refusal = null;
     try {
       if (!name.isEmpty()) {

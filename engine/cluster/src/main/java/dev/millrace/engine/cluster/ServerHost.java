@@ -32,7 +32,7 @@ final class ServerHost implements Host {
   private final Frame channel = new Frame();
   private final Frame text = new Frame();
   private final BitSet left = new BitSet();
-  private @Nullable PartContext surroundings;
+  private @Nullable PartContext context;
   private final BitSet lost = new BitSet();
   private @Nullable Copies copies;
   private Consumer<BitSet> whenLeft = gone -> {};
@@ -44,7 +44,7 @@ final class ServerHost implements Host {
    * @param left notified of slots that have left this shard
    */
   void settle(PartContext server, Copies others, Consumer<BitSet> left) {
-    surroundings = server;
+    context = server;
     copies = others;
     whenLeft = left;
   }
@@ -54,7 +54,7 @@ final class ServerHost implements Host {
   }
 
   private PartContext server() {
-    return Objects.requireNonNull(surroundings);
+    return Objects.requireNonNull(context);
   }
 
   @Override
@@ -184,14 +184,14 @@ final class ServerHost implements Host {
 
   @Override
   public void leftShard(int slot) {
-    if (left.isEmpty() && surroundings != null) {
+    if (left.isEmpty() && context != null) {
       // Schedule one task for all slots that leave together.
-      server().executor().execute(this::tellListeners);
+      server().executor().execute(this::notifyListeners);
     }
     left.set(slot);
   }
 
-  private void tellListeners() {
+  private void notifyListeners() {
     whenLeft.accept(left);
     server()
         .channels()

@@ -50,7 +50,7 @@ final class JsonLibrary {
             .function("encode_keep_buffer", this::setKeepBuffer)
             .function("encode_invalid_numbers", this::setEncodeInvalid)
             .function("decode_invalid_numbers", this::setDecodeInvalid)
-            .function("new", this::another)
+            .function("new", this::newInstance)
             .nullPointer("null")
             .text("_NAME", "cjson")
             .text("_VERSION", "2.1.0");
@@ -64,7 +64,7 @@ final class JsonLibrary {
   }
 
   /** {@code cjson.new}: returns a new module table, which still uses the shared settings. */
-  private int another(long lua) {
+  private int newInstance(long lua) {
     module.push(state, lua);
     return 1;
   }

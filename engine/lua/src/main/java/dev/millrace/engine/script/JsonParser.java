@@ -183,7 +183,7 @@ final class JsonParser {
 
   private Token word(int c) {
     if (c == '-' || (c >= '0' && c <= '9')) {
-      return !lenientNumbers && isOddNumber() ? error("invalid number") : number();
+      return !lenientNumbers && isNonStandardNumber() ? error("invalid number") : number();
     }
     if (startsWith("true")) {
       return bool(true, 4);
@@ -196,7 +196,7 @@ final class JsonParser {
       return Token.NULL;
     }
     boolean mayBeNumber = c == '+' || c == 'i' || c == 'I' || c == 'n' || c == 'N';
-    return mayBeNumber && lenientNumbers && isOddNumber() ? number() : error("invalid token");
+    return mayBeNumber && lenientNumbers && isNonStandardNumber() ? number() : error("invalid token");
   }
 
   private Token bool(boolean value, int length) {
@@ -215,7 +215,7 @@ final class JsonParser {
   }
 
   /** Whether the number is non-standard JSON: a plus sign, hex, leading zeros, infinity or NaN. */
-  private boolean isOddNumber() {
+  private boolean isNonStandardNumber() {
     if (peek(at) == '+') {
       return true;
     }

@@ -35,8 +35,8 @@ public final class LuaState implements AutoCloseable {
   private static final FunctionDescriptor HOOK = FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG);
   private static final long RAISE = LuaLibrary.address("lua_error");
   private static final long STOP = LuaLibrary.address("luaL_error");
-  private static final int INSTRUCTIONS_PER_LOOK = 100_000;
-  private static final int ERRORS_PER_LOOK = 1_000;
+  private static final int INSTRUCTIONS_PER_POLL = 100_000;
+  private static final int ERRORS_PER_POLL = 1_000;
 
   /** The maximum number of consecutive equals signs in source code. */
   static final int DELIMITER_MAX = 1 << 16;
@@ -141,7 +141,7 @@ public final class LuaState implements AutoCloseable {
    */
   public boolean load(long lua, byte[] source, String name) {
     LuaApi.checkStack(lua, 4);
-    if (hasEndlessDelimiter(source)) {
+    if (hasOverlongDelimiter(source)) {
       LuaValues.push(lua, "long string delimiter too long");
       return false;
     }
@@ -171,7 +171,7 @@ public final class LuaState implements AutoCloseable {
     return spaced;
   }
 
-  private static boolean hasEndlessDelimiter(byte[] source) {
+  private static boolean hasOverlongDelimiter(byte[] source) {
     int equalsSigns = 0;
     for (byte each : source) {
       equalsSigns = each == '=' ? equalsSigns + 1 : 0;
@@ -191,7 +191,7 @@ public final class LuaState implements AutoCloseable {
   public boolean call(int arguments, int results, boolean timed) {
     stopping = false;
     raising = false;
-    LuaApi.setHook(main, timed ? hook : 0, timed ? LuaApi.MASK_COUNT : 0, INSTRUCTIONS_PER_LOOK);
+    LuaApi.setHook(main, timed ? hook : 0, timed ? LuaApi.MASK_COUNT : 0, INSTRUCTIONS_PER_POLL);
     boolean before = memory.unbounded(false);
     try {
       return LuaApi.protectedCall(main, arguments, results, errorHandler) == 0;
@@ -220,16 +220,16 @@ public final class LuaState implements AutoCloseable {
           lua,
           stopping ? STOP : hook,
           stopping ? LuaApi.MASK_LINE : LuaApi.MASK_COUNT,
-          INSTRUCTIONS_PER_LOOK);
+          INSTRUCTIONS_PER_POLL);
     }
     if (!well && stopping) {
-      nameStop(lua);
+      replaceStopMessage(lua);
     }
     return well;
   }
 
   /** Replaces the raw abort message on top of the stack with the real error. */
-  private void nameStop(long lua) {
+  private void replaceStopMessage(long lua) {
     if (LuaApi.type(lua, -1) != LuaApi.TYPE_STRING) {
       return;
     }
@@ -261,7 +261,7 @@ public final class LuaState implements AutoCloseable {
 
   private int raise(long lua, LuaError error) {
     raising = true;
-    if (++errors % ERRORS_PER_LOOK == 0 && interrupt.look()) {
+    if (++errors % ERRORS_PER_POLL == 0 && interrupt.look()) {
       // Catching an error resets the instruction count, so the count hook alone might never fire.
       stopping = true;
     }
@@ -309,7 +309,7 @@ public final class LuaState implements AutoCloseable {
     LuaApi.checkStack(lua, 8);
     LuaApi.setTop(lua, 1);
     if (stopping) {
-      nameStop(lua);
+      replaceStopMessage(lua);
     }
     if (LuaApi.type(lua, 1) != LuaApi.TYPE_TABLE) {
       String text = LuaValues.describe(lua, 1);

@@ -15,7 +15,7 @@ import java.util.List;
  */
 public final class Sandbox {
   private static final String READ_ONLY = "Attempt to modify a readonly table";
-  private static final int FIRST_TRUE_TABLE = 1 << 20;
+  private static final int FIRST_BACKING_TABLE = 1 << 20;
   private static final List<String> FUNCTIONS =
       List.of(
           "assert",
@@ -112,7 +112,7 @@ public final class Sandbox {
       }
     }
     stringMetaTable = protectStrings(lua, to);
-    stringMeta = pointerOfTrue(lua, stringMetaTable);
+    stringMeta = backingPointer(lua, stringMetaTable);
 
     LuaApi.pushValue(lua, to);
     globals = protect(lua);
@@ -184,7 +184,7 @@ public final class Sandbox {
     readOnlyCount++;
     int trueTable = LuaApi.top(lua);
     LuaApi.pushValue(lua, trueTable);
-    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE + number);
+    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE + number);
     LuaApi.createTable(lua, 0, 0);
     readOnly[number] = LuaApi.toPointer(lua, -1);
     LuaApi.createTable(lua, 0, 2);
@@ -209,7 +209,7 @@ public final class Sandbox {
     LuaValues.setField(lua, meta, "__index");
     int number = protect(lua);
     // Keep the proxy in the registry, for getmetatable to return.
-    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE - 1);
+    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE - 1);
     LuaApi.setTop(lua, to);
     return number;
   }
@@ -219,7 +219,7 @@ public final class Sandbox {
     watch(lua, to);
     LuaApi.getMetatable(lua, to);
     protect(lua);
-    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE - 2);
+    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE - 2);
   }
 
   private static int missing(long lua) {
@@ -229,8 +229,8 @@ public final class Sandbox {
         "Script attempted to access nonexistent global variable '" + name + "'");
   }
 
-  private long pointerOfTrue(long lua, int number) {
-    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE + number);
+  private long backingPointer(long lua, int number) {
+    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE + number);
     long pointer = LuaApi.toPointer(lua, -1);
     LuaApi.setTop(lua, -2);
     return pointer;
@@ -252,7 +252,7 @@ public final class Sandbox {
   private void setNamedGlobal() {
     long lua = state.main();
     LuaApi.insert(lua, -2);
-    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE + globals);
+    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE + globals);
     LuaApi.insert(lua, -3);
     LuaApi.rawSet(lua, -3);
     LuaApi.setTop(lua, -2);
@@ -278,17 +278,17 @@ public final class Sandbox {
     LuaValues.setField(lua, top + 1, only.name());
     offerAliases(lua, top + 1, only);
     watch(lua, top + 1);
-    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE - 3);
+    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE - 3);
   }
 
   /** Restricts the globals to the prepared environment until {@link #widen}. */
   public void narrow() {
-    showGlobals(FIRST_TRUE_TABLE - 3);
+    showGlobals(FIRST_BACKING_TABLE - 3);
   }
 
   /** Ends {@link #narrow}. */
   public void widen() {
-    showGlobals(FIRST_TRUE_TABLE + globals);
+    showGlobals(FIRST_BACKING_TABLE + globals);
   }
 
   private void showGlobals(int registered) {
@@ -328,8 +328,8 @@ public final class Sandbox {
   }
 
   /** Replaces a read-only proxy on the stack with its backing table. */
-  private void unveil(long lua, int index, int number) {
-    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE + number);
+  private void unwrap(long lua, int index, int number) {
+    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE + number);
     LuaApi.replace(lua, index);
   }
 
@@ -340,7 +340,7 @@ public final class Sandbox {
     int number = numberOf(lua, 1);
     LuaApi.setTop(lua, 2);
     if (number >= 0) {
-      unveil(lua, 1, number);
+      unwrap(lua, 1, number);
     }
     // A key that is not in the table raises an error.
     LuaApi.pushClosure(lua, nativeNext, 0);
@@ -373,7 +373,7 @@ public final class Sandbox {
     }
     LuaApi.setTop(lua, 2);
     if (number >= 0) {
-      unveil(lua, 1, number);
+      unwrap(lua, 1, number);
     }
     LuaApi.rawGet(lua, 1);
     return 1;
@@ -404,7 +404,7 @@ public final class Sandbox {
     int number = numberOf(lua, 1);
     if (number >= 0) {
       if (LuaApi.toPointer(lua, 1) == globalsPointer) {
-        LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE - 2);
+        LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE - 2);
       } else {
         LuaApi.pushNil(lua);
       }
@@ -415,7 +415,7 @@ public final class Sandbox {
       return 1;
     }
     if (LuaApi.toPointer(lua, -1) == stringMeta) {
-      LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_TRUE_TABLE - 1);
+      LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE - 1);
       return 1;
     }
     int meta = LuaApi.top(lua);

@@ -64,7 +64,7 @@ final class Programs {
           .name("waits for " + words.getFirst())
           .start(() -> {
             int status = awaitEnd(process);
-            teller.execute(() -> over(id, status, ended));
+            teller.execute(() -> onExit(id, status, ended));
           });
       return id;
     } catch (IOException e) {
@@ -94,7 +94,7 @@ final class Programs {
     }
   }
 
-  private void over(long id, int status, World.ProgramEnd ended) {
+  private void onExit(long id, int status, World.ProgramEnd ended) {
     running.remove(id);
     boolean bySignal = status > BY_SIGNAL;
     ended.ended(bySignal ? 0 : status, bySignal ? status - BY_SIGNAL : 0);

@@ -72,11 +72,11 @@ final class ServerConnection implements Connection, DuplexSocket.Receiver {
     ReplyReader replies = new ReplyReader(in, "the server", ReplyLimits.SMALL);
     while (true) {
       Reply next = replies.read();
-      sentinel.execute(() -> heard(next));
+      sentinel.execute(() -> onReply(next));
     }
   }
 
-  private void heard(Reply reply) {
+  private void onReply(Reply reply) {
     if (over) {
       return;
     }

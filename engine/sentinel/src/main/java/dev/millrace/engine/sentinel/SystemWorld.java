@@ -38,7 +38,7 @@ final class SystemWorld implements World {
   private final Frame channel = new Frame();
   private final Frame message = new Frame();
   private final Programs programs = new Programs();
-  private @Nullable PartContext surroundings;
+  private @Nullable PartContext context;
   private @Nullable Path file;
   private @Nullable OffExecutor files;
 
@@ -49,7 +49,7 @@ final class SystemWorld implements World {
 
   /** Completes the wiring once the server exists; {@code path} is its config file. */
   void settle(PartContext server, Path path) {
-    surroundings = server;
+    context = server;
     hosts.settle(server.executor());
     programs.settle(server.executor());
     file = path;
@@ -57,7 +57,7 @@ final class SystemWorld implements World {
   }
 
   private PartContext server() {
-    return Objects.requireNonNull(surroundings);
+    return Objects.requireNonNull(context);
   }
 
   @Override

@@ -89,7 +89,7 @@ public final class S3Store implements ObjectStore {
     return send(
         name,
         READ_PERMISSIONS,
-        patiently(
+        withAdaptiveTimeout(
             name,
             size::get,
             signed ->
@@ -160,7 +160,7 @@ public final class S3Store implements ObjectStore {
               "s3:PutObject",
               bytes.length < TransferDeadline.LARGE_BYTES
                   ? upload
-                  : patiently(name, () -> bytes.length, upload));
+                  : withAdaptiveTimeout(name, () -> bytes.length, upload));
     } catch (StoreException failure) {
       // S3 replies 404 to If-Match on a missing object.
       throw failure.kind() == Kind.MISSING
@@ -272,7 +272,7 @@ public final class S3Store implements ObjectStore {
   }
 
   /** Repeats a large transfer with more time for as long as the store replies to small requests. */
-  private <T> Request<T> patiently(String name, LongSupplier size, Request<T> request) {
+  private <T> Request<T> withAdaptiveTimeout(String name, LongSupplier size, Request<T> request) {
     return signed -> {
       while (true) {
         Duration allowed = deadline.current();

@@ -25,7 +25,7 @@ final class Delivery {
   private static final int PORTIONS = 8;
 
   /** The retry interval while batches are held back because the journal or replicas lag. */
-  private static final long LOOK_MILLIS = 1;
+  private static final long POLL_MILLIS = 1;
 
   /** Either a batch, or the source offset that is reached once the preceding batches have run. */
   private record Step(@Nullable RequestBuffer portion, long offset) {}
@@ -59,7 +59,7 @@ final class Delivery {
     add(new Step(portion, 0));
     while (true) {
       requireSuccess();
-      RequestBuffer next = waiting(() -> free.poll(LOOK_MILLIS, TimeUnit.MILLISECONDS));
+      RequestBuffer next = waiting(() -> free.poll(POLL_MILLIS, TimeUnit.MILLISECONDS));
       if (next != null) {
         next.clear();
         return next;
@@ -115,7 +115,7 @@ final class Delivery {
       submit();
       Boolean _ =
           waiting(() -> {
-            TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             return true;
           });
     }

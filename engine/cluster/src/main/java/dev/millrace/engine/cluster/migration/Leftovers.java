@@ -50,14 +50,14 @@ final class Leftovers {
     asked.and(left);
     certain.and(left);
     if (isMaster && !left.isEmpty() && !deletes) {
-      endOurs(left);
-      askAbout(left);
+      unmarkOwnedSlots(left);
+      confirmOwners(left);
       deleteSome();
     }
   }
 
   /** Removes the leftover markers of slots that this node now owns. */
-  private void endOurs(BitSet left) {
+  private void unmarkOwnedSlots(BitSet left) {
     BitSet ours = cluster.slots().of(cluster.nodes().self());
     ours.and(left);
     if (!ours.isEmpty()) {
@@ -66,7 +66,7 @@ final class Leftovers {
     }
   }
 
-  private void askAbout(BitSet left) {
+  private void confirmOwners(BitSet left) {
     left.andNot(asked);
     for (int slot = left.nextSetBit(0); slot >= 0; slot = left.nextSetBit(slot + 1)) {
       Node owner = cluster.slots().owner(slot);
@@ -75,13 +75,13 @@ final class Leftovers {
         all.and(left);
         all.set(slot);
         asked.or(all);
-        cluster.whenCertain(owner, () -> answered(owner, all));
+        cluster.whenCertain(owner, () -> onOwnerConfirmed(owner, all));
         left.andNot(all);
       }
     }
   }
 
-  private void answered(Node owner, BitSet about) {
+  private void onOwnerConfirmed(Node owner, BitSet about) {
     about.stream()
         .filter(slot -> cluster.slots().owner(slot) == owner && asked.get(slot))
         .forEach(certain::set);

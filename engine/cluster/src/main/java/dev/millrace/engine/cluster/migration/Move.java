@@ -70,7 +70,7 @@ final class Move implements Runnable {
   public void run() {
     try {
       while (!task.stage().isOver()) {
-        goOn();
+        step();
       }
     } catch (CancellationException canceled) {
       LOG.info("Migration of slots {} was cancelled", task.ranges());
@@ -82,7 +82,7 @@ final class Move implements Runnable {
     }
   }
 
-  private void goOn() throws InterruptedException {
+  private void step() throws InterruptedException {
     Source owner = target.sourceOf(task.slots());
     RuntimeException refusal = feed.refusal();
     String hopeless = retries.failure(task.lastError(), feed.copies(), nowMillis());

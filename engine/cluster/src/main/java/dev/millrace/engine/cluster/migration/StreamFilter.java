@@ -96,7 +96,7 @@ final class StreamFilter implements AutoCloseable {
       takeOther(request);
     }
     if (!inTransaction) {
-      giveTransaction();
+      forwardTransaction();
       offset += unitBytes;
       unitBytes = 0;
     }
@@ -162,7 +162,7 @@ final class StreamFilter implements AutoCloseable {
     }
   }
 
-  private void giveTransaction() {
+  private void forwardTransaction() {
     if (unit.count() == 0) {
       return;
     }

@@ -80,7 +80,7 @@ final class TargetNode {
   /** Runs a query on the executor and waits for the result. */
   <T> T ask(Supplier<T> question) {
     return executor.ask(() -> {
-      requireGoingOn();
+      requireActive();
       return question.get();
     });
   }
@@ -115,14 +115,14 @@ final class TargetNode {
     ReplicaOf address = address(owner, config);
     ReplicaOf stream =
         cluster.nodes().all().stream()
-            .filter(node -> fromReplica && node.master() == owner && isThere(node))
+            .filter(node -> fromReplica && node.master() == owner && isReachable(node))
             .min(Comparator.comparing(Node::id))
             .map(node -> address(node, config))
             .orElse(address);
     return new Source(owner.id(), address, stream);
   }
 
-  private static boolean isThere(Node node) {
+  private static boolean isReachable(Node node) {
     return node.address().port() != 0 && !node.isOutOfOrder();
   }
 
@@ -148,7 +148,7 @@ final class TargetNode {
    *     copies, and those deletions must not be applied here
    */
   void run(RequestBuffer portion) {
-    requireGoingOn();
+    requireActive();
     requireUnclaimed();
     requireMemory();
     String failed = server.commands().runOfMaster(portion, sourceDialect);
@@ -164,7 +164,7 @@ final class TargetNode {
     }
   }
 
-  private void requireGoingOn() {
+  private void requireActive() {
     if (over) {
       throw new CancellationException("the migration has ended");
     }
@@ -202,10 +202,10 @@ final class TargetNode {
     for (int i = filled.length - 1; i >= 0; i--) {
       int slot = filled[i];
       do {
-        piece(() -> more[0] = copies.deleteSome(slot));
+        runSlice(() -> more[0] = copies.deleteSome(slot));
       } while (more[0]);
     }
-    piece(() -> copies.keep(slots));
+    runSlice(() -> copies.keep(slots));
   }
 
   /** Records that the slots have been loaded from the source's RDB. */
@@ -219,7 +219,7 @@ final class TargetNode {
   }
 
   /** Runs a short task once the stream has room, then yields to clients for as long as it took. */
-  private void piece(Runnable work) {
+  private void runSlice(Runnable work) {
     long nanos = ask(() -> timed(work));
     while (nanos == NO_ROOM) {
       LockSupport.parkNanos(NO_ROOM_NANOS);

@@ -103,7 +103,7 @@ final class Candidacy {
       age = world.now() - startMillis;
     }
     if (stage == Stage.WAITING && !handover.isWanted()) {
-      giveWay();
+      updateRank();
       age = world.now() - startMillis;
     }
     if (age < 0 || age > limit) {
@@ -173,7 +173,7 @@ final class Candidacy {
   }
 
   /** Extends the delay if more siblings have since reported a greater offset. */
-  private void giveWay() {
+  private void updateRank() {
     int present = rank();
     if (present > rank) {
       startMillis += (present - rank) * DELAY_MILLIS_RANK;

@@ -37,7 +37,7 @@ public final class Cluster {
   private final PacketHandler packetHandler;
   private final Rounds rounds;
   private long changesSeen;
-  private @Nullable PacketType passedOver;
+  private @Nullable PacketType droppedType;
 
   /** Creates a node whose state is empty until {@link #begin}. */
   public Cluster(World world, Host host, Settings settings) {
@@ -160,7 +160,7 @@ public final class Cluster {
       probes.answered(link, packet.header().sender());
     } else if (packet.type() == PacketType.HANDOVER && handoffs.isActive()) {
       handoffs.postpone(() -> received(link, packet));
-    } else if (!link.isClosed() && packet.type() != passedOver) {
+    } else if (!link.isClosed() && packet.type() != droppedType) {
       traffic.received(packet.type());
       packetHandler.take(link, packet);
       handoffs.heard(packet.header());
@@ -175,7 +175,7 @@ public final class Cluster {
    * @return false if the packet must go to {@link #received} after the script
    */
   public boolean receivedDuringScript(Link link, Packet packet) {
-    if (link.isClosed() || packet.type() == passedOver) {
+    if (link.isClosed() || packet.type() == droppedType) {
       return true;
     }
     switch (packet.type()) {
@@ -193,7 +193,7 @@ public final class Cluster {
 
   /** Drops incoming packets of this type, or none if null. For tests. */
   public void passOver(@Nullable PacketType type) {
-    passedOver = type;
+    droppedType = type;
   }
 
   /** Re-evaluates the cluster state and saves nodes.conf if anything has changed. */

@@ -28,7 +28,7 @@ final class Condition {
   private final Sender sender;
   private State state = State.STARTING;
   private String fault = "";
-  private long firstLookMillis = NEVER;
+  private long firstCheckMillis = NEVER;
   private long inMinorityMillis = NEVER;
 
   Condition(World world, Settings settings, Knowledge known, Sender sender) {
@@ -79,15 +79,15 @@ final class Condition {
 
   /** Applies the startup delay again. */
   void restart() {
-    firstLookMillis = NEVER;
+    firstCheckMillis = NEVER;
     enter(State.STARTING);
   }
 
   /** Re-evaluates the cluster state. */
   void look() {
     long now = world.now();
-    if (firstLookMillis == NEVER) {
-      firstLookMillis = now;
+    if (firstCheckMillis == NEVER) {
+      firstCheckMillis = now;
     }
     boolean master = known.self().isMaster();
     int working = known.countMasters();
@@ -95,7 +95,7 @@ final class Condition {
     if (!majority) {
       inMinorityMillis = now;
     }
-    if (master && !isOk() && now - firstLookMillis < AFTER_START_MILLIS) {
+    if (master && !isOk() && now - firstCheckMillis < AFTER_START_MILLIS) {
       return;
     }
     boolean better =

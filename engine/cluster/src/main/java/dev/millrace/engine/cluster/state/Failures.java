@@ -50,7 +50,7 @@ final class Failures {
     if (!node.is(NodeFlag.SUSPECTED)) {
       suspect(node);
       sender.tellAll();
-      judge(node);
+      markFailedIfQuorum(node);
     } else if (millis > DISPLACED_MILLIS + settings.nodeTimeout()
         && known.countMasters() >= known.majority()) {
       LOG.info("Marking node {} as failing (it has no address)", node);
@@ -64,7 +64,7 @@ final class Failures {
     if (node.accusers.put(by, world.now()) == null) {
       LOG.debug("Node {} reported node {} as not reachable", by, node);
     }
-    judge(node);
+    markFailedIfQuorum(node);
   }
 
   /** Removes a master's failure report about a node. */
@@ -79,7 +79,7 @@ final class Failures {
     return node.accusers.size();
   }
 
-  private void judge(Node node) {
+  private void markFailedIfQuorum(Node node) {
     if (!node.is(NodeFlag.SUSPECTED)) {
       return;
     }

@@ -29,7 +29,7 @@ final class GossipChoice {
     Set<Node> chosen = new LinkedHashSet<>();
     for (int tries = wanted * TRIES; tries > 0 && chosen.size() < wanted; tries--) {
       Node node = nodes.random();
-      if (isWorthTelling(node) && !node.is(NodeFlag.SUSPECTED)) {
+      if (isEligible(node) && !node.is(NodeFlag.SUSPECTED)) {
         chosen.add(node);
       }
     }
@@ -51,7 +51,7 @@ final class GossipChoice {
     return told;
   }
 
-  private static boolean isWorthTelling(Node node) {
+  private static boolean isEligible(Node node) {
     return !node.is(NodeFlag.MYSELF)
         && node.isKnown()
         && (node.hasAddress() ? node.to() != null || node.hasSlots() : node.hasFailed());

@@ -26,7 +26,7 @@ final class Handover {
   private static final long LIMIT_MILLIS = 5_000;
 
   /** The master's extra pause, which allows for clock drift and for learning of its successor. */
-  private static final long NEWS_MILLIS = 1_000;
+  private static final long GRACE_MILLIS = 1_000;
 
   /** The maximum age of a reply. A restarted master accepts no writes for two seconds. */
   private static final long FRESH_MILLIS = 1_800;
@@ -46,7 +46,7 @@ final class Handover {
   private Stage stage = Stage.NONE;
   private long endsMillis;
   private long masterOffset;
-  private long masterStoodMillis;
+  private long pauseConfirmedMillis;
 
   /** The replica's master, or the master's successor. */
   private @Nullable Node partner;
@@ -66,7 +66,7 @@ final class Handover {
   boolean isReady() {
     long now = world.now();
     boolean ready =
-        stage == Stage.FORCED || (stage == Stage.READY && now - masterStoodMillis <= FRESH_MILLIS);
+        stage == Stage.FORCED || (stage == Stage.READY && now - pauseConfirmedMillis <= FRESH_MILLIS);
     return ready && now <= endsMillis;
   }
 
@@ -75,7 +75,7 @@ final class Handover {
     start(Stage.ASKED, LIMIT_MILLIS);
     partner = master;
     sender.askForHandover(master);
-    askPartner();
+    pingPartner();
   }
 
   /** Starts a manual failover without catching up with the master. */
@@ -88,13 +88,13 @@ final class Handover {
     stage = first;
     endsMillis = world.now() + limitMillis;
     masterOffset = -1;
-    masterStoodMillis = 0;
+    pauseConfirmedMillis = 0;
   }
 
   /** Pauses writes, because a replica of this master has requested a manual failover. */
   void askedBy(Node replica, Link link) {
     LOG.info("Manual failover requested by replica {}: pausing writes", replica);
-    start(Stage.PAUSED, LIMIT_MILLIS + NEWS_MILLIS);
+    start(Stage.PAUSED, LIMIT_MILLIS + GRACE_MILLIS);
     partner = replica;
     host.holdWrites(true);
     sender.paused(true);
@@ -107,7 +107,7 @@ final class Handover {
    * @param askedMillis when the PING that this packet answers was sent; 0 if it is not a reply
    */
   void masterStands(long offset, long askedMillis) {
-    masterStoodMillis = Math.max(masterStoodMillis, askedMillis);
+    pauseConfirmedMillis = Math.max(pauseConfirmedMillis, askedMillis);
     if (partner != null && offset > masterOffset) {
       LOG.info("Received replication offset for paused master manual failover: {}", offset);
       masterOffset = offset;
@@ -123,14 +123,14 @@ final class Handover {
       end();
       return;
     }
-    if (stage == Stage.CATCHING_UP && hasAll()) {
+    if (stage == Stage.CATCHING_UP && isCaughtUp()) {
       LOG.info("All master replication stream processed, manual failover can start.");
       stage = Stage.READY;
     }
-    askPartner();
+    pingPartner();
   }
 
-  private void askPartner() {
+  private void pingPartner() {
     if (partner != null) {
       sender.pingUnlessPending(partner);
     }
@@ -140,7 +140,7 @@ final class Handover {
    * Whether this replica has caught up. Until its link is up, its offset may belong to another
    * master's stream. A silent link is no obstacle: an idle master sends only a rare PING.
    */
-  private boolean hasAll() {
+  private boolean isCaughtUp() {
     return host.offset() >= masterOffset && host.isLinkUp();
   }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class Heartbeats {
   private static final long HANDSHAKE_MILLIS_LEAST = 1_000;
   private static final long INTRODUCTION_MILLIS = 1_000;
-  private static final int ROUNDS_PER_QUESTION = 10;
+  private static final int ROUNDS_PER_PING = 10;
   private static final int CANDIDATES = 5;
 
   private final World world;
@@ -41,8 +41,8 @@ final class Heartbeats {
   void next() {
     rounds++;
     known.nodes.copy().forEach(this::keepConnected);
-    if (rounds % ROUNDS_PER_QUESTION == 0) {
-      askWhoWasSilentLongest();
+    if (rounds % ROUNDS_PER_PING == 0) {
+      pingLongestSilent();
     }
     for (Node node : known.nodes.all()) {
       if (node.is(NodeFlag.MYSELF) || !node.isKnown()) {
@@ -50,7 +50,7 @@ final class Heartbeats {
       }
       if (node.hasAddress()) {
         introduceSelf(node);
-        lookAt(node);
+        checkNode(node);
       } else {
         failures.displaced(node, world.now() - Math.max(node.displacedMillis, node.heardMillis));
       }
@@ -97,7 +97,7 @@ final class Heartbeats {
     }
   }
 
-  private void askWhoWasSilentLongest() {
+  private void pingLongestSilent() {
     Node longest = null;
     for (int i = 0; i < CANDIDATES; i++) {
       Node node = known.nodes.random();
@@ -115,7 +115,7 @@ final class Heartbeats {
   }
 
   /** Pings a node, reconnects to it or suspects it, depending on how long it has been silent. */
-  private void lookAt(Node node) {
+  private void checkNode(Node node) {
     long now = world.now();
     long timeout = settings.nodeTimeout();
     Link link = node.to();

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  * the latter only if the value is a number.
  */
 public final class NodesText {
-  private static final int WORDS_LEAST = 8;
+  private static final int FIELDS_MIN = 8;
 
   /**
    * Marks slots that their recorded owner no longer claims. Without it they would count under that
@@ -230,8 +230,8 @@ public final class NodesText {
   }
 
   private void readNode(List<String> words, World world) throws NodesFileException {
-    if (words.size() < WORDS_LEAST) {
-      throw new NodesFileException("a node line needs at least " + WORDS_LEAST + " fields");
+    if (words.size() < FIELDS_MIN) {
+      throw new NodesFileException("a node line needs at least " + FIELDS_MIN + " fields");
     }
     Node node = node(words.get(0), world);
     String[] place = words.get(1).split(",", -1);
@@ -253,7 +253,7 @@ public final class NodesText {
     node.pongReceivedMillis = words.get(5).equals("0") ? 0 : world.now();
     node.failedMillis = node.hasFailed() ? world.now() : 0;
     node.configEpoch = node.master() != null ? 0 : Long.parseUnsignedLong(words.get(6));
-    for (String word : words.subList(WORDS_LEAST, words.size())) {
+    for (String word : words.subList(FIELDS_MIN, words.size())) {
       if (word.startsWith("[")) {
         readMove(word, world);
       } else {

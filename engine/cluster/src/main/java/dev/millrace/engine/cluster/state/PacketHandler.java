@@ -19,10 +19,10 @@ final class PacketHandler {
   private static final Logger LOG = LoggerFactory.getLogger(PacketHandler.class);
 
   /** How far another node's clock may be ahead of ours. */
-  private static final long CLOCK_MILLIS = 500;
+  private static final long CLOCK_SKEW_MILLIS = 500;
 
   /** Flags that are local to the gossip's sender and must not be copied. */
-  private static final Set<NodeFlag> OF_THE_TELLER =
+  private static final Set<NodeFlag> SENDER_LOCAL_FLAGS =
       EnumSet.of(NodeFlag.MYSELF, NodeFlag.HANDSHAKE, NodeFlag.TO_MEET);
 
   private final World world;
@@ -78,7 +78,7 @@ final class PacketHandler {
       return;
     }
     boolean isFirst = link.direction() == Link.Direction.TO ? link.answers == 0 : expected == null;
-    Node from = whoSends(link, header);
+    Node from = identifySender(link, header);
     if (from != null) {
       from.heardMillis = world.now();
       if (from.isKnown()) {
@@ -112,7 +112,7 @@ final class PacketHandler {
   /**
    * Looks up the sender by ID and binds an unidentified link to it. Returns null if it is unknown.
    */
-  private @Nullable Node whoSends(Link link, Header header) {
+  private @Nullable Node identifySender(Link link, Header header) {
     Node from = known.nodes.find(header.sender());
     if (from != null && link.node() == null) {
       from.from(link);
@@ -357,7 +357,7 @@ final class PacketHandler {
     if (about.pingSentMillis == 0
         && deciders.failures.accusers(about) == 0
         && answered > about.pongReceivedMillis
-        && answered <= world.now() + CLOCK_MILLIS) {
+        && answered <= world.now() + CLOCK_SKEW_MILLIS) {
       about.pongReceivedMillis = answered;
     }
     addresses.told(about, told);
@@ -369,7 +369,7 @@ final class PacketHandler {
       return;
     }
     Node node = new Node(told.node(), told.flags(), world.now());
-    node.flags.removeAll(OF_THE_TELLER);
+    node.flags.removeAll(SENDER_LOCAL_FLAGS);
     node.address(told.address());
     node.needsIntroduction = true;
     known.nodes.add(node);

@@ -15,7 +15,7 @@ final class ReplicaMigration {
   /** Gives the siblings of a newly promoted replica time to attach to it. */
   private static final long ORPHANED_MILLIS = 5_000;
 
-  private static final int MOST_AT_LEAST = 2;
+  private static final int DONOR_REPLICAS_MIN = 2;
 
   private final World world;
   private final Settings settings;
@@ -53,10 +53,10 @@ final class ReplicaMigration {
         || master == null
         || !settings.allowReplicaMigration()
         || !condition.isOk()
-        || most < MOST_AT_LEAST
+        || most < DONOR_REPLICAS_MIN
         || master.workingReplicas() != most
-        || inOrder(master) <= settings.migrationBarrier()
-        || self != firstOfThoseWith(most)
+        || healthyReplicas(master) <= settings.migrationBarrier()
+        || self != lowestIdCandidate(most)
         || world.now() - orphan.orphanedMillis <= ORPHANED_MILLIS) {
       return;
     }
@@ -72,11 +72,11 @@ final class ReplicaMigration {
         && node.workingReplicas() == 0;
   }
 
-  private static long inOrder(Node master) {
+  private static long healthyReplicas(Node master) {
     return master.replicas().stream().filter(replica -> !replica.isOutOfOrder()).count();
   }
 
-  private @Nullable Node firstOfThoseWith(long replicas) {
+  private @Nullable Node lowestIdCandidate(long replicas) {
     Node first = null;
     for (Node node : known.nodes.all()) {
       Node master = node.master();

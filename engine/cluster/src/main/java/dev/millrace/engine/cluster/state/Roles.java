@@ -150,14 +150,14 @@ final class Roles {
     inherited.stream().forEach(slot -> known.slots.give(slot, self));
     known.openSlots.adopt();
     durable.promised();
-    durable.whenKept(this::takeWrites);
+    durable.whenKept(this::acceptWrites);
     condition.look();
     sender.tellAll();
     handover.end();
   }
 
   /** Runs once the promotion is on disk: writes would be lost if a crash reverted the role. */
-  private void takeWrites() {
+  private void acceptWrites() {
     if (known.self().isMaster()) {
       host.promote();
       dropPartialCopies();

@@ -66,7 +66,7 @@ final class Sender {
       node.pingSentMillis = world.now();
     }
     link.questions++;
-    tellOfNodes(link, type);
+    sendWithGossip(link, type);
   }
 
   /**
@@ -85,10 +85,10 @@ final class Sender {
 
   /** Answers a PING or a MEET. */
   void answer(Link link) {
-    tellOfNodes(link, PacketType.PONG);
+    sendWithGossip(link, PacketType.PONG);
   }
 
-  private void tellOfNodes(Link link, PacketType type) {
+  private void sendWithGossip(Link link, PacketType type) {
     Node peer = link.node();
     Dialect dialect = peer == null ? Dialect.UNKNOWN : peer.dialect;
     Address address = settings.announced();
@@ -105,7 +105,7 @@ final class Sender {
   /** Broadcasts this node's current state in a PONG. */
   void tellAll() {
     for (Node node : known.nodes.all()) {
-      tell(node);
+      sendPong(node);
     }
   }
 
@@ -113,12 +113,12 @@ final class Sender {
   void tellShard() {
     for (Node node : known.nodes.all()) {
       if (node.isReplica() && known.isOfOurShard(node)) {
-        tell(node);
+        sendPong(node);
       }
     }
   }
 
-  private void tell(Node node) {
+  private void sendPong(Node node) {
     Link link = node.to();
     if (link != null && node.isKnown()) {
       answer(link);

@@ -43,7 +43,7 @@ public final class SlotChanges {
 
   /** Assigns unowned slots to this node. */
   public void addSlots(int... slots) {
-    for (int slot : named(slots, false)) {
+    for (int slot : validated(slots, false)) {
       known.slots.take(slot, null);
       known.slots.give(slot, known.self());
     }
@@ -52,14 +52,14 @@ public final class SlotChanges {
 
   /** Marks slots as unassigned in this node's view. */
   public void deleteSlots(int... slots) {
-    for (int slot : named(slots, true)) {
+    for (int slot : validated(slots, true)) {
       known.slots.take(slot, null);
       known.slots.free(slot);
     }
     durable.changed();
   }
 
-  private int[] named(int[] slots, boolean assigned) {
+  private int[] validated(int[] slots, boolean assigned) {
     BitSet seen = new BitSet();
     for (int slot : slots) {
       if (assigned != (known.slots.owner(slot) != null)) {

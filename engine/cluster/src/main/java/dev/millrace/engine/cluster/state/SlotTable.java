@@ -80,7 +80,7 @@ public final class SlotTable {
 
   void move(int slot, @Nullable Node to) {
     movingTo[slot] = to;
-    look(slot);
+    updateServed(slot);
   }
 
   void take(int slot, @Nullable Node from) {
@@ -91,22 +91,22 @@ public final class SlotTable {
   void endMoves() {
     Arrays.fill(movingTo, null);
     Arrays.fill(comingFrom, null);
-    lookAtAll();
+    updateAllServed();
   }
 
   /** Sets whether the cluster state is ok. */
   void inOrder(boolean value) {
     inOrder = value;
-    lookAtAll();
+    updateAllServed();
   }
 
-  private void lookAtAll() {
+  private void updateAllServed() {
     for (int slot = 0; slot < SLOTS; slot++) {
-      look(slot);
+      updateServed(slot);
     }
   }
 
-  private void look(int slot) {
+  private void updateServed(int slot) {
     Node owner = owners[slot];
     servedHere[slot] =
         inOrder && owner != null && owner.is(NodeFlag.MYSELF) && movingTo[slot] == null;
@@ -121,7 +121,7 @@ public final class SlotTable {
     if (first && nodes.anyReplicas()) {
       to.set(NodeFlag.TAKES_REPLICAS, true);
     }
-    look(slot);
+    updateServed(slot);
   }
 
   /** Unassigns a slot. */
@@ -134,7 +134,7 @@ public final class SlotTable {
       }
       owner.slots.clear(slot);
       owners[slot] = null;
-      look(slot);
+      updateServed(slot);
     }
   }
 

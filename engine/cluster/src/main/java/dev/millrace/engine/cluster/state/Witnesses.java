@@ -75,7 +75,7 @@ final class Witnesses {
   void advance() {
     List<Inquiry> over =
         inquiries.stream()
-            .filter(one -> one.isOutdated() || (isKnownToMost(one) && one.hasReplicas()))
+            .filter(one -> one.isOutdated() || (isKnownToMajority(one) && one.hasReplicas()))
             .toList();
     if (!over.isEmpty()) {
       inquiries = new ArrayList<>(inquiries);
@@ -85,7 +85,7 @@ final class Witnesses {
   }
 
   /** The owner and this node count as informed. */
-  private boolean isKnownToMost(Inquiry inquiry) {
+  private boolean isKnownToMajority(Inquiry inquiry) {
     long others = inquiry.informed.stream().filter(node -> node.isMaster()).count();
     return others + 1 + (known.self().hasSlots() ? 1 : 0) >= known.majority();
   }

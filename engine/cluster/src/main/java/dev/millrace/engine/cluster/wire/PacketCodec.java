@@ -57,7 +57,7 @@ public final class PacketCodec {
   private static final int MASTER_AT = 2128;
   private static final int EXTENSIONS_AT = 2214;
   private static final int OTHER_PORT_AT = 2246;
-  private static final int MARKS_AT = 2253;
+  private static final int MESSAGE_FLAGS_AT = 2253;
 
   private PacketCodec() {}
 
@@ -258,7 +258,7 @@ public final class PacketCodec {
         known.add(one);
       }
     }
-    boolean extended = (in.get(MARKS_AT) & EXTENDED) != 0;
+    boolean extended = (in.get(MESSAGE_FLAGS_AT) & EXTENDED) != 0;
     int extensionCount = extended ? in.getShort(EXTENSIONS_AT) & 0xffff : 0;
     Extensions extensions = ExtensionCodec.decode(in, extended, extensionCount);
     return extensions == null ? null : new Body.Nodes(known, extensions);

@@ -51,7 +51,7 @@ public class Member implements CommitOffset.Source {
   private static final int MARGIN_DIVISOR = 10;
 
   /** The number of times that the voters are polled per timeout. */
-  private static final int LOOKS = 4;
+  private static final int POLLS_PER_TIMEOUT = 4;
 
   /** The time that a takeover allows for the voters' replies. */
   private static final long VOTERS_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -90,7 +90,7 @@ public class Member implements CommitOffset.Source {
     this.name = name;
     this.timeout = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     this.host = host;
-    requests = new VoterRequests(voters, host, timeout / LOOKS, this::heard);
+    requests = new VoterRequests(voters, host, timeout / POLLS_PER_TIMEOUT, this::onAnswer);
     self = new Affiliation(name, identity, host);
     disk = new DiskWatch(host, 2 * timeout);
     // It may have granted a lease just before the restart, under another consensus-timeout.
@@ -103,7 +103,7 @@ public class Member implements CommitOffset.Source {
     peers = new Peers(this, self, host, watch);
     long mayLeadFrom = host.nanos() + promise(longest);
     candidacy =
-        new Candidacy(name, self, host, rollCall, peers.profiles(), timeout / LOOKS, mayLeadFrom);
+        new Candidacy(name, self, host, rollCall, peers.profiles(), timeout / POLLS_PER_TIMEOUT, mayLeadFrom);
   }
 
   static long promise(long lease) {
@@ -346,7 +346,7 @@ public class Member implements CommitOffset.Source {
     requests.propose(new Proposal.Stand(name, self.groupId(), 0, self.node(), host.end()), then);
   }
 
-  private void heard(Answer answer) {
+  private void onAnswer(Answer answer) {
     Group told = answer.group();
     Group known = group;
     if (told == null) {
@@ -445,7 +445,7 @@ public class Member implements CommitOffset.Source {
 
   /** Starts leading after an election, once no other leader holds a lease from this node. */
   private void begin(Group elected, String formerLeader) {
-    cutLink("Elected for epoch " + elected.epoch() + ": waiting until this node may lead");
+    becomeCandidate("Elected for epoch " + elected.epoch() + ": waiting until this node may lead");
     if (host.nanos() < candidacy.mayLeadFrom() || (hasBadDisk() && elected.members().size() > 1)) {
       return;
     }
@@ -469,7 +469,7 @@ public class Member implements CommitOffset.Source {
     host.send(address, new Message.Notice(kind, about.id(), about.epoch(), self.node()), then);
   }
 
-  private void cutLink(String reason) {
+  private void becomeCandidate(String reason) {
     if (state != State.STANDING) {
       host.await();
       // A lease begins before the leader sends the request that renews it.
@@ -484,7 +484,7 @@ public class Member implements CommitOffset.Source {
     if (known == null || known.epoch() != epoch || leadership != null || !mayLead(known)) {
       return false;
     }
-    cutLink("The leader for epoch " + epoch + " is to be replaced: this node is now a candidate");
+    becomeCandidate("The leader for epoch " + epoch + " is to be replaced: this node is now a candidate");
     candidacy.hurry();
     host.tickSoon();
     return true;
@@ -495,7 +495,7 @@ public class Member implements CommitOffset.Source {
     if (leadership != null) {
       stepDown(leadership, "Stepping down for a forced takeover");
     }
-    cutLink("Proposing this node as the only member, for a forced takeover");
+    becomeCandidate("Proposing this node as the only member, for a forced takeover");
     group = null;
     String id = told == null ? self.groupId() : told.id();
     long epoch = told == null ? self.identity().epoch() : told.epoch();
@@ -533,7 +533,7 @@ public class Member implements CommitOffset.Source {
     }
     if (leader.node().equals(self.node())) {
       // This node led before a restart or resignation, unless its directory was copied.
-      cutLink("This node was the last leader, and is now a candidate");
+      becomeCandidate("This node was the last leader, and is now a candidate");
       candidacy.ruleOutTwin(told, watch.hello(told), this::refused);
       return;
     }
@@ -566,7 +566,7 @@ public class Member implements CommitOffset.Source {
       watch.introduce(known);
     } else if (mayStand(known)
         && watch.hasWaitedEnough(now, requests.lastReply(), host.lastHeard() + promise(timeout))) {
-      cutLink("Lost contact with leader " + watch.address() + ": this node is now a candidate");
+      becomeCandidate("Lost contact with leader " + watch.address() + ": this node is now a candidate");
     }
   }
 

@@ -118,12 +118,12 @@ final class RollCall {
       return null;
     }
     nextPoll = now + timeout / POLLS_PER_TIMEOUT;
-    return isOutOfPatience(known, now)
+    return hasTimedOut(known, now)
         ? new Proposal.Bypass(name, known.id(), epoch, self.node(), offset(known))
         : new Proposal.Stand(name, known.id(), epoch, self.node(), offset(known));
   }
 
-  private boolean isOutOfPatience(Group known, long now) {
+  private boolean hasTimedOut(Group known, long now) {
     List<String> awaited = awaited(known);
     List<String> addresses = awaited.stream().map(node -> known.members().get(node)).toList();
     // A member with more data is running a roll call too, which must end first.

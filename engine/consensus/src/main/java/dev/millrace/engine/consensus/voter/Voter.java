@@ -109,11 +109,11 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
     if (around != null) {
       boolean listsFollowers = around.config().consensus.followerReads.value();
       List<SentinelEvent> events = SentinelEvent.between(name, before, now, listsFollowers);
-      around.executor().execute(() -> events.forEach(event -> tell(around.channels(), event)));
+      around.executor().execute(() -> events.forEach(event -> publishEvent(around.channels(), event)));
     }
   }
 
-  private static void tell(PubSub channels, SentinelEvent event) {
+  private static void publishEvent(PubSub channels, SentinelEvent event) {
     try (Frame channel = new Frame();
         Frame message = new Frame()) {
       channel.beginPart().raw(event.channel());

@@ -214,7 +214,7 @@ final class VoterCommands implements CommandGroup {
   }
 
   private void status(Call call) {
-    later(call, health.get()::status, VoterCommands::write);
+    replyAsync(call, health.get()::status, VoterCommands::write);
   }
 
   private static void write(ReplyWriter reply, List<String> words) {
@@ -231,7 +231,7 @@ final class VoterCommands implements CommandGroup {
     if (proposal == null) {
       throw NO_PROPOSAL;
     }
-    later(
+    replyAsync(
         call,
         () -> voters.get().propose(proposal),
         (reply, answer) -> write(reply, answer.words()));
@@ -259,7 +259,7 @@ final class VoterCommands implements CommandGroup {
     if (voter == null || voter.port() < 1 || voter.port() > RaftPeers.PORT_MAX) {
       throw NO_ADDRESS;
     }
-    later(
+    replyAsync(
         call,
         () -> {
           change.make(voters.get(), voter);
@@ -270,7 +270,7 @@ final class VoterCommands implements CommandGroup {
   }
 
   /** Blocks the client while the work runs on a separate thread. */
-  private <T> void later(Call call, Callable<T> work, BiConsumer<ReplyWriter, T> answer) {
+  private <T> void replyAsync(Call call, Callable<T> work, BiConsumer<ReplyWriter, T> answer) {
     Waiting waiting = Waiting.begin(server.get().clients(), call);
     Thread.ofVirtual()
         .name("vote")

@@ -55,7 +55,7 @@ public final class Document {
     clear();
     directory = Pieces.of(entry);
     length = Pieces.textLength(directory);
-    turnTo(Pieces.row(directory, 0), 0);
+    selectPiece(Pieces.row(directory, 0), 0);
   }
 
   /** Opens canonical text in memory. */
@@ -80,7 +80,7 @@ public final class Document {
     children.close();
   }
 
-  private void turnTo(long piece, int position) {
+  private void selectPiece(long piece, int position) {
     row = piece;
     start = position;
     end = position + Piece.length(piece);
@@ -105,14 +105,14 @@ public final class Document {
     if (isFar && rowsPassed > 4L * Pieces.count(directory)) {
       jump(position);
     } else if (position < start / 2) {
-      turnTo(Pieces.row(directory, 0), 0);
+      selectPiece(Pieces.row(directory, 0), 0);
     }
     long from = row;
     while (position >= end) {
-      turnTo(row + Piece.ROW_BYTES, end);
+      selectPiece(row + Piece.ROW_BYTES, end);
     }
     while (position < start) {
-      turnTo(row - Piece.ROW_BYTES, start - Piece.length(row - Piece.ROW_BYTES));
+      selectPiece(row - Piece.ROW_BYTES, start - Piece.length(row - Piece.ROW_BYTES));
     }
     long rows = Math.abs(row - from) / Piece.ROW_BYTES;
     rowsPassed += isFar ? rows : 0;
@@ -130,7 +130,7 @@ public final class Document {
     }
     int found = Arrays.binarySearch(starts, 0, count, position);
     int index = found >= 0 ? found : ~found - 1;
-    turnTo(Pieces.row(directory, index), starts[index]);
+    selectPiece(Pieces.row(directory, index), starts[index]);
   }
 
   public byte at(int position) {

@@ -41,7 +41,7 @@ final class PieceWriter implements AutoCloseable {
   /** Returns the directory of a new document with this text. */
   long create(long text, int length) {
     try {
-      cut(text, length);
+      split(text, length);
       return splice(memory.allocateZeroed(Pieces.bytesFor(rows.length() / Piece.ROW_BYTES)), 0, 0);
     } finally {
       finish();
@@ -78,7 +78,7 @@ final class PieceWriter implements AutoCloseable {
         } while (index < count
             && (done > start
                 || (run.length() < BYTES_MIN && lengthOf(directory, index) <= BYTES_MAX)));
-        cut(run.address(), run.length());
+        split(run.address(), run.length());
       }
       return splice(directory, first, index);
     } finally {
@@ -91,7 +91,7 @@ final class PieceWriter implements AutoCloseable {
   }
 
   /** Adds pieces of about equal size, so that each has room for later edits. */
-  private void cut(long text, int length) {
+  private void split(long text, int length) {
     int parts = Math.ceilDiv(length, BYTES_MAX);
     for (long at = text; at < text + length; ) {
       int size = parts == 1 ? length : Math.min(BYTES_MAX, length / parts + BYTES_MIN / 4);

@@ -55,24 +55,24 @@ final class Contact {
     if (!one.link.hasCommands()) {
       one.link.connect(
           one.address,
-          introduction(one, "cmd"),
+          handshake(one, "cmd"),
           why -> events.tell(Level.DEBUG, "-cmd-link-reconnection", one, "#" + why));
       if (one instanceof Server server) {
         server.reconnected();
       }
     }
     if (one.link.needsListener()) {
-      List<List<String>> first = introduction(one, "pubsub");
+      List<List<String>> first = handshake(one, "pubsub");
       first.add(Orders.command(one, "SUBSCRIBE", Hello.CHANNEL));
       one.link.listen(
           one.address,
           first,
-          message -> heard(one, message),
+          message -> onMessage(one, message),
           why -> events.tell(Level.DEBUG, "-pubsub-link-reconnection", one, "#" + why));
     }
   }
 
-  private List<List<String>> introduction(Instance one, String purpose) {
+  private List<List<String>> handshake(Instance one, String purpose) {
     List<List<String>> commands = new ArrayList<>();
     Settings settings = one.master().settings;
     boolean isPeer = one instanceof Peer;
@@ -94,7 +94,7 @@ final class Contact {
     return commands;
   }
 
-  private void heard(Instance from, Reply message) {
+  private void onMessage(Instance from, Reply message) {
     if (from.carriesHellos()
         && message instanceof Reply.Items(List<Reply> parts)
         && parts.size() == 3

@@ -7,7 +7,7 @@ import dev.millrace.engine.sentinel.watch.World.Level;
  * another Sentinel may announce a newer configuration.
  */
 final class Corrections {
-  private static final int GREETINGS = 4;
+  private static final int HELLO_PERIODS = 4;
 
   private final Clock clock;
   private final Names names;
@@ -23,12 +23,12 @@ final class Corrections {
 
   void reported(Replica replica) {
     Master master = replica.master();
-    if (replica.isPromoted() || !isSound(master)) {
+    if (replica.isPromoted() || !isHealthy(master)) {
       return;
     }
     Following following = replica.report.following();
     if (replica.role == Role.MASTER) {
-      long wait = clock.period(Period.PUBLISH) * GREETINGS;
+      long wait = clock.period(Period.PUBLISH) * HELLO_PERIODS;
       correct(replica, replica.roleSince, wait, "+convert-to-slave");
     } else if (!names.isAt(master.address, following.host(), following.port())) {
       correct(replica, replica.masterSince, master.settings.failoverTimeout, "+fix-slave-config");
@@ -43,7 +43,7 @@ final class Corrections {
     }
   }
 
-  private boolean isSound(Master master) {
+  private boolean isHealthy(Master master) {
     return master.role == Role.MASTER
         && !master.isDown
         && !master.isObjectivelyDown

@@ -88,12 +88,12 @@ final class Failovers {
       }
       events.tell(Level.WARNING, "+failover-state-reconf-slaves", master);
       succession.tellClients(master, true, master.address, replica.address);
-      tellAll(master);
+      forceHellos(master);
     }
   }
 
   /** Makes a hello due on every instance, to announce the new master promptly. */
-  private static void tellAll(Master master) {
+  private static void forceHellos(Master master) {
     master.greetedAt = Clock.NEVER;
     master.replicas.forEach(replica -> replica.greetedAt = Clock.NEVER);
     master.peers.forEach(peer -> peer.greetedAt = Clock.NEVER);

@@ -54,7 +54,7 @@ final class Hellos {
       if (hello.configEpoch() > master.configEpoch) {
         follow(peer, hello);
       } else if (hello.configEpoch() == master.configEpoch && master.failover == null) {
-        settle(peer, hello);
+        resolveEpochCollision(peer, hello);
       }
     }
   }
@@ -63,7 +63,7 @@ final class Hellos {
    * Resolves two masters in the same epoch, which forced failovers can cause. The smaller address
    * wins and gets a new epoch, so that all Sentinels adopt it.
    */
-  private void settle(Peer peer, Hello hello) {
+  private void resolveEpochCollision(Peer peer, Hello hello) {
     Master master = peer.master();
     Address theirs = usable(hello.masterHost(), hello.masterPort());
     boolean isReplaced = master.configEpoch > 0;

@@ -6,10 +6,10 @@ import java.util.List;
 /** Sends the periodic PING, INFO and hello to every instance. */
 final class Questions {
   /** The INFO interval during an outage, a restart or a failover. */
-  private static final long CLOSE_WATCH = 1_000;
+  private static final long FAST_INFO_MILLIS = 1_000;
 
   /** The INFO interval for the replica that is being promoted. */
-  private static final long PROMOTION_WATCH = 200;
+  private static final long PROMOTION_INFO_MILLIS = 200;
 
   private final World world;
   private final Clock clock;
@@ -36,7 +36,7 @@ final class Questions {
       ping(one);
     }
     if (one.carriesHellos() && clock.since(one.greetedAt) > clock.period(Period.PUBLISH)) {
-      greet(one);
+      sendHello(one);
     }
   }
 
@@ -53,14 +53,14 @@ final class Questions {
     if (failover != null
         && failover.promoted == server
         && failover.state == Failover.State.WAIT_PROMOTION) {
-      return PROMOTION_WATCH;
+      return PROMOTION_INFO_MILLIS;
     }
     boolean isReplica = server instanceof Replica;
     boolean isClose =
         master.restart != null
             || isReplica && (master.isDown || master.failover != null)
             || isReplica && server.report.linkDownMillis() != 0;
-    return isClose ? Math.min(CLOSE_WATCH, clock.period(Period.INFO)) : clock.period(Period.INFO);
+    return isClose ? Math.min(FAST_INFO_MILLIS, clock.period(Period.INFO)) : clock.period(Period.INFO);
   }
 
   private void askForReport(Server server) {
@@ -135,7 +135,7 @@ final class Questions {
     }
   }
 
-  private void greet(Instance one) {
+  private void sendHello(Instance one) {
     Master master = one.master();
     String ip = self.announcedIp.isEmpty() ? one.link.localAddress() : self.announcedIp;
     if (ip.isEmpty()) {

@@ -54,7 +54,7 @@ final class Reports {
     noticeRole(server, before);
     duplicates.reported(server);
     if (server.isUnrelatedReplica()) {
-      lookElsewhere(server, reportedBefore);
+      resolveAgain(server, reportedBefore);
     } else if (!tilt.isOn() && server instanceof Replica replica && replica.isWatched()) {
       failovers.reported(replica);
       corrections.reported(replica);
@@ -62,7 +62,7 @@ final class Reports {
   }
 
   /** Reconnects to resolve the replica's host name again, because it may have a new address. */
-  private static void lookElsewhere(Server server, long reportedBefore) {
+  private static void resolveAgain(Server server, long reportedBefore) {
     boolean hasName = IpText.of(server.address.host()).isEmpty();
     // Not at the first report of a connection, or it would reconnect every second.
     if (hasName && reportedBefore >= server.link.triedAt) {

@@ -83,7 +83,7 @@ final class Scripts {
     int running = running();
     for (Call call : List.copyOf(calls)) {
       if (call.isRunning) {
-        endLate(call);
+        killIfTimedOut(call);
       } else if (running < MAX_RUNNING && call.at <= clock.now()) {
         start(call);
         running++;
@@ -123,7 +123,7 @@ final class Scripts {
     }
   }
 
-  private void endLate(Call call) {
+  private void killIfTimedOut(Call call) {
     if (!call.isKilled && clock.since(call.at) > clock.period(Period.SCRIPT_RUN)) {
       call.isKilled = true;
       String which = call.words.getFirst() + " " + call.process;

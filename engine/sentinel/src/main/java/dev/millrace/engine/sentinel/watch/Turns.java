@@ -24,7 +24,7 @@ final class Turns {
   void tick(Master master, Failover failover) {
     long busy = 0;
     for (Replica replica : master.replicas) {
-      giveUpIfLate(replica);
+      skipIfTimedOut(replica);
       busy += replica.turn == Turn.SENT || replica.turn == Turn.IN_PROGRESS ? 1 : 0;
     }
     for (Replica replica : master.replicas) {
@@ -42,7 +42,7 @@ final class Turns {
   }
 
   /** Skips a replica that does not switch in time. {@link Corrections} reconfigures it later. */
-  private void giveUpIfLate(Replica replica) {
+  private void skipIfTimedOut(Replica replica) {
     long limit = clock.period(Period.RECONFIGURATION);
     if (replica.turn == Turn.SENT && clock.since(replica.turnSentAt) > limit) {
       events.tell(Level.NOTICE, "-slave-reconf-sent-timeout", replica);
@@ -63,7 +63,7 @@ final class Turns {
     events.tell(Level.WARNING, "+failover-end", master);
     failover.enter(State.UPDATE_CONFIG, clock.now());
     if (isLate) {
-      tellTheRest(master, failover.chosen().address);
+      reconfigureRemaining(master, failover.chosen().address);
     }
   }
 
@@ -73,7 +73,7 @@ final class Turns {
     return !replica.isPromoted() && !replica.isDown && !isUndecided && replica.turn != Turn.DONE;
   }
 
-  private void tellTheRest(Master master, Address next) {
+  private void reconfigureRemaining(Master master, Address next) {
     for (Replica replica : master.replicas) {
       if (!replica.isPromoted()
           && (replica.turn == Turn.NOT_YET || replica.turn == Turn.IN_PROGRESS)

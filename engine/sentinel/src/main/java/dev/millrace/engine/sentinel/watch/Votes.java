@@ -72,7 +72,7 @@ final class Votes {
     cast(master, epoch, others.isEmpty() ? self.id : first(others));
     Map<String, Integer> votes = count(master, epoch);
     String first = votes.isEmpty() ? "" : first(votes);
-    return votes.getOrDefault(first, 0) >= enough(master) ? first : "";
+    return votes.getOrDefault(first, 0) >= votesNeeded(master) ? first : "";
   }
 
   /**
@@ -83,14 +83,14 @@ final class Votes {
     int given = votes.values().stream().mapToInt(Integer::intValue).sum();
     int voters = 1 + (int) master.peers.stream().filter(Votes::isThere).count();
     int most = votes.values().stream().mapToInt(Integer::intValue).max().orElse(0);
-    return voters >= enough(master) && most + Math.max(0, voters - given) < enough(master);
+    return voters >= votesNeeded(master) && most + Math.max(0, voters - given) < votesNeeded(master);
   }
 
   private static boolean isThere(Peer peer) {
     return !peer.isDown && !peer.link.isBroken();
   }
 
-  private static int enough(Master master) {
+  private static int votesNeeded(Master master) {
     int majority = (master.peers.size() + 1) / 2 + 1;
     return Math.max(majority, master.settings.quorum);
   }
