@@ -7,7 +7,8 @@ import dev.millrace.engine.struct.BlockWalks;
 import dev.millrace.engine.struct.MurmurHash;
 
 /**
- * The filters of one value, each larger and stricter than the one before it, as one block:
+ * The sub-filters of one scalable Bloom filter, each larger and with a lower error rate than the
+ * previous one. Their metadata is one block:
  *
  * <pre>
  *  0              8         12        16        24
@@ -17,9 +18,9 @@ import dev.millrace.engine.struct.MurmurHash;
  *           | capacity | error | bits per item  | hashes| bits | items added | bit array |
  * </pre>
  *
- * A filter's bit array is a block of its own. Numbers mean what they mean in RedisBloom's RDB form,
- * and so do the hashes: bit {@code (a + i * b) mod bits} for i below the number of hashes, where b
- * is hashed under a.
+ * Each bit array is a separate block. The fields and the hashing match RedisBloom's RDB format: an
+ * item sets bit {@code (a + i * b) mod bits} for each i below the number of hashes, where hash b is
+ * seeded with hash a.
  *
  * <p>Static functions over addresses; executor thread.
  */
@@ -28,7 +29,7 @@ final class BloomChain {
   static final int OPTION_64_BIT = 4;
   static final int OPTION_NO_SCALING = 8;
 
-  /** A filter takes at most so many bytes. */
+  /** The maximum size of one bit array, in bytes. */
   static final long BITS_BYTES_MAX = 1L << 33;
 
   static final int FILTERS_MAX = 1000;
@@ -118,17 +119,17 @@ final class BloomChain {
     Memory.putLong(filter(chain, index) + ITEMS, items);
   }
 
-  /** Where a filter's bit array is. */
+  /** The address of a filter's bit array. */
   static long array(long chain, int index) {
     return Memory.getLong(filter(chain, index) + ARRAY);
   }
 
-  /** How many bytes a filter's bit array has, or had before it was freed in part. */
+  /** The size of a filter's bit array in bytes; {@link #shorten} reduces it during lazy freeing. */
   static long arrayBytes(long chain, int index) {
     return bits(chain, index) / 8;
   }
 
-  /** Forgets the end of a bit array that was given back, or the whole last filter. */
+  /** Records that a bit array's tail was freed; a size of 0 removes the last filter. */
   static void shorten(long chain, int index, long bytes) {
     Memory.putLong(filter(chain, index) + BITS, bytes * 8);
     if (bytes == 0) {
@@ -144,7 +145,9 @@ final class BloomChain {
     return (int) Math.ceil(LN2 * bitsPerItem);
   }
 
-  /** The bits of a filter, whole words of 64; 0 when it would be too large. */
+  /**
+   * The number of bits for a filter, rounded up to a multiple of 64; 0 if it would be too large.
+   */
   static long bitsFor(long capacity, double error) {
     double wanted = capacity * bitsPerItem(error);
     if (!(wanted < BITS_BYTES_MAX * 8.0)) {
@@ -153,15 +156,17 @@ final class BloomChain {
     return Math.max(1, (long) wanted) + 63 & ~63L;
   }
 
-  /** The error the first filter gets, that all filters together stay below what was asked for. */
+  /**
+   * The first filter's error rate, chosen so that the whole chain stays below the requested rate.
+   */
   static double firstError(double error, int options) {
     return (options & OPTION_NO_SCALING) != 0 ? error : error * TIGHTENING;
   }
 
   /**
-   * Adds a filter of zeros.
+   * Appends an empty filter.
    *
-   * @return the chain, which may have moved; 0 when the filter would be too large, nothing done
+   * @return the chain, which may have moved; 0, with nothing changed, if the filter is too large
    */
   static long extend(SlabAllocator memory, long chain, long capacity, double error) {
     long bits = bitsFor(capacity, error);
@@ -194,7 +199,7 @@ final class BloomChain {
     return moved;
   }
 
-  /** Adds the filter that follows when the last one is full; 0 when it would be too large. */
+  /** Appends the next filter once the last one is full; returns 0 if it would be too large. */
   static long grow(SlabAllocator memory, long chain) {
     int last = filters(chain) - 1;
     // A loaded filter may have an expansion of 0.
@@ -243,7 +248,7 @@ final class BloomChain {
     return true;
   }
 
-  /** Sets the bits of an item that is in no filter, in the last one. */
+  /** Adds a new item by setting its bits in the last filter. */
   static void add(long chain, long first, long second, BlockWalks walks) {
     int last = filters(chain) - 1;
     long array = array(chain, last);
@@ -261,7 +266,7 @@ final class BloomChain {
     putItems(chain, items(chain) + 1);
   }
 
-  /** Offers a filter's bit array for moving. */
+  /** Lets the defragmenter move a filter's bit array. */
   static void compactArray(long chain, int index, BlockMover mover) {
     mover.compactAt(filter(chain, index) + ARRAY);
   }
@@ -274,7 +279,7 @@ final class BloomChain {
     memory.free(chain);
   }
 
-  /** A chain of its own with the same filters. */
+  /** Returns a deep copy of a chain. */
   static long copy(SlabAllocator memory, long chain) {
     long bytes = HEAD_BYTES + (long) filters(chain) * FILTER_BYTES;
     long copy = memory.allocate(bytes);
@@ -288,7 +293,7 @@ final class BloomChain {
     return copy;
   }
 
-  /** Whether a filter's numbers are such as {@link #extend} would make. */
+  /** Whether a filter's parameters are ones that {@link #extend} could have produced. */
   static boolean isSound(
       long capacity, double error, double bitsPerItem, long hashes, long bits, long bytes) {
     return capacity > 0

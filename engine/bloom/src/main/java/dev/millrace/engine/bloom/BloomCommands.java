@@ -20,7 +20,7 @@ import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The BF commands: to add, and to ask.
+ * The BF commands that create filters, add items and test membership.
  *
  * <p>Owned by: executor thread.
  */
@@ -59,7 +59,7 @@ public final class BloomCommands implements CommandGroup {
   private final BloomType blooms;
   private final Scratch scratch;
 
-  // What the arguments of the command that runs ask a new filter to be.
+  // The options for a new filter, parsed from the current command.
   private double error;
   private long capacity;
   private long expansion;
@@ -355,7 +355,7 @@ public final class BloomCommands implements CommandGroup {
 
   private void exists(Call call, boolean many) {
     long entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
-    // A key of another type holds no filter, and so no item; that is no error in RedisBloom.
+    // As in RedisBloom, a key of another type counts as empty instead of causing an error.
     boolean isFilter = entry != 0 && blooms.isFilter(entry);
     if (many) {
       call.reply().array(call.argc() - 2L);
@@ -373,7 +373,7 @@ public final class BloomCommands implements CommandGroup {
 
   private static double real(Call call, int argument, CommandError otherwise) {
     String text = call.text(argument);
-    // What Java takes beyond decimal numbers (a suffix, blanks around) is refused.
+    // Reject the extra syntax that Java accepts, such as type suffixes and surrounding whitespace.
     if (!text.matches("[-+]?[0-9]*\\.?[0-9]*([eE][-+]?[0-9]+)?")) {
       throw otherwise;
     }

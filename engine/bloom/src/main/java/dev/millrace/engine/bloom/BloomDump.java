@@ -4,8 +4,8 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * The header that BF.SCANDUMP gives and BF.LOADCHUNK takes: the shape of a value without its bits,
- * packed, lowest bytes first, as RedisBloom lays it out.
+ * The header of BF.SCANDUMP and BF.LOADCHUNK: a filter's metadata without its bit arrays, packed
+ * little-endian as in RedisBloom.
  *
  * <pre>
  *  items 8 | filters 4 | options 4 | growth 4 | per filter:
@@ -48,7 +48,7 @@ final class BloomDump {
     }
   }
 
-  /** An empty chain of that shape; 0 when the header is not sound. */
+  /** Creates an empty chain from a header; returns 0 if the header is invalid. */
   static long readHeader(SlabAllocator memory, long header, long bytes) {
     if (bytes < HEAD_BYTES) {
       return 0;
@@ -81,7 +81,7 @@ final class BloomDump {
     return chain;
   }
 
-  /** Options of filters that RedisBloom 2 makes; those of its first versions hash otherwise. */
+  /** Accepts only the options of RedisBloom 2, because earlier versions hash differently. */
   static boolean isSupported(long options, long growth) {
     return (options & ~OPTIONS_KNOWN) == 0
         && (options & OPTIONS_NEEDED) == OPTIONS_NEEDED

@@ -11,8 +11,8 @@ import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.Locale;
 
 /**
- * BF.INFO and BF.DEBUG tell of a filter, BF.SCANDUMP and BF.LOADCHUNK carry one elsewhere in
- * pieces.
+ * BF.INFO and BF.DEBUG, which describe a filter, and BF.SCANDUMP and BF.LOADCHUNK, which dump and
+ * restore it in chunks.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,7 +28,7 @@ final class BloomInspection implements CommandGroup {
   private static final CommandError TOO_BIG =
       CommandError.ofData("ERR invalid chunk - Too big for current filter");
 
-  /** RedisBloom gives up to 16 MiB at once; smaller pieces hold the executor less long. */
+  /** RedisBloom returns up to 16 MiB per chunk; smaller chunks block the executor for less time. */
   private static final long PIECE_BYTES_MAX = 1024 * 1024;
 
   private static final byte[] EMPTY = {};
@@ -81,7 +81,7 @@ final class BloomInspection implements CommandGroup {
             .handledBy(this::loadChunk));
   }
 
-  /** The filter under the first key. */
+  /** Returns the filter at the command's key, or throws if there is none. */
   private long existing(Call call) {
     long entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
     blooms.require(entry);

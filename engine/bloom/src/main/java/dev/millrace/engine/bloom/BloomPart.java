@@ -5,7 +5,7 @@ import dev.millrace.engine.part.ServerPart;
 import dev.millrace.engine.part.SharedParts;
 import java.util.List;
 
-/** Brings the BF commands to the server. */
+/** The plugin that registers the BF commands. */
 public final class BloomPart implements ServerPart {
   private List<CommandGroup> commands = List.of();
 

@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.util.function.IntConsumer;
 
 /**
- * A Bloom filter in an RDB: the fields of RedisBloom 2, in its order.
+ * Serializes Bloom filters in the RDB format of RedisBloom 2.
  *
  * <p>Owned by: executor thread.
  */
@@ -71,7 +71,7 @@ final class BloomRdb {
       ModuleRdb.writeUnsigned(to, BloomChain.hashes(chain, i));
       ModuleRdb.writeDouble(to, BloomChain.bitsPerItem(chain, i));
       ModuleRdb.writeUnsigned(to, BloomChain.bits(chain, i));
-      ModuleRdb.writeUnsigned(to, 0); // bits are no power of two
+      ModuleRdb.writeUnsigned(to, 0); // the bit count is not a power of two
       ModuleRdb.beginString(to);
       saveArray.accept(i);
       ModuleRdb.writeUnsigned(to, BloomChain.items(chain, i));
@@ -79,7 +79,7 @@ final class BloomRdb {
     ModuleRdb.end(to);
   }
 
-  /** A new chain. */
+  /** Reads a filter into a newly allocated chain. */
   long load(ValueSource from) throws IOException {
     long items = ModuleRdb.readUnsigned(from);
     long filters = ModuleRdb.readUnsigned(from);

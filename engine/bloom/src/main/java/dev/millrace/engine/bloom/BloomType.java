@@ -19,31 +19,31 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 
 /**
- * Bloom filters: sets that answer "surely not" or "probably" in little memory, and grow by further
- * filters ({@link BloomChain}). The entry holds the address of the chain.
+ * The Bloom filter value type: a compact probabilistic set that grows by adding sub-filters ({@link
+ * BloomChain}). The entry holds the address of the chain.
  *
- * <p>In RDB a value is one of the module type {@code MBbloom--}, in the fields that RedisBloom 2
- * writes, so that a Redis with that module loads it and the other way round.
+ * <p>In an RDB, a value has the module type {@code MBbloom--} and RedisBloom 2's format, so files
+ * are interchangeable with a Redis that has that module.
  *
  * <p>Owned by: executor thread.
  */
 final class BloomType implements ModuleType {
-  /** What a filter is made for when nothing is said: at most one error in a hundred. */
+  /** The default false positive rate. */
   static final double DEFAULT_ERROR = 0.01;
 
-  /** How many items the first filter is made for when nothing is said. */
+  /** The default capacity of the first sub-filter. */
   static final long DEFAULT_CAPACITY = 100;
 
-  /** How much larger each further filter is when nothing is said. */
+  /** The default growth factor between sub-filters. */
   static final int DEFAULT_GROWTH = 2;
 
   private static final int CHAIN = 0;
   private static final int INLINE_BYTES = 8;
 
-  /** Freeing goes by pieces of this size, each counting as one free. */
+  /** Bit arrays are freed in pieces of this size, each counting as one unit of effort. */
   private static final long PIECE_BYTES = 256 * 1024;
 
-  // What RedisBloom says its structures take; BF.INFO's size adds them up.
+  // The sizes of RedisBloom's structs, which BF.INFO includes in the reported size.
   private static final int TOLD_CHAIN_BYTES = 32;
   private static final int TOLD_FILTER_BYTES = 64;
 
@@ -81,9 +81,9 @@ final class BloomType implements ModuleType {
   }
 
   /**
-   * Makes an absent key an empty filter; {@link #canCreate} holds.
+   * Creates an empty filter at a key that does not exist. Requires {@link #canCreate}.
    *
-   * @param growth how much larger each further filter is; of no meaning when it does not scale
+   * @param growth the growth factor between sub-filters; ignored for a non-scaling filter
    * @return the entry
    */
   long create(
@@ -114,10 +114,10 @@ final class BloomType implements ModuleType {
     return entry;
   }
 
-  /** What came of adding an item. */
+  /** The result of adding an item. */
   enum Added {
     YES,
-    /** It was there already, as far as the filter can tell. */
+    /** The item was probably present already. */
     NO,
     /** The filter is full and does not scale. */
     FULL,
@@ -163,7 +163,7 @@ final class BloomType implements ModuleType {
     return BloomChain.filters(chain(entry));
   }
 
-  /** How many items all filters together are made for. */
+  /** The total capacity of all sub-filters. */
   long capacity(long entry) {
     long chain = chain(entry);
     long capacity = 0;
@@ -173,13 +173,13 @@ final class BloomType implements ModuleType {
     return capacity;
   }
 
-  /** How much larger the next filter would be, or 0 when there is none. */
+  /** The growth factor; 0 for a non-scaling filter. */
   int growth(long entry) {
     long chain = chain(entry);
     return BloomChain.scales(chain) ? BloomChain.growth(chain) : 0;
   }
 
-  /** How many bytes it takes, by RedisBloom's counting. */
+  /** The size in bytes as RedisBloom would report it. */
   long toldBytes(long entry) {
     long chain = chain(entry);
     long bytes = TOLD_CHAIN_BYTES;
@@ -189,7 +189,7 @@ final class BloomType implements ModuleType {
     return bytes;
   }
 
-  /** One filter in words, as BF.DEBUG tells it. Allocates. */
+  /** The BF.DEBUG line of one sub-filter. Allocates. */
   String description(long entry, int filter) {
     long chain = chain(entry);
     return "bytes:"
@@ -221,19 +221,19 @@ final class BloomType implements ModuleType {
     return digits.charAt(0) + fraction + (exponent < 10 ? "e-0" : "e-") + exponent;
   }
 
-  // Carrying a filter from one server to another, piece by piece
+  // Chunked dump and restore
 
-  /** How long the header that {@link #writeHeader} writes is. */
+  /** The size of the header written by {@link #writeHeader}. */
   int headerBytes(long entry) {
     return BloomDump.headerBytes(BloomChain.filters(chain(entry)));
   }
 
-  /** Writes what BF.LOADCHUNK makes an empty filter of the same shape from. */
+  /** Writes the header from which BF.LOADCHUNK creates an empty filter of the same shape. */
   void writeHeader(long entry, long to) {
     BloomDump.writeHeader(chain(entry), to);
   }
 
-  /** Which filter holds a position among the bytes of all bit arrays, or -1 behind the last. */
+  /** The sub-filter that contains a position in the concatenated bit arrays; -1 if past the end. */
   int filterAt(long entry, long position) {
     long chain = chain(entry);
     long before = 0;
@@ -251,7 +251,7 @@ final class BloomType implements ModuleType {
     return startOf(entry, filter) + BloomChain.arrayBytes(chain(entry), filter) - position;
   }
 
-  /** Where the byte at a position is. */
+  /** The address of the byte at a position. */
   long addressAt(long entry, int filter, long position) {
     return BloomChain.array(chain(entry), filter) + position - startOf(entry, filter);
   }
@@ -277,9 +277,9 @@ final class BloomType implements ModuleType {
   }
 
   /**
-   * Makes an absent key an empty filter from a header.
+   * Creates an empty filter from a header, at a key that does not exist.
    *
-   * @return the entry, or 0 when the header is not sound
+   * @return the entry, or 0 if the header is invalid
    */
   long createFromHeader(
       Database database, long keyAddress, int keyLength, long hash, long header, long bytes) {
@@ -287,7 +287,7 @@ final class BloomType implements ModuleType {
     return chain == 0 ? 0 : put(database, keyAddress, keyLength, hash, Database.NO_EXPIRY, chain);
   }
 
-  // The keyspace's questions
+  // Callbacks from the keyspace
 
   @Override
   public String name() {
@@ -319,7 +319,7 @@ final class BloomType implements ModuleType {
     return effort;
   }
 
-  /** Gives the pages behind a large bit array back piece by piece, its end first. */
+  /** Releases the pages of a large bit array incrementally, starting from its end. */
   @Override
   public boolean freeSome(long entry, int effort) {
     long chain = chain(entry);

@@ -1,4 +1,4 @@
-/** Commands on Bloom filters, as the module RedisBloom has them; the values are the dataset's. */
+/** RedisBloom-compatible Bloom filters, stored as values in the dataset. */
 @NullMarked
 package dev.millrace.engine.bloom;
 

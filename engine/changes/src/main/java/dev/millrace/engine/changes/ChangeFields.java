@@ -13,22 +13,22 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The fields of a change: {@code time}, {@code db}, {@code command}, {@code key} where it has one,
- * {@code transaction} where it was part of one, and its arguments as they were, {@code arg1} and so
- * on. What garbage this made, the server's other threads would stop for.
+ * The fields of a change entry: {@code time}, {@code db}, {@code command}, {@code key} and {@code
+ * transaction} where applicable, and the original arguments as {@code arg1} and so on. It avoids
+ * allocation, because GC pauses would stall the server's other threads.
  *
  * <p>Owned by: the thread {@code changes}.
  */
 final class ChangeFields implements StreamFields, AutoCloseable {
-  /** Room for a text, the longest of which are numbers and names of commands. */
+  /** The space for one name or value; the longest are numbers and command names. */
   private static final int TEXT_BYTES = 64;
 
-  /** Room for the name of an argument, whose number has ten digits at most. */
+  /** The space for an argument's field name, whose index has at most ten digits. */
   private static final int NAME_BYTES = 16;
 
   private static final int FIELDS = 8;
 
-  /** One that is called the same in every change: its name, and room for a value of ours. */
+  /** A field with a fixed name, and a buffer for its generated value. */
   private record Field(long name, int nameLength, long value) {}
 
   private final Region texts = new Region(2L * FIELDS * TEXT_BYTES);
@@ -43,7 +43,7 @@ final class ChangeFields implements StreamFields, AutoCloseable {
   private final Field snapshot = field("snapshot");
   private final Field migration = field("migration");
 
-  /** {@code arg0}, {@code arg1}, … each where its number says. */
+  /** The names {@code arg0}, {@code arg1}, … in fixed-size slots. */
   private Region argumentNames = new Region(NAME_BYTES);
 
   private int argumentsNamed;
@@ -81,9 +81,9 @@ final class ChangeFields implements StreamFields, AutoCloseable {
   }
 
   /**
-   * Takes a change, whose arguments stay where they are.
+   * Sets the fields from a change, without copying its arguments.
    *
-   * @param millis by when it was written; -1 when that is not known
+   * @param millis the time by which it was written; -1 if unknown
    */
   void set(long millis, int database, long ofTransaction, Request request) {
     parts = 0;
@@ -109,7 +109,7 @@ final class ChangeFields implements StreamFields, AutoCloseable {
     }
   }
 
-  /** Marks the change that was set last as one that a slot migration made. */
+  /** Marks the current change as made by a slot migration. */
   void markAsMigration(MigrationLabel label) {
     String word = label.word();
     for (int i = 0; i < word.length(); i++) {
@@ -118,12 +118,12 @@ final class ChangeFields implements StreamFields, AutoCloseable {
     add(migration, migration.value(), word.length());
   }
 
-  /** Marks the change that was set last as an entry of a snapshot. */
+  /** Marks the current change as a snapshot entry. */
   void markAsSnapshot() {
     add(snapshot, snapshot.value(), put(snapshot.value(), "true"));
   }
 
-  /** Takes the entry that ends a snapshot: a PING, so that a reader may apply it like any other. */
+  /** Sets the entry that ends a snapshot. It is a PING, so that a reader can apply it as usual. */
   void setSnapshotEnd(long millis) {
     parts = 0;
     number(time, millis);
@@ -132,12 +132,12 @@ final class ChangeFields implements StreamFields, AutoCloseable {
     add(snapshot, snapshot.value(), put(snapshot.value(), "last"));
   }
 
-  /** A number, or nothing in its place where it is negative. */
+  /** Adds a numeric field; a negative value yields an empty string. */
   private void number(Field field, long value) {
     add(field, field.value(), value < 0 ? 0 : Decimal.format(value, field.value()));
   }
 
-  /** Its name in capitals, however it was written. */
+  /** Adds the command name in upper case. */
   private void nameOf(Request request) {
     long at = command.value();
     int length = Math.min(request.length(0), TEXT_BYTES);
@@ -148,7 +148,7 @@ final class ChangeFields implements StreamFields, AutoCloseable {
     add(command, at, length);
   }
 
-  /** Which argument is its first key; 0 without one. */
+  /** The index of the command's first key; 0 if it has none. */
   static int keyOf(Request request) {
     if (!(request.command() instanceof Command named)) {
       return 0;

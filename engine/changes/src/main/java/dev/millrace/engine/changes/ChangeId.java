@@ -18,7 +18,7 @@ record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
 
   private static final Pattern FORM = Pattern.compile("(\\d{1,20})(?:-(\\d{1,20}))?");
 
-  /** Larger numbers are all alike, and adding 1 to this one does not overflow. */
+  /** Larger numbers are clamped to this value, which can still be incremented without overflow. */
   private static final BigInteger LARGEST = BigInteger.valueOf(Long.MAX_VALUE - 1);
 
   /** Parses an argument; null if it is not an ID, which the command itself then reports. */

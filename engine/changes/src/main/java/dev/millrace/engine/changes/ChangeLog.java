@@ -25,39 +25,38 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the changes out of the log, from any offset on: its commands but for those that change no
- * key, each with the database it was for.
+ * Reads changes from the AOF, starting at any offset. A change is a command that modifies keys,
+ * together with its database.
  *
- * <p>L7: remembers at most {@value #PLACES_MAX} places where a reader can begin.
+ * <p>L7: caches at most {@value #PLACES_MAX} seek positions.
  *
  * <p>Owned by: the thread {@code changes}.
  */
 final class ChangeLog implements AutoCloseable {
-  /** No log that is held says which database a change was for. */
+  /** The retained AOF does not show which database a change applies to. */
   static final int NOT_SAID = -1;
 
   static final long NO_TRANSACTION = -1;
 
-  /** Nobody has looked yet which database is selected. */
+  /** The selected database has not been looked up yet. */
   private static final int UNKNOWN = -2;
 
   private static final int PLACES_MAX = 4096;
   private static final int CHUNK_BYTES = 32 << 10;
 
-  /** They change no key, and so are not shown. */
+  /** Commands that modify no key and are omitted from the change stream. */
   private static final List<String> UNSHOWN =
       List.of("multi", "exec", "select", "ping", "replconf", "publish", "spublish");
 
-  /** Is given changes. */
+  /** A callback that receives changes. */
   @FunctionalInterface
   interface Target {
     /**
-     * One of them.
+     * Called once per change.
      *
-     * @param offset where it begins in the stream
-     * @param database on a replica {@link #NOT_SAID} when its log does not go back far enough
-     * @param transaction where the transaction begins that it is part of, or {@link
-     *     #NO_TRANSACTION}
+     * @param offset its start in the replication stream
+     * @param database {@link #NOT_SAID} on a replica whose AOF does not reach back to a SELECT
+     * @param transaction the start offset of its transaction, or {@link #NO_TRANSACTION}
      * @param migration null unless a slot migration made the change
      */
     void change(
@@ -69,7 +68,7 @@ final class ChangeLog implements AutoCloseable {
         throws IOException;
   }
 
-  /** What has to be known to read on from an offset. */
+  /** The parser state needed to resume reading at an offset. */
   private record Place(int database, long transaction, @Nullable MigrationLabel migration) {
     /** The start of a segment, which is never inside a transaction. */
     Place(int database) {
@@ -99,12 +98,12 @@ final class ChangeLog implements AutoCloseable {
   private long transaction;
   private @Nullable MigrationLabel migration;
 
-  /** Reads a log whose commands are among these. */
+  /** Reads {@code log}, resolving commands in {@code commands}. */
   ChangeLog(SegmentedLog log, CommandTable commands) {
     this(log, commands, new TreeMap<>(), new ArrayDeque<>());
   }
 
-  /** A second cursor over the same AOF; each can begin where the other has been. */
+  /** Creates a second cursor over the same AOF that shares the cached seek positions. */
   ChangeLog(ChangeLog other) {
     this(other.log, other.commands, other.places, other.placesByAge);
   }
@@ -139,7 +138,7 @@ final class ChangeLog implements AutoCloseable {
     return next;
   }
 
-  /** Goes to {@code offset}, or to the last place before it from where can be read. */
+  /** Seeks to the nearest resumable position at or before {@code offset}. */
   void seek(long offset) throws IOException {
     List<SegmentInfo> segments = log.segments();
     int index = segments.size() - 1;
@@ -166,10 +165,10 @@ final class ChangeLog implements AutoCloseable {
   }
 
   /**
-   * Reads some more, and gives the changes that are whole.
+   * Reads the next chunk and passes its complete changes to {@code target}.
    *
-   * @param end up to where at most
-   * @return false when there is nothing before that which was not read
+   * @param end the offset to stop at
+   * @return false if everything before {@code end} was already read
    */
   boolean read(long end, Target target) throws IOException {
     SegmentSource open = source == null ? log.openTransfer(fed) : source;
@@ -182,7 +181,7 @@ final class ChangeLog implements AutoCloseable {
     }
     SegmentPiece piece;
     do {
-      // Between the end of one segment and the beginning of the next there is nothing for a moment.
+      // The source briefly returns null while a segment is being rolled.
       piece = open.next(Math.min(CHUNK_BYTES, end - fed));
     } while (piece == null);
     int length = (int) piece.bytes();
@@ -202,13 +201,13 @@ final class ChangeLog implements AutoCloseable {
     return true;
   }
 
-  /** The offset of the first change from {@code from} on that ends by {@code end}; -1 if none. */
+  /** The offset of the first change within {@code [from, end)}; -1 if there is none. */
   long firstChange(long from, long end) throws IOException {
     LongSummaryStatistics found = scan(from, end, 1);
     return found.getCount() == 0 ? -1 : found.getMin();
   }
 
-  /** The number of changes from {@code from} on that end by {@code end}. */
+  /** The number of changes within {@code [from, end)}. */
   long count(long from, long end) throws IOException {
     return scan(from, end, Long.MAX_VALUE).getCount();
   }
@@ -264,8 +263,8 @@ final class ChangeLog implements AutoCloseable {
   }
 
   /**
-   * Looks for the last SELECT before a segment that has none at its beginning. That is a replica's:
-   * every byte there is its master's, who selects only once.
+   * Finds the last SELECT before a segment that does not start with one. This happens on a replica,
+   * which stores its master's stream verbatim.
    */
   private int selectedBefore(long offset) throws IOException {
     try (ChangeLog earlier = new ChangeLog(log, commands)) {
@@ -291,7 +290,7 @@ final class ChangeLog implements AutoCloseable {
     return database;
   }
 
-  /** Lets go of the log until the next {@link #read}. */
+  /** Releases the AOF until the next {@link #read}. */
   void pause() throws IOException {
     if (source != null) {
       source.close();

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class ChangeStream implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ChangeStream.class);
 
-  /** XINFO GROUPS counts the changes of a backlog up to this size. */
+  /** XINFO GROUPS computes a group's lag only if it is behind by at most this many bytes. */
   private static final long COUNTED_BYTES_MAX = 4 << 20;
 
   private final SegmentedLog log;
@@ -45,7 +45,7 @@ final class ChangeStream implements AutoCloseable {
   private final QuietRanges quiet;
   private final Snapshots snapshots;
 
-  /** Shows an AOF under a name. */
+  /** Exposes an AOF as the stream with the given key name. */
   ChangeStream(PartContext server, SegmentedLog log, byte[] name) throws IOException {
     this.log = log;
     this.name = name;
@@ -117,7 +117,7 @@ final class ChangeStream implements AutoCloseable {
     return new StreamState(tags.history().id().toString(), snapshots.origin(), quiet.all(), dump);
   }
 
-  /** Changes whenever the part of the state that does not concern groups changes. */
+  /** A hash of the state other than the groups, for detecting changes. */
   int positionsHash() {
     return 31 * quiet.all().hashCode() + snapshots.origin().name().hashCode();
   }
@@ -251,7 +251,7 @@ final class ChangeStream implements AutoCloseable {
     return group.last().isInSnapshot() || (group.last().isBeginning() && !empty);
   }
 
-  /** The offset after which a group's next change lies. */
+  /** The offset after which a group's next change starts. */
   private long position(Groups.Group group) {
     Snapshot snapshot = snapshots.current();
     boolean fromSnapshot =

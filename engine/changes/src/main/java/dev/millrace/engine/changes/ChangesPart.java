@@ -13,7 +13,10 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Shows the changes under the key that {@code change-stream-key} names; else nothing is made. */
+/**
+ * The change data capture plugin. It exposes the change stream under {@code change-stream-key}, and
+ * is inactive if that is not set.
+ */
 public final class ChangesPart implements ServerPart {
   private static final long RETENTION_BYTES = 4L << 30;
 
@@ -30,7 +33,7 @@ public final class ChangesPart implements ServerPart {
 
   @Override
   public void prepare(Config config) throws IOException {
-    // Whoever starts a server in a program may have declared no directives of parts.
+    // An embedding application may not have declared the plugin directives.
     if (key == null || key.value().isEmpty()) {
       return;
     }

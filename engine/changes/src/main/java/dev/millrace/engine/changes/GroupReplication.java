@@ -20,7 +20,7 @@ final class GroupReplication {
   private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(8);
   private static final long DELAY_MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** A replica of a replica attaches without the master's knowledge. */
+  /** The state is resent periodically, because the master does not see sub-replicas attach. */
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   private final PartContext server;
@@ -82,7 +82,9 @@ final class GroupReplication {
     }
   }
 
-  /** A former master that restarts must not diverge from its successor by writing unasked. */
+  /**
+   * A restarted former master must not write on its own, or it would diverge from its successor.
+   */
   private boolean isReplicating() {
     return server.role().link() == null && server.replication().replicas().haveComeBefore();
   }
@@ -90,7 +92,7 @@ final class GroupReplication {
   /** Executor thread. */
   private void append(byte[] payload) {
     hasReplicas = isReplicating();
-    // A failover waits for the offset to stand still.
+    // Do not append during a pause, because a failover waits for the offset to stop advancing.
     if (!hasReplicas
         || server.clients().pauses().isPaused(System.currentTimeMillis())
         || !server.replication().ping(payload)) {

@@ -14,7 +14,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the groups of a stream of changes have read.
+ * The consumer groups of the change stream and their positions.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -41,7 +41,6 @@ final class Groups implements AutoCloseable {
     this.stream = stream;
   }
 
-  /** All of them. */
   List<Group> all() {
     List<Group> all = new ArrayList<>();
     long of = stream.getAsLong();
@@ -75,12 +74,12 @@ final class Groups implements AutoCloseable {
     return Words.text(Memory.bytes(StreamGroup.nameAddress(group), StreamGroup.nameLength(group)));
   }
 
-  /** The group of that name; 0 without one. */
+  /** The address of the named group; 0 if it does not exist. */
   private long find(byte[] name) {
     return groups.find(stream.getAsLong(), put(name), name.length);
   }
 
-  /** Where a name is until the next one comes there. */
+  /** Copies a name to off-heap scratch memory, valid until the next call. */
   private long put(byte[] name) {
     if (name.length > text.bytes()) {
       text = text.exchange(name.length);
@@ -95,17 +94,17 @@ final class Groups implements AutoCloseable {
     return group == 0 ? null : lastOf(group);
   }
 
-  /** How many changes it has to acknowledge. */
+  /** The number of pending entries in a group. */
   long pending(byte[] name) {
     long group = find(name);
     return group == 0 ? 0 : StreamGroup.pending(group);
   }
 
   /**
-   * Moves the groups that have read from offset {@code end} on back to an ID, and drops their
-   * pending entries from there on.
+   * Rewinds to {@code to} every group that has read offset {@code end} or later, and drops the
+   * pending entries from that offset on.
    *
-   * @return whether any group was moved
+   * @return whether any group was rewound
    */
   boolean setBack(long end, ChangeId to) {
     boolean any = false;
@@ -146,7 +145,7 @@ final class Groups implements AutoCloseable {
     return found.isEmpty() || found.first().offset() != offset ? null : found.first();
   }
 
-  /** The IDs that are pending in a group, from one on. */
+  /** Up to {@code most} pending IDs of a group, starting at {@code from}. */
   NavigableSet<ChangeId> pending(byte[] name, ChangeId from, long most) {
     long of = stream.getAsLong();
     long group = find(name);
@@ -154,7 +153,7 @@ final class Groups implements AutoCloseable {
         group == 0 ? 0 : groups.pendingFrom(of, group, from.offset(), from.sequence()), most);
   }
 
-  /** The IDs that are pending with one consumer, after one. */
+  /** Up to {@code most} pending IDs of one consumer that are greater than {@code after}. */
   NavigableSet<ChangeId> pending(byte[] name, byte[] consumer, ChangeId after, long most) {
     long of = stream.getAsLong();
     long group = find(name);

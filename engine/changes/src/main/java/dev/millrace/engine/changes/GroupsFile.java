@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The file that keeps the {@link StreamState} across restarts, and its {@link GroupsJournal}. A
- * record of the journal is either one word, a whole state, or an XACK command.
+ * The file that persists the {@link StreamState}, and its {@link GroupsJournal}. A journal record
+ * is either a whole state, as a single argument, or an XACK command.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -28,7 +28,7 @@ final class GroupsFile {
   /** Whether a delivery is in neither file, so that replaying its XACK would do nothing. */
   private boolean lacksDeliveries;
 
-  /** The file of a server whose data is in this directory. */
+  /** Uses the file in the given data directory. */
   GroupsFile(Path directory) {
     file = directory.resolve(NAME);
     fresh = directory.resolve("temp-" + NAME);
@@ -76,7 +76,7 @@ final class GroupsFile {
     append(stream, command);
   }
 
-  /** The same for a delivery or a claim, unless too many entries are pending. */
+  /** Makes a delivery or claim survive a process crash, unless too many entries are pending. */
   void delivered(ChangeStream stream) throws IOException {
     lacksDeliveries = true;
     if (stream.pendingCount() <= JOURNALED_PENDING_MAX) {

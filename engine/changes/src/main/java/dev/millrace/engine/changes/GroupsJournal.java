@@ -15,17 +15,17 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has changed since {@link GroupsFile} was last saved. A record is written before the reply
- * and never fsynced, so it survives a crash of the process at the cost of one system call.
+ * A journal of the changes since {@link GroupsFile} was last saved. A record is written before the
+ * reply and never fsynced, so it survives a process crash at the cost of one system call.
  *
  * <pre>
  * record   = body length (4 bytes), checksum (4), body
- * body     = for each word: its length (4), its bytes
- * checksum = CRC32C of the body, XOR that of the saved file
+ * body     = for each argument: its length (4), its bytes
+ * checksum = CRC32C of the body, XOR the CRC32C of the saved file
  * </pre>
  *
- * <p>The journal ends at the first wrong checksum. That also discards a journal that a crash has
- * left beside a newer saved file.
+ * <p>The journal ends at the first checksum mismatch. That also discards a stale journal that a
+ * crash left next to a newer saved file.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -41,7 +41,7 @@ final class GroupsJournal {
     this.path = path;
   }
 
-  /** The records that follow this content of the saved file, oldest first. */
+  /** The records written after {@code saved} was stored, oldest first. */
   List<List<byte[]>> read(byte[] saved) throws IOException {
     List<List<byte[]>> records = new ArrayList<>();
     if (!Files.exists(path)) {
@@ -83,7 +83,7 @@ final class GroupsJournal {
     Files.deleteIfExists(path);
   }
 
-  /** Adds a record. After a failure, the next record overwrites what was written of it. */
+  /** Appends a record. A partly written record is overwritten by the next one. */
   void append(List<byte[]> words) throws IOException {
     int length = words.stream().mapToInt(word -> Integer.BYTES + word.length).sum();
     ByteBuffer record = ByteBuffer.allocate(HEADER_BYTES + length).position(HEADER_BYTES);

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
-/** What INFO tells of the groups. Owned by: no thread. */
+/** The consumer group statistics for INFO. Owned by: no thread. */
 final class GroupsShown {
   private static final Pattern UNSAFE = Pattern.compile("[^!-~]|[%,]");
 
@@ -18,9 +18,9 @@ final class GroupsShown {
   }
 
   /**
-   * How they are now.
+   * Publishes the groups' current progress.
    *
-   * @param shownEnd up to where changes are shown, when it is asked
+   * @param shownEnd supplies the offset up to which changes are visible
    */
   void set(List<Groups.Progress> groups, LongSupplier shownEnd) {
     last = groups;

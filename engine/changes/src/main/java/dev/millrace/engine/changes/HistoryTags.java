@@ -16,7 +16,7 @@ final class HistoryTags {
   private static final long FIRST = 1L << 41;
   private static final int DIGITS = 10;
 
-  /** A sequence number from here on that is not a tag is a mistyped one. */
+  /** A sequence number this large that is not a tag is treated as a mistyped tag. */
   private static final long UNTAGGED_MAX = 1000;
 
   private final ReplicationHistory history;
@@ -65,7 +65,7 @@ final class HistoryTags {
     return writer.tag();
   }
 
-  /** The ID from which a reader gets the changes from an offset on, and no snapshot. */
+  /** The ID that makes a reader start with the changes at an offset, without a snapshot. */
   ChangeId before(long offset) {
     // No change begins at 0 or 1, and a history in which nothing was written is forgotten.
     return offset <= 2 ? new ChangeId(1, 0) : new ChangeId(offset - 1, tagAt(offset - 1));
@@ -77,7 +77,7 @@ final class HistoryTags {
     return new ChangeId(last, tagAt(last));
   }
 
-  /** Whether an ID may be of this history. One without a tag cannot be told from ours. */
+  /** Whether an ID may belong to this history. An untagged ID is assumed to. */
   boolean contains(ChangeId id) {
     boolean namesOffsetOnly = id.sequence() < UNTAGGED_MAX || id.sequence() >= Long.MAX_VALUE - 1;
     return namesOffsetOnly || id.isInSnapshot() || id.offset() < validUpTo(id);
@@ -92,7 +92,7 @@ final class HistoryTags {
         .orElse(-1);
   }
 
-  /** Refuses an ID of another history, and names where to resume. */
+  /** Rejects an ID from another history, with an error that states where to resume. */
   void require(ChangeId id) throws RefusedException {
     if (contains(id)) {
       return;
@@ -116,7 +116,7 @@ final class HistoryTags {
   }
 
   /**
-   * Also refuses an ID that this server can never have handed out.
+   * Like {@link #require}, but also rejects an ID beyond the end of the stream.
    *
    * @param end the replication offset
    */

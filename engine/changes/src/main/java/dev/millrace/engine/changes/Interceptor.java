@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stands before the commands for streams, and keeps those that name the changes: their clients wait
- * until {@link Reader} has the answer.
+ * Intercepts the stream commands that target the change stream, and blocks their clients until
+ * {@link Reader} has a reply.
  *
  * <p>Owned by: executor thread.
  */
@@ -39,7 +39,7 @@ final class Interceptor {
   private @Nullable PartContext server;
   private @Nullable Reader reader;
 
-  /** What is to be done with a command that names the changes. */
+  /** A handler for a command that targets the change stream. */
   @FunctionalInterface
   private interface Use {
     void of(Call call);
@@ -49,7 +49,7 @@ final class Interceptor {
     this.name = name;
   }
 
-  /** Says who answers; before that no client is served. */
+  /** Sets the reader that serves requests. Called before any client is served. */
   void serve(PartContext context, Reader answering) {
     server = context;
     reader = answering;
@@ -95,7 +95,10 @@ final class Interceptor {
     };
   }
 
-  /** The node's next shard must not inherit these changes. With voters it stays in its group. */
+  /**
+   * Starts a new history, so that the node's next shard does not inherit these changes. With voters
+   * the node stays in its group.
+   */
   private void leaveShard() {
     PartContext context = Objects.requireNonNull(server);
     if (!context.config().consensus.isOn()) {
@@ -116,7 +119,7 @@ final class Interceptor {
     return Memory.equalAscii(request.address(key), request.length(key), name);
   }
 
-  /** See {@link GroupReplication}. The groups in the own AOF are older than those in their file. */
+  /** See {@link GroupReplication}. Ignored during AOF replay, because the groups file is newer. */
   private void receiveGroups(Call call) {
     if (call.client().master() != null) {
       Objects.requireNonNull(reader).receive(call.request().bytes(1));
@@ -133,7 +136,7 @@ final class Interceptor {
     };
   }
 
-  /** A master's commands, and those of the AOF, are always about real keys. */
+  /** Commands from a master or the AOF always refer to real keys. */
   private boolean namesChanges(Call call, int key) {
     return Memory.equalAscii(call.address(key), call.length(key), name)
         && !call.client().isMasterOrInternal()
@@ -228,7 +231,7 @@ final class Interceptor {
           "ERR " + shown() + " is read from disk and cannot be used in a transaction or a script");
     }
     List<byte[]> words = new ArrayList<>(call.argc());
-    // It may have been renamed.
+    // Use the canonical name, because the command may have been renamed.
     words.add(Words.bytes(call.command().fullName().split("\\|")[0]));
     for (int i = 1; i < call.argc(); i++) {
       words.add(call.request().bytes(i));

@@ -16,11 +16,11 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lays changes from the log into a stream, as its entries. They stay until others are wanted, for a
- * reader goes on behind them as a rule.
+ * Materializes ("lays out") changes from the AOF as entries of a Redis Stream. They stay cached
+ * until another range is requested, because readers usually continue sequentially.
  *
- * <p>L7: at most {@value #ENTRIES_MAX} entries, or as many as have {@value #BYTES_MAX} bytes, and
- * what comes with them in one piece.
+ * <p>L7: at most {@value #ENTRIES_MAX} entries or {@value #BYTES_MAX} bytes, plus the rest of the
+ * last chunk read.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -28,12 +28,12 @@ final class Layout implements AutoCloseable {
   static final int ENTRIES_MAX = 10_000;
   static final long BYTES_MAX = 16 << 20;
 
-  /** How far to look back at first for the last changes, and how much further each time. */
+  /** The initial window for a backward search, and its growth factor. */
   private static final long LOOK_BACK_BYTES = 64 << 10;
 
   private static final int LOOK_BACK_GROWTH = 8;
 
-  /** What MIGRATE sends from a cluster node. It needs no label, also in a stock master's stream. */
+  /** The command that MIGRATE sends in a cluster. It implies a migration even without a label. */
   private static final byte[] RESTORE_ASKING = Words.bytes("restore-asking");
 
   private final SegmentedLog log;
@@ -46,8 +46,8 @@ final class Layout implements AutoCloseable {
   private final LongSupplier stream;
 
   /**
-   * Every change from here on up to where the log was read is laid out; beyond all of them when it
-   * is some others.
+   * All changes from this offset to the read position are materialized; {@code Long.MAX_VALUE} if
+   * the entries are not such a contiguous range.
    */
   private long from = Long.MAX_VALUE;
 
@@ -56,10 +56,10 @@ final class Layout implements AutoCloseable {
   private HistoryTags tags;
 
   /**
-   * Lays nothing yet.
+   * Starts with no entries.
    *
-   * @param times by when which part of the log was written
-   * @param stream where the entries go
+   * @param times maps AOF offsets to write times
+   * @param stream the stream that receives the entries
    */
   Layout(
       SegmentedLog log,
@@ -79,24 +79,24 @@ final class Layout implements AutoCloseable {
     this.stream = stream;
   }
 
-  /** Up to where changes are shown: not yet those that a power cut or a failover can take back. */
+  /** The end of the visible changes. Excludes those that a power cut or failover could lose. */
   long end() {
     long stored =
         log.options().fsync() == FsyncPolicy.NO ? log.writtenOffset() : log.durableOffset();
     return committed.applyAsLong(stored);
   }
 
-  /** Up to where the log was read last. */
+  /** The offset up to which the AOF was last read. */
   long readTo() {
     return changes.next();
   }
 
-  /** The offset of the last change that was laid out; 0 if there is none. */
+  /** The offset of the last materialized change; 0 if there is none. */
   long lastLaid() {
     return lastLaid;
   }
 
-  /** The history can change while the AOF is read, and always does so before the AOF grows. */
+  /** Refreshes the tags. A history change is always visible before the data written under it. */
   private HistoryTags tags() {
     ReplicationHistory history = log.history();
     if (!tags.history().equals(history)) {
@@ -105,7 +105,7 @@ final class Layout implements AutoCloseable {
     return tags;
   }
 
-  /** Takes all entries away. */
+  /** Removes all entries. */
   void clear() {
     lastLaid = 0;
     laidBytes = 0;
@@ -120,14 +120,14 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Lays out the retained changes from {@code wanted} on.
+   * Materializes the retained changes from {@code wanted} on.
    *
-   * @param last the last offset that is wanted
-   * @param count how many are wanted; 0 for all
-   * @return false when there are more than can be laid out
+   * @param last the last offset to include
+   * @param count the number of changes requested; 0 for all
+   * @return false if the range exceeds the limits
    */
   boolean layFrom(long wanted, long last, long count) throws IOException {
-    // Entries that are still laid out may be from a segment that has been deleted since.
+    // Cached entries may come from a segment that has since been deleted.
     long first = Math.max(wanted, log.held().start());
     if (first < from || first > changes.next()) {
       clear();
@@ -146,7 +146,7 @@ final class Layout implements AutoCloseable {
 
   private boolean fill(long last, long count) throws IOException {
     long enough = enough(count);
-    // Only entries count: a large change before them, or a run of PUBLISH, must not end the reply.
+    // Count only entries, so that skipped data, such as a run of PUBLISH, cannot shorten the reply.
     laidBytes = 0;
     long end = end();
     while (length() < enough && changes.next() <= last && laidBytes < BYTES_MAX) {
@@ -195,9 +195,9 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Lays out a snapshot from one of its entries on, then its end, then the changes that follow.
+   * Materializes a snapshot from {@code sequence} on, then its end marker and the later changes.
    *
-   * @param count how many entries are wanted; 0 for all
+   * @param count the number of entries requested; 0 for all
    */
   void laySnapshot(Snapshot snapshot, long sequence, long count) throws IOException {
     clear();
@@ -240,10 +240,10 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Lays out the last changes of a range.
+   * Materializes the last changes of a range.
    *
-   * @param count how many are wanted; 0 for all
-   * @return false when there are more than can be laid out
+   * @param count the number of changes requested; 0 for all
+   * @return false if the range exceeds the limits
    */
   boolean layLast(long first, long last, long count) throws IOException {
     long enough = enough(count);
@@ -278,10 +278,10 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Lays out single entries under the given IDs. A change that the AOF no longer holds is left out.
+   * Materializes the entries with the given IDs, skipping changes that the AOF no longer holds.
    *
-   * @param snapshot contains those of the IDs that are in a snapshot
-   * @return how many of the IDs were handled; not all if that exceeds the limits
+   * @param snapshot the source of the IDs that refer to snapshot entries
+   * @return the number of IDs handled, which is fewer than all if a limit was reached
    */
   int layOnly(NavigableSet<ChangeId> ids, @Nullable Snapshot snapshot) throws IOException {
     clear();
@@ -305,7 +305,7 @@ final class Layout implements AutoCloseable {
     return handled;
   }
 
-  /** Adds the first of these changes and any that are read with it; returns where reading ended. */
+  /** Adds the first of these changes and others in the same chunk; returns the read position. */
   private long addChanges(NavigableSet<ChangeId> ids) throws IOException {
     long offset = ids.first().offset();
     if (offset < log.held().start()) {
@@ -334,7 +334,7 @@ final class Layout implements AutoCloseable {
     return ids.subSet(from, new ChangeId(offset + 1, 0));
   }
 
-  /** Lets go of the log until something is laid out again. */
+  /** Releases the AOF until the next read. */
   void pause() throws IOException {
     changes.pause();
   }

@@ -9,7 +9,7 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * Prepares one request: checks its IDs, lays out the entries that it needs, and rewrites its
+ * Prepares one request: validates its IDs, materializes the entries it needs, and rewrites its
  * arguments so that the ordinary stream command gives the right reply.
  *
  * <p>Owned by: the thread {@code changes}.
@@ -76,7 +76,7 @@ final class Preparation {
       case "xautoclaim" -> autoClaim();
       case "xgroup" -> positionGroup();
       default -> {
-        // It needs no entries.
+        // Other commands need no entries.
       }
     }
     return words;
@@ -92,7 +92,7 @@ final class Preparation {
     if (id != null) {
       tags.requireReached(id, end);
       layAfter(id, "the ID");
-      // Exactly the entries after the ID are laid out, whatever their tags.
+      // Only the entries after the ID are materialized, so read them all, whatever their tags.
       words.set(index, Words.bytes(ChangeId.BEGINNING));
     } else if (Words.at(words, index).equals("+")) {
       boolean _ = layout.layLast(0, Long.MAX_VALUE, 1);
@@ -159,7 +159,7 @@ final class Preparation {
       NavigableSet<ChangeId> pending = groups.pending(group, word(about.group() + 1), id, most);
       int laid = layOnly(pending);
       if (laid < pending.size() || laid == Layout.ENTRIES_MAX) {
-        // An entry that is not laid out would appear to be deleted.
+        // Limit COUNT, because an entry that is not materialized would appear to be deleted.
         words.addAll(about.streams(), List.of(Words.bytes("COUNT"), Words.bytes(laid)));
       }
     }
@@ -194,7 +194,7 @@ final class Preparation {
     }
   }
 
-  /** Replaces a run of IDs by those that the entries have, and returns the ones that may exist. */
+  /** Rewrites the ID arguments to the entries' actual IDs, and returns those that may exist. */
   private NavigableSet<ChangeId> resolve(int first) throws IOException {
     NavigableSet<ChangeId> found = new TreeSet<>();
     byte[] group = word(GROUP);

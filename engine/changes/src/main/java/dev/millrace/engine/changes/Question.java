@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command that waits for its answer, and its client with it.
+ * A pending change stream request, which blocks its client until the reply is ready.
  *
- * <p>Owned by: executor thread; what is final may be read by any.
+ * <p>Owned by: executor thread; final fields may be read by any thread.
  */
 final class Question implements Client.Blocker {
   private final Clients clients;
@@ -29,11 +29,11 @@ final class Question implements Client.Blocker {
   private volatile boolean over;
 
   /**
-   * A question.
+   * Creates a request.
    *
-   * @param words the command, its name first
-   * @param changesGroups whether groups are not as they were afterwards
-   * @param replication gives the history and the offset, which may be ahead of the AOF's
+   * @param words the command name and arguments
+   * @param changesGroups whether the command modifies consumer groups
+   * @param replication supplies the history and the offset, which may be ahead of the AOF's
    */
   Question(
       Clients clients,
@@ -50,17 +50,17 @@ final class Question implements Client.Blocker {
     this.protocol = client.reply().protocol();
   }
 
-  /** Has the client wait. */
+  /** Blocks the client. */
   void begin() {
     clients.block(client, this, 0);
   }
 
-  /** Sets a check that runs before the answer is sent, and gives an error to send instead. */
+  /** Sets a check that runs before the reply is sent, and may return an error to send instead. */
   void checkBeforeAnswer(Supplier<@Nullable String> check) {
     denial = check;
   }
 
-  /** Answers, if the client still waits. */
+  /** Sends the reply if the client is still waiting. */
   void answer(ReplyBuffer reply) {
     String denied = over ? null : denial.get();
     if (denied != null) {
@@ -82,7 +82,7 @@ final class Question implements Client.Blocker {
     }
   }
 
-  /** Answers with an error, if anybody still waits. */
+  /** Sends an error if the client is still waiting. */
   void refuse(String error) {
     if (!over) {
       end(to -> to.error(error));
@@ -119,7 +119,7 @@ final class Question implements Client.Blocker {
     return changesGroups;
   }
 
-  /** Whether it makes, moves or ends groups or consumers. */
+  /** Whether this is an XGROUP command. */
   boolean isAboutGroupsAlone() {
     return Words.at(words, 0).equals("xgroup");
   }
@@ -128,7 +128,7 @@ final class Question implements Client.Blocker {
     return protocol;
   }
 
-  /** Whether nobody waits any more. */
+  /** Whether the request has been answered or abandoned. */
   boolean isOver() {
     return over;
   }

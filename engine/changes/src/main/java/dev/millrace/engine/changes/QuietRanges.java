@@ -11,10 +11,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Remembers where the replication stream holds no change after a reader's position. The AOF that
- * contains a caught-up reader's last change may be deleted, and that is not a gap.
+ * Tracks the ranges of the replication stream that contain no changes after a reader's position.
+ * This shows that a caught-up reader has missed nothing when the segment with its last change is
+ * deleted.
  *
- * <p>L7: at most {@value #RANGES_MAX} ranges, and one for each group.
+ * <p>L7: at most {@value #RANGES_MAX} ranges, plus one for each group.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -24,7 +25,7 @@ final class QuietRanges {
   private final SegmentedLog log;
   private final ChangeLog probe;
 
-  /** No change begins after the key and before the value. */
+  /** Maps start to end offsets; no change begins strictly between the two. */
   private final NavigableMap<Long, Long> ranges = new TreeMap<>();
 
   /** The keys of the ranges that are known to end at a change. */
@@ -126,7 +127,7 @@ final class QuietRanges {
         .toList();
   }
 
-  /** Adds saved ranges, as far as they lie before {@code end}. */
+  /** Adds saved ranges, clipped to {@code end}. */
   void addAll(List<StreamState.Range> saved, long end) {
     for (StreamState.Range range : saved) {
       if (range.from() < end) {

@@ -27,33 +27,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the requests that name the change stream. Clients wait for this thread, so it has normal
- * priority: at a lower one, any busy process on the machine delays a reply by seconds. {@link
- * WritersFirst} throttles it while writers need the CPU.
+ * Serves change stream requests. Clients wait for this thread, so it has normal priority: at a
+ * lower one, any busy process on the machine would delay replies by seconds. {@link WritersFirst}
+ * throttles it while writers need the CPU.
  *
- * <p>Owned by: the thread {@code changes}, but for what says otherwise.
+ * <p>Owned by: the thread {@code changes}, unless a method states otherwise.
  */
 final class Reader implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reader.class);
 
-  /** How often to look for something new while somebody waits for it. */
+  /** The polling interval while a client is blocked waiting for changes. */
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * So little is forced to the disk for a reader who waits for it. While much is written nobody has
-   * it forced more often than {@code appendfsync} says.
+   * A blocked reader triggers an early fsync only for up to this many unsynced bytes. Under heavier
+   * writes, fsyncs follow {@code appendfsync}.
    */
   private static final long FORCED_BYTES_MAX = 1 << 20;
 
-  /** Saving the groups, and checking the positions, each take at most this part of the time. */
+  /** Saving the groups and refreshing positions each use at most 1 / SAVING_PARTS of the time. */
   private static final int SAVING_PARTS = 10;
 
-  /** How often the readers' positions are checked, at most. */
+  /** The minimum interval between refreshes of the readers' positions. */
   private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** What became of a request. */
+  /** The result of trying to serve a request. */
   private enum Outcome {
     ANSWERED,
     AWAITS_CHANGES,
@@ -75,7 +75,7 @@ final class Reader implements AutoCloseable {
   private @Nullable ChangeStream session;
   private @Nullable ReplicationHistory formerHistory;
 
-  /** The master's state, until the AOF has the history that it belongs to. */
+  /** The master's state, held until the AOF has the matching history. */
   private @Nullable StreamState fromMaster;
 
   private int savedPositions;
@@ -84,7 +84,7 @@ final class Reader implements AutoCloseable {
   private long forcedTo;
   private boolean unsaved;
 
-  /** How long reading took since the last pause, and how far that reader may be behind. */
+  /** The time spent reading since the last pause, and the retention limit for that reader. */
   private long readNanos;
 
   private long keptBytes;
@@ -92,14 +92,14 @@ final class Reader implements AutoCloseable {
       new WritersFirst(Reader::load, Runtime.getRuntime().availableProcessors(), System.nanoTime());
   private long saveDueNanos = System.nanoTime();
 
-  /** Somebody who waits for changes to come; until 0 for ever. */
+  /** A blocked request; {@code untilNanos} is 0 for no timeout. */
   private record Waiting(Question question, long untilNanos, Outcome awaited) {}
 
   /**
-   * Nobody is answered before {@link #start}.
+   * Serves no requests until {@link #start}.
    *
-   * @param name under which the changes are shown
-   * @param retentionBytes how much of the log is kept for groups at most
+   * @param name the key name of the change stream
+   * @param retentionBytes the maximum amount of AOF retained for consumer groups
    */
   Reader(PartContext server, byte[] name, LongSupplier retentionBytes) {
     this.server = server;
@@ -116,7 +116,9 @@ final class Reader implements AutoCloseable {
         : 0;
   }
 
-  /** Until its thread has read the groups' positions, all that a group may need is kept. */
+  /**
+   * Starts the thread, retaining the AOF up to the limit until the groups' positions are loaded.
+   */
   void start() {
     SegmentedLog log = server.replication().log().log();
     if (log != null) {
@@ -125,12 +127,12 @@ final class Reader implements AutoCloseable {
     thread.start();
   }
 
-  /** What INFO tells. Any thread. */
+  /** The group statistics for INFO. Any thread. */
   GroupsShown groups() {
     return shown;
   }
 
-  /** Answers when there is an answer. Any thread. */
+  /** Queues a request, which is answered asynchronously. Any thread. */
   void ask(Question question) {
     asked.add(question);
     LockSupport.unpark(thread);
@@ -173,7 +175,7 @@ final class Reader implements AutoCloseable {
           () -> closed);
       readNanos = 0;
     }
-    // The sleep above may have used up the permit of a question, or of close().
+    // The sleep above may have consumed the unpark permit of a request or of close().
     if (asked.isEmpty() && !closed) {
       long idle = session != null && session.hasGroups() ? REFRESH_NANOS : IDLE_NANOS;
       LockSupport.parkNanos(this, waiting.isEmpty() ? idle : LOOK_NANOS);
@@ -247,7 +249,7 @@ final class Reader implements AutoCloseable {
     return opened;
   }
 
-  /** IDs carry a tag of the replication ID, which a start does not write to disk at once. */
+  /** Fsyncs the ledger: entry IDs embed the replication ID, which startup persists only lazily. */
   private static void syncHistory(SegmentedLog log) {
     try {
       log.notes().sync();
@@ -355,7 +357,7 @@ final class Reader implements AutoCloseable {
     try {
       file.delivered(now);
     } catch (IOException e) {
-      // An error would withhold entries that are pending by now. The next save reports the disk.
+      // Do not fail the read, whose entries are already pending. The next save reports the error.
       LOG.debug("Cannot journal the consumer groups: {}", FileTrouble.of(e));
     }
   }
@@ -364,7 +366,7 @@ final class Reader implements AutoCloseable {
     server.executor().execute(() -> question.refuse(error));
   }
 
-  /** Whether it is the null that XREAD and its like answer when there is nothing to read. */
+  /** Whether this is the null reply of XREAD and related commands when there is no data. */
   private static boolean isNothing(ReplyBuffer reply) {
     return Memory.getByte(reply.address()) == '_'
         || (reply.length() == 5 && Memory.getByte(reply.address() + 1) == '-');
@@ -450,7 +452,7 @@ final class Reader implements AutoCloseable {
     }
   }
 
-  /** Saves the groups, and answers nobody any more. Any thread. */
+  /** Saves the groups and stops serving requests. Any thread. */
   @Override
   public void close() {
     closed = true;

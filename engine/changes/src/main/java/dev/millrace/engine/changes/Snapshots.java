@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether reading from 0 needs a snapshot, and keeps the one that all such readers share.
- * It is built from the newest base in a thread of its own, and deleted when it is no longer read.
+ * Decides whether reading from ID 0 needs a snapshot, and holds the snapshot that all such readers
+ * share. It is built from the newest base on a separate thread, and deleted when it is no longer
+ * read.
  *
  * <p>Owned by: the thread {@code changes}.
  */

@@ -6,22 +6,23 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What the change stream keeps besides the AOF, in its file and for replicas. The encoding is one
- * line of text followed by the groups. Format 1 has only the replication ID in that line.
+ * The change stream's state outside the AOF, which is saved to a file and sent to replicas. It is
+ * encoded as one line of text followed by the groups. In format 1 that line has only the
+ * replication ID.
  *
  * @param history the replication ID that the offsets belong to
- * @param origin what the dataset held at offset 0
+ * @param origin the dataset's state at offset 0
  * @param quiet see {@link QuietRanges}
  * @param groups the DUMP payload of a stream that has the groups and no entries
  */
 @SuppressWarnings("ArrayRecordComponent") // States are never compared.
 record StreamState(String history, Origin origin, List<Range> quiet, byte[] groups) {
-  /** How every encoded state begins. */
+  /** The prefix of every encoded state. */
   static final String MARKER = "millrace-change-stream ";
 
   private static final int FIRST_RANGE = 4;
 
-  /** What the dataset held at offset 0. */
+  /** Whether the dataset is known to have been empty at offset 0. */
   enum Origin {
     EMPTY,
     UNKNOWN

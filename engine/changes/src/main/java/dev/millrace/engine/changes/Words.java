@@ -7,15 +7,15 @@ import java.util.Locale;
 import java.util.function.Supplier;
 
 /**
- * The options of a request that decide which changes it needs. Invalid arguments are ignored here,
+ * The request options that determine which changes it needs. Invalid arguments are ignored here,
  * because the command itself reports them.
  *
  * @param name the command
- * @param streams the index of the word STREAMS; 0 without it
+ * @param streams the index of the STREAMS keyword; 0 if absent
  * @param group the index of XREADGROUP's group name
- * @param count the most entries wanted; 0 for all
- * @param blockMillis how long to wait for a change; 0 for ever, -1 not at all
- * @param claims whether XREADGROUP has the option CLAIM
+ * @param count the maximum number of entries; 0 for all
+ * @param blockMillis the BLOCK timeout; 0 for no limit, -1 for non-blocking
+ * @param claims whether XREADGROUP has the CLAIM option
  */
 record Words(String name, int streams, int group, long count, long blockMillis, boolean claims) {
   /** The index of the ID in XGROUP CREATE and XGROUP SETID. */
@@ -23,7 +23,7 @@ record Words(String name, int streams, int group, long count, long blockMillis, 
 
   private static final long NOT_AT_ALL = -1;
 
-  /** Reads XREAD's and XREADGROUP's options, and the COUNT of others. */
+  /** Parses the options of XREAD and XREADGROUP, and the COUNT option of other commands. */
   static Words of(List<byte[]> all) {
     String name = at(all, 0);
     int streams = 0;
@@ -43,7 +43,7 @@ record Words(String name, int streams, int group, long count, long blockMillis, 
         case "claim" -> claims = true;
         case "streams" -> streams = i;
         default -> {
-          // NOACK, or a mistake.
+          // NOACK, or an invalid option.
         }
       }
     }
@@ -77,7 +77,7 @@ record Words(String name, int streams, int group, long count, long blockMillis, 
     return resolved;
   }
 
-  /** An argument in lower case; empty when there are fewer. */
+  /** An argument in lower case; empty if the index is out of range. */
   static String at(List<byte[]> all, int index) {
     return index < all.size() ? text(all.get(index)).toLowerCase(Locale.ROOT) : "";
   }
@@ -95,7 +95,7 @@ record Words(String name, int streams, int group, long count, long blockMillis, 
     return new String(bytes, StandardCharsets.ISO_8859_1);
   }
 
-  /** And back. */
+  /** The inverse of {@link #text}. */
   static byte[] bytes(Object text) {
     return String.valueOf(text).getBytes(StandardCharsets.ISO_8859_1);
   }

@@ -4,17 +4,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleSupplier;
 
 /**
- * How long a reader pauses so that writers are not slowed: while they need all processors, it takes
- * a small part of them, and what it leaves it reads when the peak is over. Who is so far behind
- * that the log could be gone before is not held up.
+ * Throttles readers so that they do not slow down writers. While writes saturate the CPU, readers
+ * get a small share of it and catch up after the peak. A reader that lags by half the retention
+ * limit is not throttled.
  *
  * <p>Owned by: one thread.
  */
 final class WritersFirst {
-  /** Of all processors, for the reading here and for what its client does with it. */
+  /** Reading gets 1 / PART of all cores, which leaves room for the client's own processing. */
   private static final int PART = 128;
 
-  /** From how much of the stream per millisecond on it comes in masses: 25 commands or so. */
+  /** The threshold for heavy writes: about 25 commands per millisecond. */
   private static final long BUSY_BYTES_PER_MILLI = 1024;
 
   private static final double BUSY_LOAD = 0.8;
@@ -35,9 +35,9 @@ final class WritersFirst {
   private long offsetThen;
 
   /**
-   * Nobody writes yet.
+   * Starts unthrottled.
    *
-   * @param load how much of all processors was used since the last call: 0 to 1
+   * @param load the CPU utilization of all cores since the last call, from 0 to 1
    */
   WritersFirst(DoubleSupplier load, int processors, long nowNanos) {
     this.load = load;
@@ -46,12 +46,12 @@ final class WritersFirst {
   }
 
   /**
-   * How long to pause after some reading.
+   * Returns how long to pause after a read.
    *
-   * @param workedNanos how long that took
-   * @param offset how far the stream has come
-   * @param behindBytes how far the reader is behind
-   * @param keptBytes how far it may be before the log is gone
+   * @param workedNanos the duration of the read
+   * @param offset the current stream offset
+   * @param behindBytes the reader's lag
+   * @param keptBytes the retention limit for that reader
    */
   long pauseNanos(long workedNanos, long nowNanos, long offset, long behindBytes, long keptBytes) {
     if (nowNanos - lookedNanos >= LOOK_NANOS) {

@@ -1,10 +1,10 @@
 /**
- * The log on disk as a Redis stream that anybody can read: each change with its replication offset
- * as its ID.
+ * Change data capture: exposes the AOF as a Redis Stream, in which each change has its replication
+ * offset as its ID.
  *
- * <p>Begin with {@link dev.millrace.engine.changes.ChangeStream}: it lays the changes that a
- * command needs into a stream of our own, and has the server's command for streams work on that. So
- * its groups, its options and its errors are Redis's.
+ * <p>The entry point is {@link dev.millrace.engine.changes.ChangeStream}. It materializes the
+ * changes that a command needs in a private stream and runs the server's ordinary stream command on
+ * that, so consumer groups, options and errors behave as in Redis.
  */
 @NullMarked
 package dev.millrace.engine.changes;

@@ -27,7 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What CLUSTER tells of the cluster.
+ * The read-only CLUSTER subcommands.
  *
  * <p>Owned by: executor thread.
  */
@@ -39,10 +39,10 @@ final class Answers {
   private final Host host;
 
   /**
-   * Answers of this node.
+   * Creates the handlers.
    *
-   * @param keys this node's, by slots
-   * @param host the server that is this node
+   * @param keys this node's keys by slot
+   * @param host the server that runs this node
    */
   Answers(Config config, Cluster cluster, Endpoints endpoints, Supplier<Slots> keys, Host host) {
     this.config = config;
@@ -52,7 +52,7 @@ final class Answers {
     this.host = host;
   }
 
-  /** The answer to a question about the cluster, by its subcommand; null for what is none. */
+  /** The handler of a read-only subcommand; null for any other subcommand. */
   @Nullable CommandHandler to(String question) {
     return switch (question) {
       case "info" -> call -> text(call, info());

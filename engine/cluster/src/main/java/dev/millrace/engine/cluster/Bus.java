@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sockets between this node and the others. What comes by them is told on the executor thread.
+ * The sockets of the cluster bus. Their events are delivered on the executor thread.
  *
- * <p>Threads: executor, and one that accepts for each address.
+ * <p>Threads: the executor, and one acceptor per address.
  */
 final class Bus implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Bus.class);
@@ -48,9 +48,9 @@ final class Bus implements AutoCloseable {
   }
 
   /**
-   * Listens where clients are listened to, on the bus's port; nobody is answered yet.
+   * Binds the bus port on the {@code bind} addresses, without accepting connections yet.
    *
-   * @throws IOException when it cannot
+   * @throws IOException if binding fails
    */
   void listen(int port) throws IOException {
     for (BindName name : BindName.of(config.network.bind.value())) {
@@ -69,7 +69,7 @@ final class Bus implements AutoCloseable {
     }
   }
 
-  /** Takes in whoever connects. */
+  /** Starts accepting connections. */
   void open() {
     for (ServerSocket entrance : entrances) {
       Thread.ofVirtual().name("bus entrance").start(() -> accept(entrance));
@@ -87,7 +87,7 @@ final class Bus implements AutoCloseable {
       } catch (IOException e) {
         if (!entrance.isClosed()) {
           LOG.warn("Error accepting cluster node: {}", e.getMessage());
-          // Nothing is gained by asking again at once: it lacks file descriptors, most often.
+          // Back off before retrying; the usual cause is a lack of file descriptors.
           LockSupport.parkNanos(REST_NANOS);
         }
       }
@@ -114,22 +114,22 @@ final class Bus implements AutoCloseable {
     return inbox;
   }
 
-  /** How many connections there are. */
+  /** The number of open connections. */
   int connections() {
     return open.size();
   }
 
-  /** Bytes that other nodes have not taken yet. */
+  /** The total bytes queued for other nodes. */
   long unsentBytes() {
     return open.stream().mapToLong(BusConnection::unsentBytes).sum();
   }
 
-  /** Hands what happens to one connection on to the cluster. */
+  /** Forwards one connection's events to the cluster. */
   private final class Ends implements BusConnection.Listener {
-    // Set before anything happens.
+    // Set before the connection is started.
     private @Nullable BusConnection connection;
 
-    /** Of one that we have begun; else made when it stands. Executor thread. */
+    /** Given for an outgoing connection; created on open for an incoming one. Executor thread. */
     private @Nullable Link link;
 
     Ends(@Nullable Link link) {

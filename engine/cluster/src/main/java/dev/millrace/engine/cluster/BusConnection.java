@@ -18,25 +18,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection of the cluster bus: cuts the input into packets, and stops reading while too many of
- * them wait for the executor.
+ * A cluster bus connection. Splits the input into packets, and stops reading while too many are
+ * queued for the executor.
  *
  * <p>Threads: the methods of {@link Connection} any.
  */
 final class BusConnection implements Connection, DuplexSocket.Receiver {
-  /** What is told of it, by its own thread. */
+  /** Receives the connection's events, on the connection's thread. */
   interface Listener {
-    /** It stands. */
+    /** The connection is established. */
     void opened();
 
     /**
-     * A packet has come.
+     * A packet was received.
      *
-     * @param taken to be run when somebody has seen to it; so many may wait for that
+     * @param taken must be run once the packet is handled; unhandled packets are limited
      */
     void received(Packet packet, Runnable taken);
 
-    /** It is over. */
+    /** The connection has closed. */
     void lost(String why);
   }
 
@@ -62,7 +62,7 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
     return new BusConnection(DuplexSocket.to(node, transport(layer), name), listener);
   }
 
-  /** A connection that a node has made; not started yet. */
+  /** Wraps an incoming connection; not started yet. */
   static BusConnection accepted(Socket socket, SocketLayer layer, Listener listener) {
     String name = "bus from " + socket.getInetAddress();
     return new BusConnection(DuplexSocket.accepted(socket, transport(layer), name), listener);

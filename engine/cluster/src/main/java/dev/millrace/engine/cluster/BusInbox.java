@@ -9,12 +9,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
- * Carries the events of the bus to the executor. While a script is busy, only those are handled
- * that cannot change roles, slots or keys under it; the others keep their order until it has ended.
+ * Carries bus events to the executor. During a busy script, only events that cannot change roles,
+ * slots or keys are handled; the rest are deferred, in order, until it ends.
  *
  * <p>L7: each connection has a bounded number of events here.
  *
- * <p>Owned by: executor thread; {@link #add} is for any thread.
+ * <p>Owned by: executor thread; {@link #add} any thread.
  */
 final class BusInbox {
   private record Event(Runnable handle, BooleanSupplier handleDuringScript) {}
@@ -42,7 +42,7 @@ final class BusInbox {
     }
   }
 
-  /** Handles what has arrived so far. */
+  /** Handles all queued events. */
   void drain() {
     isScheduled.set(false);
     while (!deferred.isEmpty()) {
@@ -53,7 +53,7 @@ final class BusInbox {
     }
   }
 
-  /** Handles what can be handled in the middle of a script. */
+  /** Handles the events that are safe during a script, and defers the rest. */
   void drainDuringScript() {
     for (int left = arrivedCount.getAndSet(0); left > 0; left--) {
       Event event = arrived.remove();

@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One server as a node of a cluster: the parts, wired.
+ * Wires together the components that make a server a cluster node.
  *
  * <p>Owned by: the starting thread, then the executor thread.
  */
@@ -55,7 +55,7 @@ final class ClusterNode implements Membership, AutoCloseable {
   private @Nullable Joined joined;
   private long ticks;
 
-  /** What there is from when the server is. */
+  /** The components created by {@link #settle}, once the server exists. */
   private record Joined(
       PartContext server,
       Copies copies,
@@ -66,9 +66,9 @@ final class ClusterNode implements Membership, AutoCloseable {
       BackgroundThread writer) {}
 
   /**
-   * The node that its file says it is, or a new one. It follows the master that it followed.
+   * Restores the node, including its master, from the cluster config file, or creates a new node.
    *
-   * @throws IOException when the file is another node's, or damaged
+   * @throws IOException if the file is in use by another node, or corrupt
    */
   ClusterNode(Config config) throws IOException {
     this.config = config;
@@ -115,7 +115,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     return joined().server;
   }
 
-  /** There is a server by now, and its port for the other nodes can be had. */
+  /** Connects the node to the server and binds the cluster bus port. */
   void settle(PartContext server) throws IOException {
     if (!settings.hasBusPort()) {
       throw new IOException(
@@ -139,16 +139,16 @@ final class ClusterNode implements Membership, AutoCloseable {
     settingsChanged();
   }
 
-  /** Ten times a second, from when the dataset is loaded. */
+  /** Runs ten times a second once the dataset is loaded. */
   void tick() {
-    // First it finds out which keys are no more than copies.
+    // Run imports first, to identify the keys that are only copies from another shard.
     joined().imports.tick();
     if (ticks == 0) {
       cluster.dataLoaded();
       joined().bus.open();
     }
     ticks++;
-    // After a long script, PONGs that have waited must count before timeouts do.
+    // After a long script, process queued PONGs before checking timeouts.
     joined().bus.inbox().drain();
     cluster.tick();
     joined().openSlots.tick();
@@ -170,7 +170,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     return OpenSlotsFeed.MESSAGES.around(ping, call -> joined().openSlots.ping(call));
   }
 
-  /** Who waits for a key that is elsewhere by now would wait for ever. */
+  /** Redirects clients blocked on keys that have moved, which would otherwise block forever. */
   private void redirectWaiting() {
     for (Client client : List.copyOf(server().clients().all())) {
       if (client.blocker() instanceof KeyWait wait) {
@@ -278,7 +278,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     }
   }
 
-  /** The executor has ended. */
+  /** Called after the executor has stopped. */
   @Override
   public void close() throws IOException {
     if (joined != null) {

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a server a node of a Redis Cluster where {@code cluster-enabled} says so. Every server that
- * keeps data makes one of these; what it takes more than that is made when it is wanted.
+ * The plugin that makes a server a Redis Cluster node if {@code cluster-enabled} is set. Every
+ * server with a dataset instantiates it; the rest is created only when enabled.
  */
 public final class ClusterPart implements ServerPart {
   private @Nullable ClusterNode node;

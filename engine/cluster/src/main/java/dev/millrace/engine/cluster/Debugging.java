@@ -11,7 +11,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What DEBUG does to the connections with other nodes, for tests: CLUSTERLINK KILL and
+ * The DEBUG subcommands for testing the cluster bus: CLUSTERLINK KILL and
  * DROP-CLUSTER-PACKET-FILTER.
  *
  * <p>Owned by: executor thread.

@@ -9,7 +9,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.NumberDirective;
 import dev.millrace.engine.config.ReplicaOf;
 
-/** The settings of the server's configuration. */
+/** The cluster settings, read from the server's configuration. */
 record Directives(Config config) implements Settings {
   private ClusterSettings cluster() {
     return config.cluster;
@@ -76,7 +76,7 @@ record Directives(Config config) implements Settings {
     return config.tls.cluster.value();
   }
 
-  /** Links share the packets of PUBLISH, so the longest queue is about what all of them hold. */
+  /** Links share PUBLISH packets, so the longest queue approximates their total memory. */
   @Override
   public long queuedBytesMax() {
     return Runtime.getRuntime().maxMemory() / 8;
@@ -87,12 +87,12 @@ record Directives(Config config) implements Settings {
     return new ReplicaOf(node.ip(), node.portFor(config.tls.replication.value(), busUsesTls()));
   }
 
-  /** The port for clients by which the node is known: with TLS where the bus has it. */
+  /** The node's primary client port: the TLS port if the bus uses TLS. */
   private long port() {
     return config.tls.cluster.value() ? config.tls.port.value() : config.network.port.value();
   }
 
-  /** The port that the bus listens on; beyond {@link Address#PORT_MOST} there is none. */
+  /** The cluster bus port; invalid if above {@link Address#PORT_MOST}. */
   int busPort() {
     long own = cluster().port.value();
     return (int) (own != 0 ? own : port() + Address.BUS_PORT_ABOVE);

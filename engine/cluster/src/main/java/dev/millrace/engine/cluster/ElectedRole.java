@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives this node the role in the cluster that the voters have elected it for.
+ * Applies the role elected by the voters to this cluster node.
  *
  * <p>Owned by: executor thread.
  */
@@ -75,7 +75,7 @@ final class ElectedRole implements ShardRole {
         return;
       }
     }
-    // The leader invites a node that is alone, as soon as it is in a cluster itself.
+    // Do not warn for a lone node: the leader invites it once the leader is in a cluster.
     if (self.isMaster() && !isAlone() && ++callsWithoutLeader == CALLS_BEFORE_WARNING) {
       LOG.warn(
           "The cluster does not know this node as a replica of its leader {}: run CLUSTER MEET for"
@@ -85,7 +85,9 @@ final class ElectedRole implements ShardRole {
     }
   }
 
-  /** Its ID; and its address only if it is alone, because a MEET would merge two clusters. */
+  /**
+   * The node ID, plus the address if it knows no other node; otherwise a MEET could merge clusters.
+   */
   @Override
   public String describe() {
     Node self = cluster.nodes().self();

@@ -5,14 +5,14 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.net.Connection;
 
-/** How clients are told where a node is ({@code cluster-preferred-endpoint-type}). */
+/** The node addresses reported to clients ({@code cluster-preferred-endpoint-type}). */
 record Endpoints(Config config) {
-  /** Host and port, for a client that is sent there. */
+  /** The {@code host:port} for redirecting a client. */
   String of(Node node, Client client) {
     return host(node, client) + ":" + port(node, client);
   }
 
-  /** The host; a question mark for a name that is not known, empty for the client's own host. */
+  /** The host: "?" for an unknown host name, or empty to mean the host the client connected to. */
   String host(Node node, Client client) {
     return switch (config.cluster.preferredEndpointType.value()) {
       case IP -> ip(node, client);
@@ -21,7 +21,7 @@ record Endpoints(Config config) {
     };
   }
 
-  /** The address that a node announces to clients of this one's address family. */
+  /** The address that a node announces for this client's address family. */
   String ip(Node node, Client client) {
     Connection connection = client.connection();
     boolean isIpv6 = connection != null && connection.remoteAddress().startsWith("[");
@@ -49,7 +49,7 @@ record Endpoints(Config config) {
     return tls == config.tls.cluster.value() ? node.address().port() : node.address().otherPort();
   }
 
-  /** Whether a client came by the port for TLS. */
+  /** Whether the client connected to the TLS port. */
   boolean speaksTls(Client client) {
     Connection connection = client.connection();
     long port = config.tls.port.value();

@@ -5,22 +5,22 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Redis's glob patterns: {@code *} any run, {@code ?} any byte, {@code [a-z]} and {@code [^a-z]}
- * classes, {@code \} to take the next byte as it is. An unclosed class ends with the pattern.
+ * Redis's glob patterns: {@code *} matches any sequence, {@code ?} any byte, {@code [a-z]} and
+ * {@code [^a-z]} are classes, and {@code \} escapes the next byte. An unclosed class extends to the
+ * end of the pattern.
  *
- * <p>Instead of recursing at every star, a mismatch goes back to the last star only, which is
- * enough for globs and bounds the work by the product of the two lengths, whatever the pattern. Two
- * habits of Redis are kept because clients can see them: a pattern of stars only does not match the
- * empty string (its callers treat a single star as "everything" beforehand), and nothing matches
- * beyond {@link #STARS_MAX} stars.
+ * <p>Instead of recursing at every star, a mismatch backtracks only to the last star. That is
+ * sufficient for globs and bounds the work by the product of the two lengths. Two client-visible
+ * Redis quirks are preserved: a pattern of only stars does not match the empty string (callers
+ * special-case a single star), and nothing matches beyond {@link #STARS_MAX} stars.
  *
- * <p>The static methods match bytes and allocate nothing, because the executor calls them for every
- * key. An instance matches names that are Java strings; there stars also match the empty name.
+ * <p>The static methods match bytes and do not allocate, because the executor calls them for every
+ * key. An instance matches Java strings, and there stars also match the empty name.
  *
  * <p>Immutable; any thread.
  */
 public final class GlobPattern {
-  /** Redis gives up at this depth of nested stars. */
+  /** Redis's nesting limit for stars. */
   static final int STARS_MAX = 1000;
 
   private final String namePattern;
@@ -36,12 +36,12 @@ public final class GlobPattern {
     return new GlobPattern(pattern, false);
   }
 
-  /** A pattern for names that ignores case, also that of escaped characters. */
+  /** A case-insensitive pattern for names, including escaped characters. */
   public static GlobPattern ignoringCase(String pattern) {
     return new GlobPattern(pattern.toLowerCase(Locale.ROOT), true);
   }
 
-  /** Whether {@code text} has a character that makes it more than a plain name. */
+  /** Whether {@code text} contains a glob metacharacter. */
   public static boolean isPattern(String text) {
     return text.indexOf('*') >= 0 || text.indexOf('?') >= 0 || text.indexOf('[') >= 0;
   }
@@ -57,7 +57,7 @@ public final class GlobPattern {
     return matches(null, pattern, patternLength, null, string, stringLength, false);
   }
 
-  /** Whether {@code string} matches the pattern, ASCII letters being equal in either case. */
+  /** Whether {@code string} matches the pattern, ignoring ASCII case. */
   public static boolean matchesIgnoringCase(long pattern, int patternLength, byte[] string) {
     return matches(null, pattern, patternLength, string, 0, string.length, true);
   }
@@ -67,16 +67,17 @@ public final class GlobPattern {
     return matches(null, pattern, patternLength, string, 0, string.length, false);
   }
 
-  /** Whether the pattern is the single star, which stands for everything, the empty key too. */
+  /** Whether the pattern is a single star, which matches every key, including the empty one. */
   public static boolean isEverything(long pattern, int patternLength) {
     return patternLength == 1 && Memory.getByte(pattern) == '*';
   }
 
   /**
-   * The one matcher. Its operands are passed apart so that no call allocates.
+   * The shared matcher. Operands are passed separately to avoid allocation.
    *
-   * @param text the pattern; null when it is off-heap at {@code pattern}
-   * @param heap the string, as {@link #at} takes it; null when it is off-heap at {@code string}
+   * @param text the pattern; null if it is off-heap at {@code pattern}
+   * @param heap the string, in a form that {@link #at} accepts; null if it is off-heap at {@code
+   *     string}
    */
   private static boolean matches(
       @Nullable String text,
@@ -92,8 +93,8 @@ public final class GlobPattern {
     int p = 0;
     int s = 0;
     int stars = 0;
-    int afterStar = -1; // where the pattern goes on after the last star
-    int starFrom = 0; // where in the string that star's run is tried to end next
+    int afterStar = -1; // pattern index after the last star
+    int starFrom = 0; // string index to backtrack to
     while (s < stringLength) {
       int next = p < patternLength ? at(text, pattern, p) : 0;
       if (p < patternLength && next == '*') {
@@ -133,7 +134,7 @@ public final class GlobPattern {
     return p;
   }
 
-  /** Matches one byte with the element at {@code p}: where the pattern goes on, or -1. */
+  /** Matches one byte against the element at {@code p}; returns the next pattern index, or -1. */
   private static int element(
       @Nullable String text,
       long pattern,
@@ -158,7 +159,9 @@ public final class GlobPattern {
     return same(first, value, ignoreCase) ? p + 1 : -1;
   }
 
-  /** Matches with the class whose inside begins at {@code from}; escaped bytes keep their case. */
+  /**
+   * Matches a character class whose body starts at {@code from}; escaped bytes are case-sensitive.
+   */
   private static int inClass(
       @Nullable String text,
       long pattern,
@@ -192,7 +195,7 @@ public final class GlobPattern {
     return found == inverted ? -1 : p;
   }
 
-  /** Bytes are compared as signed ones, as the C compilers on the machines Redis runs on do. */
+  /** Compares bytes as signed, like C's {@code char} on Redis's usual platforms. */
   private static boolean inRange(int a, int b, int value, boolean ignoreCase) {
     int low = Math.min(a, b);
     int high = Math.max(a, b);

@@ -12,15 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Binds a sleeping thread, the follower, to the core of the thread that is about to wake it. The
- * wake-up is then a context switch, where Linux would otherwise interrupt an idle core.
+ * Pins a sleeping thread, the follower, to the core of the thread that is about to wake it. The
+ * wake-up is then a context switch instead of an interrupt to an idle core.
  *
- * <p>The follower only goes where its waker runs, and a release gives it the waker's set of cores,
- * so {@code taskset} and cpusets hold, also when they change. A waker that is confined to one core
- * binds nothing.
+ * <p>The follower is only pinned to a core that its waker runs on, and a release gives it the
+ * waker's affinity mask, so {@code taskset} and cpusets are respected even when they change. A
+ * waker confined to one core never pins the follower.
  *
- * <p>A new thread or process inherits the affinity of its creator. The follower is therefore
- * released whenever it constructs a {@link Thread}; see also {@link #releaseCurrentThread}.
+ * <p>A new thread or process inherits its creator's affinity, so the follower is released whenever
+ * it constructs a {@link Thread}; see also {@link #releaseCurrentThread}.
  *
  * <p>Threads: any.
  */
@@ -29,12 +29,12 @@ public final class CoreAffinity {
   private static final int ANY_CORE = -1;
   private static final int NO_THREAD = 0;
 
-  /** For 1,024 cores, as in the C library. With more, the kernel refuses and nothing is bound. */
+  /** Sized for 1,024 cores, as in libc. With more cores the call fails and nothing is pinned. */
   private static final int MASK_WORDS = 16;
 
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The only hook that Java offers in a thread that constructs another. */
+  /** {@code childValue} is Java's only hook that runs in the parent when it constructs a thread. */
   private static final ThreadLocal<@Nullable CoreAffinity> OF_THREAD =
       new InheritableThreadLocal<>() {
         @Override
@@ -48,7 +48,7 @@ public final class CoreAffinity {
 
   private final BooleanSupplier isAsleep;
 
-  // Shared by all callers, because errno is never looked at.
+  // Shared by all callers, because errno is never read.
   private final MemorySegment errno = SystemCall.newCallState();
 
   // Written under the monitor.
@@ -64,17 +64,17 @@ public final class CoreAffinity {
   private long lastRefusal;
 
   /**
-   * Without a follower yet.
+   * Creates an instance with no follower.
    *
-   * @param isAsleep whether the follower is where it cannot create a thread
+   * @param isAsleep whether the follower is asleep and so cannot create a thread
    */
   public CoreAffinity(BooleanSupplier isAsleep) {
     this.isAsleep = isAsleep;
   }
 
   /**
-   * Releases the calling thread if it is a follower. For code that wakes a virtual thread: that may
-   * start a carrier thread, which inherits no thread-local values and so passes no hook.
+   * Releases the calling thread if it is a follower. Call this before waking a virtual thread: that
+   * may start a carrier thread, which inherits no thread-locals and so bypasses the hook.
    */
   public static void releaseCurrentThread() {
     CoreAffinity own = OF_THREAD.get();
@@ -91,7 +91,7 @@ public final class CoreAffinity {
     }
   }
 
-  /** Ends {@link #join}, before the thread ends and Linux gives its ID to another. */
+  /** Undoes {@link #join}. Must be called before the thread exits and Linux reuses its ID. */
   public synchronized void leave() {
     release();
     follower = NO_THREAD;
@@ -113,7 +113,7 @@ public final class CoreAffinity {
       return false;
     }
     int before = core;
-    // Before the check: a follower that wakes up after it then waits for the monitor in release().
+    // Set before the check, so that a follower waking later blocks on the monitor in release().
     core = here;
     if (isAsleep.getAsBoolean()) {
       if (readMask(NO_THREAD) && coresInMask() > 1 && writeMask(only(here))) {
@@ -139,7 +139,7 @@ public final class CoreAffinity {
   }
 
   private synchronized void unbind() {
-    // A waker ends before the follower only at shutdown; the process then stands in for it.
+    // The waker exits before the follower only at shutdown; fall back to the process's mask then.
     if (isBound() && (readMask(waker) || readMask((int) ProcessHandle.current().pid()))) {
       writeMask(restored.copyFrom(mask));
     }
@@ -147,8 +147,8 @@ public final class CoreAffinity {
   }
 
   /**
-   * Releases the follower, and gives it the cores that its last waker has gained since. Linux does
-   * not extend an affinity that was ever set when the cpuset grows.
+   * Releases the follower and adds any cores that its last waker has gained. Linux does not widen
+   * an explicitly set affinity when the cpuset grows.
    */
   public synchronized void refresh() {
     release();

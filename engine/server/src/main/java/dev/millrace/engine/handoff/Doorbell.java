@@ -13,10 +13,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where one thread sleeps until another has work for it. Ringing costs a fence, and a system call
- * only if the thread is asleep.
+ * Lets one thread sleep until another has work for it. {@link #ring} costs a fence, plus a system
+ * call only if the thread is asleep.
  *
- * <p>Threads: {@link #await} one thread at a time; the rest any.
+ * <p>Threads: {@link #await} one thread at a time; other methods any thread.
  */
 public final class Doorbell {
   private static final VarHandle STATE = ValueLayout.JAVA_INT.varHandle();
@@ -29,7 +29,10 @@ public final class Doorbell {
 
   /** How the thread sleeps. */
   enum Mechanism {
-    /** Parking takes a mutex and one more system call: a tenth of a request at light load. */
+    /**
+     * Avoids the mutex and extra system call of parking, which cost 10 % of a request at light
+     * load.
+     */
     FUTEX,
     PARK
   }
@@ -39,12 +42,12 @@ public final class Doorbell {
   private final MemorySegment state = Arena.ofAuto().allocate(CACHE_LINE_BYTES, CACHE_LINE_BYTES);
   private final MemorySegment timeout = Arena.ofAuto().allocate(ValueLayout.JAVA_LONG, 2);
 
-  // Shared by all callers, because errno is never looked at.
+  // Shared by all callers, because errno is never read.
   private final MemorySegment errno = SystemCall.newCallState();
 
   private volatile @Nullable Thread parked;
 
-  /** With the cheapest mechanism that this system has. */
+  /** Uses the cheapest mechanism available on this system. */
   public Doorbell(Environment environment) {
     this(
         environment,
@@ -94,7 +97,7 @@ public final class Doorbell {
 
   /** Wakes the thread if it sleeps; it then sees everything that the caller has stored. */
   public void ring() {
-    // The caller's last store may be a release, which could pass the read that follows.
+    // The caller's last store may be a release store, which could be reordered with the next read.
     VarHandle.fullFence();
     if (isAsleep() && STATE.compareAndSet(state, 0L, ASLEEP, AWAKE)) {
       if (mechanism == Mechanism.FUTEX) {

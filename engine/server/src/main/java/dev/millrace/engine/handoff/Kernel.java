@@ -2,7 +2,7 @@ package dev.millrace.engine.handoff;
 
 import dev.millrace.backlog.SystemCall;
 
-/** The Linux system calls of this package. Only to be used where {@link #IS_LINUX}. */
+/** The Linux system calls of this package. Use only if {@link #IS_LINUX} is true. */
 final class Kernel {
   private static final String ARCHITECTURE = System.getProperty("os.arch");
   private static final boolean IS_X86 = ARCHITECTURE.equals("amd64");
@@ -17,7 +17,7 @@ final class Kernel {
 
   private Kernel() {}
 
-  /** Bound at their first use. */
+  /** Linked lazily on first use. */
   static final class Calls {
     static final SystemCall SYSCALL = SystemCall.returningLong("syscall");
     static final SystemCall GETCPU = SystemCall.returningInt("sched_getcpu");

@@ -1,17 +1,17 @@
 package dev.millrace.engine.limits;
 
 /**
- * The memory for unread replies and waiting requests of all clients together. It lies outside of
- * {@code maxmemory}, so that slow clients cost no keys.
+ * The total memory budget for all clients' unread replies and queued requests. It is excluded from
+ * {@code maxmemory}, so that slow clients do not cause key eviction.
  *
- * @param holdBytes above this, clients with unread replies are held back
- * @param closeBytes above this, not counting the largest, clients are closed
+ * @param holdBytes above this, clients with unread replies are paused
+ * @param closeBytes above this, excluding the largest client, clients are closed
  */
 record BufferBudget(long holdBytes, long closeBytes) {
   private static final long HOLD_BYTES_MIN = 64L << 20;
   private static final long CLOSE_BYTES_MIN = 256L << 20;
 
-  /** A small {@code maxmemory} still leaves this much, if the machine has it. */
+  /** The budget with a small {@code maxmemory}, provided the machine has enough memory. */
   private static final long SMALL_SERVER_BYTES = 1L << 30;
 
   private static final int HOLD_SHARE = 16;

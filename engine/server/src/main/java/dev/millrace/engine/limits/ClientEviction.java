@@ -24,16 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the memory of clients, and closes those that take most when all together exceed {@code
- * maxmemory-clients} or, without that, the {@link BufferBudget}. Replicas and clients that asked
- * for {@code CLIENT NO-EVICT} are spared.
+ * Tracks client memory and closes the largest clients when the total exceeds {@code
+ * maxmemory-clients} or, if that is unset, the {@link BufferBudget}. Replicas and {@code CLIENT
+ * NO-EVICT} clients are exempt.
  *
- * <p>Unread replies and the requests that wait behind them or behind a blocked command are
- * <em>buffered</em>. All else also counts for {@code maxmemory}.
+ * <p>Unread replies, and requests queued behind them or behind a blocked command, count as
+ * <em>buffered</em>. All other client memory also counts toward {@code maxmemory}.
  *
- * <p>With either directive set, a client is counted at the end of each round in which it got a
- * reply, and all are counted ten times a second: a request that is still arriving grows unseen by
- * the executor. Otherwise only what is buffered is counted, once a second.
+ * <p>With either directive set, a client is measured at the end of each round in which it got a
+ * reply. All clients are also measured ten times a second, because the executor does not see a
+ * partial request grow. Otherwise only buffered memory is measured, once a second.
  *
  * <p>Owned by: executor thread.
  */
@@ -41,7 +41,7 @@ final class ClientEviction implements Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(ClientEviction.class);
   private static final Pattern CHOSEN_BY_CLIENT = Pattern.compile("(?<= name=| user=)\\S+");
 
-  /** With less than this nobody could talk to the server any more. */
+  /** A lower limit would evict every client. */
   private static final long LIMIT_BYTES_MIN = 128 * 1024;
 
   private static final long UNDER_WAY_BYTES_MAX = 1024 * 1024;
@@ -73,13 +73,15 @@ final class ClientEviction implements Periodic {
     return sum.maxmemoryBytes();
   }
 
-  /** Counts a client again; returns whether all together have enough buffered to be held back. */
+  /**
+   * Recounts a client; returns whether total buffered memory exceeds the backpressure threshold.
+   */
   boolean isCrowdedWith(Client client) {
     count(client);
     return sum.bufferedBytes() > budget().holdBytes();
   }
 
-  /** Follows {@code maxmemory} at once: until the next tick, each client could take 64 MB. */
+  /** Applies a new {@code maxmemory} immediately: by the next tick each client could use 64 MB. */
   private BufferBudget budget() {
     long maxmemory = config.memory.maxmemory.value();
     if (maxmemory != budgetMaxmemory) {
@@ -89,7 +91,7 @@ final class ClientEviction implements Periodic {
     return budget;
   }
 
-  /** What clients other than replicas have buffered now. */
+  /** The bytes currently buffered by all non-replica clients. */
   long bufferedBytesNow() {
     long bytes = 0;
     for (Client client : clients.all()) {
@@ -98,7 +100,7 @@ final class ClientEviction implements Periodic {
     return bytes;
   }
 
-  /** What clients take now: replicas, or all others. */
+  /** The current memory usage of either the replicas or all other clients. */
   long bytesNow(boolean replicas) {
     long bytes = 0;
     for (Client client : clients.all()) {
@@ -126,8 +128,8 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Counts the clients of the last round again, because their batches are gone by now and should
-   * cost no key. Neither should the batch of {@code running}, if it is of a usual size.
+   * Recounts the last round's clients, whose batches are now released and should not cause key
+   * eviction. The batch of {@code running} is also excluded, up to a size limit.
    *
    * @return the clients' share of {@code maxmemory} without that batch
    */
@@ -172,7 +174,7 @@ final class ClientEviction implements Periodic {
     }
   }
 
-  /** A client is gone. */
+  /** Removes a disconnected client from the totals. */
   void forget(Client client) {
     client.counted().retire(sum);
   }
@@ -225,7 +227,7 @@ final class ClientEviction implements Periodic {
     }
   }
 
-  /** The largest client is left to its own limits, which may allow more than the budget. */
+  /** The largest client is not counted, because its own limits may exceed the budget. */
   private void evictForBudget() {
     long closeBytes = budget().closeBytes();
     if (sum.bufferedBytes() <= closeBytes) {

@@ -6,8 +6,8 @@ import dev.millrace.engine.pipeline.Gatekeeper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may refuse a command, in the order in which they are asked. All are asked before each
- * command, so each by its own name: the compiler sees through such a call, and not through a list.
+ * The checks that may reject a command, in evaluation order. They run before every command, so each
+ * has its own field: the JIT compiler inlines such calls, but not calls through a list.
  */
 final class Guards implements Gatekeeper {
   private final RoleGuard role;

@@ -12,13 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps clients from filling the Java heap, which would end the process. Keys and values lie
- * outside it; what it holds are the clients themselves and what they have the server remember:
- * subscriptions, watched keys, waits, scripts. When these take most of it, commands that would add
- * to them are refused, and if that is not enough new clients are.
+ * Prevents clients from exhausting the Java heap, which would kill the process. Keys and values are
+ * off-heap; the heap holds clients and their state: subscriptions, watched keys, blocked commands
+ * and scripts. When that state fills most of the heap, commands that would add to it are rejected,
+ * and if that is not enough, so are new connections.
  *
- * <p>How much is garbage only a collection tells, so one is asked for where the JVM would soon
- * begin one by itself.
+ * <p>Only a GC reveals the live size, so one is requested when the JVM would soon start one anyway.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,16 +33,18 @@ final class HeapGuard implements Gatekeeper, Periodic {
   private static final String REFUSAL =
       "OOM command not allowed when the server's heap is nearly full.";
 
-  /** Percentages of the heap: from when on to look, and what is much, and too much, to be kept. */
+  /**
+   * Heap thresholds in percent: usage that triggers a GC, then high and critical usage after it.
+   */
   private static final int LOOKED_AT = 80;
 
   private static final int MUCH = 70;
   private static final int TOO_MUCH = 85;
 
-  /** A collection of a heap so full takes a part of a second. */
+  /** Rate-limits the GCs, each of which takes a fraction of a second on a nearly full heap. */
   private static final long LOOK_AGAIN_MILLIS = 10_000;
 
-  /** By full name, beside those that wait for keys. */
+  /** Full names of the commands that retain heap state, in addition to the blocking commands. */
   private static final Set<String> REMEMBERED =
       Set.of(
           "subscribe",
@@ -71,7 +72,7 @@ final class HeapGuard implements Gatekeeper, Periodic {
 
   @Override
   public @Nullable String refusal(Command command, Asked asked) {
-    // A blocked command that resumes frees what its wait took.
+    // Resuming a blocked command frees its blocking state.
     if (room == Room.ENOUGH || asked == Asked.TO_RESUME) {
       return null;
     }
@@ -82,12 +83,12 @@ final class HeapGuard implements Gatekeeper, Periodic {
     return grows ? REFUSAL : null;
   }
 
-  /** Whether one more client can be remembered. */
+  /** Whether the heap has room for another client. */
   boolean admitsClients() {
     return room != Room.NONE;
   }
 
-  /** Looks how full the heap is. */
+  /** Checks heap usage. */
   @Override
   public void tick(long nowMillis) {
     long max = heap.heapMaxBytes();

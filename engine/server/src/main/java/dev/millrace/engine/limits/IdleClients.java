@@ -9,8 +9,8 @@ import dev.millrace.engine.pipeline.Periodic;
 import java.util.List;
 
 /**
- * Closes connections on which no byte moves: after {@code timeout} seconds, or when client and
- * server wait for each other at {@code client-query-buffer-limit}.
+ * Closes idle connections after {@code timeout} seconds, and connections on which client and server
+ * are deadlocked at {@code client-query-buffer-limit}.
  *
  * <p>Owned by: executor thread.
  */
@@ -38,7 +38,7 @@ final class IdleClients implements Periodic {
       }
       long quietMillis = connection.quietMillis(nowMillis);
       if (client.repliesHeld() > 0) {
-        // It waits for the disk. Its idle time starts when it has its reply.
+        // The client is waiting for the disk. Its idle time starts when it gets the reply.
         client.interacted(nowMillis, null);
         continue;
       }

@@ -27,8 +27,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry of this package: what refuses commands, and what keeps memory and clients within their
- * limits.
+ * The entry point of this package: rejects commands and enforces the memory and client limits.
  *
  * <p>Owned by: executor thread.
  */
@@ -69,8 +68,8 @@ public final class Limits {
             () -> store.backlog().retainBytes() + scripts.countedBytes(),
             link::isSet,
             core.loading());
-    // Evictions enter the stream before the effects of the command that needed the room, and reach
-    // its client before the reply.
+    // Evictions are propagated before the effects of the command that caused them, and its client
+    // gets the invalidations before the reply.
     Runnable propagateEvictions =
         () -> {
           if (dataset.dispatching.current().flushEffectsSoFar()) {
@@ -89,7 +88,8 @@ public final class Limits {
         new WriteGuard(
             storage.keeper()::obstacleToWrites,
             storage::lastSaveForbidsWrites,
-            // With voters the in-sync replicas count, also while they connect to a new leader.
+            // With voters, the in-sync replicas count instead, even while they connect to a new
+            // leader.
             config.consensus.isOn() ? _ -> null : minReplicas::refusal,
             dataset.clock);
     fitness =
@@ -108,7 +108,7 @@ public final class Limits {
     memoryPeak = new MemoryPeak(memoryFacts, dataset.clock);
   }
 
-  /** Is asked before each command. */
+  /** The checks that run before each command. */
   public Gatekeeper gatekeeper() {
     return guards;
   }
@@ -118,12 +118,12 @@ public final class Limits {
     return fitness.obstacle();
   }
 
-  /** How many clients may be connected now: none more while the Java heap is full. */
+  /** The current connection limit; 0 while the Java heap is full. */
   public long clientsMax() {
     return heap.admitsClients() ? core.config().network.maxclients.value() : 0;
   }
 
-  /** A client has disconnected. */
+  /** Called when a client has disconnected. */
   public void forget(Client client) {
     clientEviction.forget(client);
     Connection connection = client.connection();
@@ -132,7 +132,7 @@ public final class Limits {
     }
   }
 
-  /** Adds the bound on the replies of all clients together to that on each client's own. */
+  /** Combines the per-client output limit with the limit across all clients. */
   public OutputBound outputBound(OutputBound own) {
     return new UnreadReplies(own, clientEviction, core.config().network);
   }
@@ -152,7 +152,7 @@ public final class Limits {
     return heap;
   }
 
-  /** The job that tells the keyspace how much room {@code maxmemory} leaves it. */
+  /** The job that updates the keyspace's share of {@code maxmemory}. */
   public Periodic roomCheck() {
     return memory;
   }
@@ -171,7 +171,7 @@ public final class Limits {
     return memoryPeak;
   }
 
-  /** MEMORY. */
+  /** The MEMORY command. */
   public CommandGroup commands() {
     return new MemoryCommands(memoryFacts, memoryPeak);
   }
@@ -186,7 +186,7 @@ public final class Limits {
         .section();
   }
 
-  /** Applies the directives of memory and expiry, now and whenever they change. */
+  /** Applies the memory and expiry directives, now and whenever they change. */
   public void watchDirectives() {
     new MemoryDirectives(core.config().memory, core.dataset().keyspace).watch(memory::limitChanged);
   }

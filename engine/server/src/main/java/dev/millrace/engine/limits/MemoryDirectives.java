@@ -7,7 +7,7 @@ import dev.millrace.engine.keyspace.Keyspace;
 import java.util.Objects;
 
 /**
- * Puts the directives of memory and expiry into effect, at the start and when they change.
+ * Applies the memory and expiry directives at startup and whenever they change.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,9 +21,9 @@ final class MemoryDirectives {
   }
 
   /**
-   * Has the keyspace do as they say, now and whenever one changes.
+   * Applies the directives to the keyspace, now and on every change.
    *
-   * @param limitChanged told of another {@code maxmemory}
+   * @param limitChanged called when {@code maxmemory} changes
    */
   void watch(Runnable limitChanged) {
     settings.maxmemory.onChange(() -> {

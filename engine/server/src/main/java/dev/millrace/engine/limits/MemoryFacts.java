@@ -9,7 +9,7 @@ import dev.millrace.engine.net.ProcessMemory;
 import java.util.function.LongSupplier;
 
 /**
- * What INFO and MEMORY tell of memory.
+ * The memory statistics reported by INFO and MEMORY.
  *
  * <p>Owned by: executor thread.
  */
@@ -23,9 +23,9 @@ final class MemoryFacts implements MemoryStatus {
   private final LongSupplier streamBytes;
 
   /**
-   * Of these.
+   * Creates the statistics view.
    *
-   * @param streamBytes what is set aside for the backlog
+   * @param streamBytes the memory reserved for the backlog
    */
   MemoryFacts(
       ProcessMemory process,

@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the dataset within {@code maxmemory}: before a command runs, evicts by the policy until
- * there is room, for a bounded time; a command that may need memory is refused when there is none.
+ * Enforces {@code maxmemory}. Before a command runs, evicts keys according to the policy, for a
+ * bounded time. A command that may allocate is rejected if not enough can be freed.
  *
  * <p>Owned by: executor thread.
  */
@@ -35,15 +35,15 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   private final BooleanSupplier isSnapshotCongested;
   private final Runnable whenEvicted;
 
-  /** More must go than a command had time for, or than a lower limit leaves room for. */
+  /** Whether eviction must continue, because it ran out of time or the limit was lowered. */
   private boolean unfinished;
 
   /**
    * Guards {@code dataset}.
    *
-   * @param streamHasRoom whether journal and replicas can follow (L7)
-   * @param isSnapshotCongested whether a snapshot cannot take the keys that would be evicted (L7)
-   * @param whenEvicted sends on what went before a command, ahead of what the command does
+   * @param streamHasRoom whether the journal and replicas are keeping up (L7)
+   * @param isSnapshotCongested whether a snapshot has no room for evicted keys (L7)
+   * @param whenEvicted propagates the evictions ahead of the command's own effects
    */
   MemoryGuard(
       Dataset dataset,
@@ -90,22 +90,22 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
         && countedBytes() > room.bytesAsMaster();
   }
 
-  /** {@code maxmemory} was set. */
+  /** Called when {@code maxmemory} changes. */
   void limitChanged() {
     long bytes = room.bytes();
     keyspace.room(bytes);
     unfinished = countedBytes() > bytes;
   }
 
-  /** What may wait has as much room as the limit leaves at present. */
+  /** Updates the memory limit that the keyspace applies to deferrable work. */
   @Override
   public void tick(long nowMillis) {
     keyspace.room(room.bytes());
   }
 
   /**
-   * Goes on making room though no command asks for it, where some was begun. Otherwise the next
-   * command does, and its client hears of keys that it tracks before it has its reply.
+   * Continues an unfinished eviction in the background. Starting one is left to the next command,
+   * so that its client gets tracking invalidations before its reply.
    */
   @Override
   public boolean run(long nowMillis) {
@@ -123,29 +123,29 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
     return unfinished;
   }
 
-  /** A deleted value that only a snapshot still needs must not cost other keys. */
+  /** Excludes deleted values retained only for a snapshot, which must not cause evictions. */
   private long countedBytes() {
     return keyspace.usedBytes() - keyspace.lazyFree().beingSavedBytes();
   }
 
-  /** For the sake of paused clients the dataset stays as it is. */
+  /** The dataset must not change while clients are paused. */
   private boolean isPaused() {
     return clients.pauses().isPaused(dataset.clock.getAsLong());
   }
 
   /**
-   * True when what is used fits, or will soon: eviction under way goes on with the next command.
+   * Returns true if usage is within the limit, or eviction is still in progress and will continue.
    */
   private boolean evict(long roomBytes) {
     long deadline = environment.nanoTime() + EVICTION_NANOS_MAX;
     int evicted = 0;
     while (countedBytes() > roomBytes) {
       if (isSnapshotCongested.getAsBoolean()) {
-        // Writers wait meanwhile, and the slice goes on when the snapshot has room.
+        // Writers are paused meanwhile. Eviction resumes when the snapshot has room.
         unfinished = keyspace.evictionPolicy() != EvictionPolicy.NOEVICTION;
         return unfinished;
       } else if (!keyspace.lazyFree().isIdle()) {
-        // A large value is counted until all of it is freed: no other key should go meanwhile.
+        // A large value counts until it is fully freed, so evict no other key meanwhile.
         unfinished = keyspace.lazyFreeSlice(Math.max(0, deadline - environment.nanoTime()));
       } else if (keyspace.evictOne() == 0) {
         return false;

@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code maxmemory} leaves to the keyspace, because it also covers the backlog, scripts, and
- * clients apart from their {@link BufferBudget}.
+ * Computes the keyspace's share of {@code maxmemory}, which also covers the backlog, scripts, and
+ * client memory outside the {@link BufferBudget}.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,9 +21,9 @@ final class MemoryRoom {
   private final Loading loading;
 
   /**
-   * The room beside these.
+   * Creates the calculator.
    *
-   * @param otherBytes what the server itself takes of the limit
+   * @param otherBytes the server's own overhead that counts toward the limit
    */
   MemoryRoom(
       Config config,
@@ -38,18 +38,20 @@ final class MemoryRoom {
     this.loading = loading;
   }
 
-  /** By what clients took when they were counted last. */
+  /** The keyspace's limit, based on the last count of client memory. */
   long bytes() {
-    // Asked before each command, and mostly there is no limit.
+    // Fast path: this runs before each command, and usually there is no limit.
     return config.memory.maxmemory.value() == 0 ? Long.MAX_VALUE : beside(clients.countedBytes());
   }
 
-  /** By what they take now, but for what {@code running} has sent and is being carried out. */
+  /**
+   * The keyspace's limit after recounting clients, excluding the current batch of {@code running}.
+   */
   long bytesWhile(@Nullable Client running) {
     return beside(clients.countAgain(running));
   }
 
-  /** What a replica would have after its promotion. */
+  /** The limit that would apply to this replica after a promotion. */
   long bytesAsMaster() {
     return within(config.memory.maxmemory.value(), clients.countedBytes());
   }
@@ -62,7 +64,7 @@ final class MemoryRoom {
     return limit == 0 ? Long.MAX_VALUE : Math.max(0, limit - clientBytes - otherBytes.getAsLong());
   }
 
-  /** A replica's memory is its master's business, as a rule. */
+  /** By default a replica ignores {@code maxmemory} and leaves eviction to its master. */
   private long limitBytes() {
     boolean ignored = isReplica.getAsBoolean() && config.replication.replicaIgnoreMaxmemory.value();
     return ignored || loading.isBlocking() ? 0 : config.memory.maxmemory.value();

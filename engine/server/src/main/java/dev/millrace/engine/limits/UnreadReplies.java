@@ -7,17 +7,17 @@ import dev.millrace.engine.pipeline.OutputBound;
 import dev.millrace.engine.pubsub.Outbox;
 
 /**
- * Decides when a client's commands wait for it to read (L7): at its own bound, or much earlier
- * while all clients together have too much buffered. A client that has read its replies never waits
- * for others, because the same thread may serve them only afterwards.
+ * Decides when to pause a client until it reads its replies (L7): at its own limit, or much earlier
+ * while the total across clients is too high. A client with no unread replies is never paused
+ * because of other clients, since one application thread may be serving them in turn.
  *
  * <p>Owned by: executor thread.
  */
 final class UnreadReplies implements OutputBound {
-  /** What a client may leave unread while all together have too much buffered. */
+  /** The per-client limit on unread replies while the total across clients is too high. */
   static final long CROWDED_BYTES = 1 << 20;
 
-  /** Leaves room for messages, which cannot wait and would close the client. */
+  /** Leaves headroom for push messages, which cannot be paused and would get the client closed. */
   static final long BESIDE_MESSAGES_BYTES = Outbox.NORMAL_BYTES_MAX / 2;
 
   private final OutputBound own;

@@ -10,15 +10,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses writes that could not be kept: while the log's disk is full or its journal has failed,
- * while the dataset could not be saved and that forbids writes, and while too few replicas are
- * within {@code min-replicas-max-lag}. A client's PING is refused for want of a disk as well, so
- * that whoever looks after the server by it notices.
+ * Rejects writes that could be lost: while the AOF's disk is full or the journal has failed, after
+ * a failed save if that is configured to stop writes, and while too few replicas are within {@code
+ * min-replicas-max-lag}. Disk errors also fail PING, so that health checks notice them.
  *
  * <p>Owned by: executor thread.
  */
 final class WriteGuard implements Gatekeeper {
-  /** Refuses for want of replicas, or returns null. */
+  /** Returns an error if there are too few replicas, otherwise null. */
   interface ReplicaRule {
     @Nullable String refusal(long nowMillis);
   }

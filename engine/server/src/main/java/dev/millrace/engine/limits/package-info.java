@@ -1,7 +1,6 @@
 /**
- * What refuses a command before it runs (the role, a failing disk, too few replicas, {@code
- * maxmemory}, a full Java heap), and what evicts keys and clients. Begin with {@code Limits}, the
- * entry.
+ * Rejects commands before they run (because of the role, a failing disk, too few replicas, {@code
+ * maxmemory} or a full Java heap), and evicts keys and clients. The entry point is {@code Limits}.
  */
 @NullMarked
 package dev.millrace.engine.limits;

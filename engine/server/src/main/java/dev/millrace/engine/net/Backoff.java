@@ -12,10 +12,10 @@ final class Backoff {
   private long restUntil;
 
   /**
-   * Begins with full credit.
+   * Starts with full credit.
    *
-   * @param lossNanosMax no loss counts for more, and one such loss after a long time without any
-   *     costs no rest: one garbage collection or slow command changes nothing
+   * @param lossNanosMax the cap on a single loss. One such loss after a long loss-free period
+   *     causes no backoff, so a single GC or slow command has no effect
    */
   Backoff(int restPerLoss, long lossNanosMax, long now) {
     this.restPerLoss = restPerLoss;

@@ -5,14 +5,13 @@ import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The batches of one event loop that no connection uses, kept with their memory for those that have
- * something to say next.
+ * One event loop's pool of idle request batches, which keep their memory for reuse.
  *
- * <p>Owned by: its event loop; {@link #drop} by whoever clears up once that has ended, one thread
- * at a time; {@link #mapped} any thread.
+ * <p>Owned by: its event loop; {@link #drop} also by one cleanup thread at a time after the loop
+ * has ended; {@link #mapped} any thread.
  */
 final class BatchPool {
-  /** Memory of what is kept: that of thousands of batches which held a short command each. */
+  /** The pool's memory limit: enough for thousands of batches of one short command each. */
   private static final long BYTES_MAX = 64L << 20;
 
   private final ArrayDeque<RequestBatch> free = new ArrayDeque<>();
@@ -33,7 +32,7 @@ final class BatchPool {
     return batch;
   }
 
-  /** Takes back a batch that is done with. */
+  /** Returns a batch to the pool. */
   void give(RequestBatch batch) {
     if (bytes >= BYTES_MAX) {
       drop(batch);
@@ -45,14 +44,14 @@ final class BatchPool {
     free.addLast(batch);
   }
 
-  /** Unmaps a batch that is done with. */
+  /** Unmaps a batch that is no longer needed. */
   void drop(RequestBatch batch) {
     batch.connection(null);
     batch.close();
     mapped.decrementAndGet();
   }
 
-  /** Unmaps all that is kept. */
+  /** Unmaps all pooled memory. */
   void clear() {
     spares.close();
     RequestBatch batch;
@@ -61,7 +60,7 @@ final class BatchPool {
     }
   }
 
-  /** Batches there are, in use or not. */
+  /** The number of allocated batches, in use or pooled. */
   int mapped() {
     return mapped.get();
   }

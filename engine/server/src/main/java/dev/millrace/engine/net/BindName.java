@@ -52,7 +52,7 @@ public record BindName(String text, List<String> all) {
     return all.stream().anyMatch(name -> !name.contains(":"));
   }
 
-  /** Whether this is the IPv6 wildcard beside single IPv4 addresses. */
+  /** Whether this is the IPv6 wildcard in a list that also has specific IPv4 addresses. */
   public boolean isIpv6Only() {
     return isIpv6Wildcard()
         && listsIpv4()

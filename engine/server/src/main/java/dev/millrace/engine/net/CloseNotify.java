@@ -7,8 +7,8 @@ import java.lang.invoke.VarHandle;
 import javax.net.ssl.SSLEngine;
 
 /**
- * Lets a client's close_notify end only its own direction, so that it still gets its replies. Left
- * alone, Java's engine would stop encrypting in TLS 1.2, and Netty's in every version.
+ * Treats a client's close_notify as a half-close, so that the client still gets its replies. By
+ * default Java's engine stops encrypting in TLS 1.2, and Netty's in every version.
  *
  * <p>Stateless; any thread.
  */

@@ -14,28 +14,30 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's connection as the rest of the server sees it. What is sent leaves in the order it
- * was given, each sender's calls counting as one order.
+ * A client connection, as seen by the rest of the server. Each sender's output is sent in call
+ * order.
  *
- * <p>Threads: any, but for what a method says. The socket itself belongs to one event loop, which
- * does what is asked here after {@link NetworkServer#wakeLoops} (replies) or at once (all else).
+ * <p>Threads: any, unless a method states otherwise. The socket belongs to one event loop, which
+ * processes replies after {@link NetworkServer#wakeLoops} and all other operations immediately.
  */
 public final class Connection implements ReplySink {
-  /** {@link #isWritable} turns false above so many bytes outstanding. */
+  /** The number of outstanding bytes at which {@link #isWritable} becomes false. */
   public static final long WRITABLE_BYTES = 1 << 20;
 
-  /** What the batch that is with the executor waits for. */
+  /** Why the batch held by the executor is waiting. */
   public enum Wait {
-    /** Its turn, or work that the server finishes by itself: SAVE, a write that awaits the disk. */
+    /** Waiting for its turn, or for server-side work such as SAVE or disk I/O. */
     SERVER,
 
-    /** The client has to read its replies first, and may not do so before it has sent all. */
+    /**
+     * Waiting for the client to read its replies, which it might only do after sending everything.
+     */
     READER,
 
     /**
-     * Something that may never happen: a blocking command's element, the end of a pause. As in
-     * Redis, the end of the client's input cancels the command and all behind it. TCP delivers that
-     * end only after the data.
+     * Waiting for an event that may never occur: an element for a blocking command, or the end of a
+     * pause. As in Redis, EOF from the client cancels this command and all later ones. TCP delivers
+     * the EOF only after all preceding data.
      */
     EVENT
   }
@@ -56,7 +58,7 @@ public final class Connection implements ReplySink {
   private final AtomicLong bytesRead = new AtomicLong();
   private final AtomicLong bytesSent = new AtomicLong();
 
-  // The executor's.
+  // Executor thread only.
   private @Nullable Object attachment;
   private long replyBytes;
   private long trafficSeen = -1;
@@ -93,7 +95,7 @@ public final class Connection implements ReplySink {
         : address.getAddress().getHostAddress() + ":" + address.getPort();
   }
 
-  /** Number of this connection since the server started, from 1. */
+  /** The connection's sequence number since server start, beginning at 1. */
   public long id() {
     return id;
   }
@@ -108,17 +110,17 @@ public final class Connection implements ReplySink {
     return localAddress;
   }
 
-  /** The number of its file descriptor; -1 where the transport does not tell. */
+  /** The file descriptor; -1 if the transport does not expose it. */
   public int descriptor() {
     return descriptor;
   }
 
-  /** True when it came through a socket in the file system; both its addresses name that. */
+  /** Whether this is a Unix socket connection; both addresses are then the socket's path. */
   public boolean isUnix() {
     return unix;
   }
 
-  /** Whatever the executor keeps for this client. Executor thread. */
+  /** The executor's state for this client. Executor thread. */
   public @Nullable Object attachment() {
     return attachment;
   }
@@ -129,19 +131,20 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Whether the client has yet to authenticate. While it has, small limits hold and each batch is
-   * one command, for the next may be allowed more. Executor thread, before it gives the batch back.
+   * Sets whether the client still has to authenticate. Until it does, low limits apply and each
+   * batch holds one command, because that command may lift the limits. Executor thread, before it
+   * returns the batch.
    */
   public void restricted(boolean mustAuthenticate) {
     restricted = mustAuthenticate;
   }
 
-  /** Whether it has yet to authenticate. Any thread. */
+  /** Whether the client still has to authenticate. Any thread. */
   public boolean restricted() {
     return restricted;
   }
 
-  /** Bytes received so far; that it grows shows that the peer lives. */
+  /** Total bytes received; an increase shows that the peer is alive. */
   public long bytesRead() {
     return bytesRead.getOpaque();
   }
@@ -152,29 +155,29 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Memory of what was sent by {@link #send} and {@link #write} and the socket has not taken yet:
-   * whole buffers, as long as one byte of them waits.
+   * The memory queued by {@link #send} and {@link #write} and not yet written to the socket. A
+   * buffer counts in full until its last byte is written.
    */
   public long bytesOutstanding() {
     return outstanding.get();
   }
 
-  /** Bytes received that no batch has taken to the executor yet; a figure that may be stale. */
+  /** Bytes received but not yet passed to the executor; may be stale. */
   public long inputBytes() {
     return intake.requests().bytes();
   }
 
-  /** Bytes received that fit the buffer there is without its growing; may be stale. */
+  /** Free space in the current input buffer; may be stale. */
   public long inputFreeBytes() {
     return intake.requests().freeBytes();
   }
 
-  /** Memory that {@link #inputBytes} count for; may be stale. */
+  /** The memory occupied by {@link #inputBytes}; may be stale. */
   public long inputMemoryBytes() {
     return intake.requests().memoryBytes();
   }
 
-  /** Whether its requests wait for a client, or have piled up during such a wait; may be stale. */
+  /** Whether requests are waiting on a client, or remain queued from such a wait; may be stale. */
   public boolean isReadingAhead() {
     return wait != Wait.SERVER || intake.requests().aheadBytes() > 0;
   }
@@ -184,14 +187,14 @@ public final class Connection implements ReplySink {
     return intake.isInputOverLimit();
   }
 
-  /** Whether it was closed because too many requests waited behind another. */
+  /** Whether it was closed because its queued requests exceeded the input limit. */
   public boolean wasClosedForInputLimit() {
     return intake.wasClosedForInputLimit();
   }
 
   /**
-   * For how long the socket has neither delivered nor taken a byte. The result may be too long by
-   * the interval between calls, but is 0 if a byte has moved since the last. Executor thread.
+   * The time since the last socket read or write. The result may be too high by the interval
+   * between calls, but is 0 if there was traffic since the last call. Executor thread.
    */
   public long quietMillis(long nowMillis) {
     long traffic = bytesRead.getOpaque() + bytesSent.getOpaque();
@@ -204,17 +207,17 @@ public final class Connection implements ReplySink {
     return moved ? 0 : nowMillis - quietSinceMillis;
   }
 
-  /** Counts bytes as outstanding that are held back before they are sent; negative: no longer. */
+  /** Adds bytes that are held before sending to the outstanding count; negative to remove them. */
   public void held(long bytes) {
     outstanding.addAndGet(bytes);
   }
 
-  /** Whether so little is outstanding that it is worth writing more. */
+  /** Whether outstanding output is low enough to write more. */
   public boolean isWritable() {
     return isBelow(WRITABLE_BYTES);
   }
 
-  /** Whether less than so much is outstanding. */
+  /** Whether fewer than {@code bytes} are outstanding. */
   public boolean isBelow(long bytes) {
     return outstanding.get() < bytes;
   }
@@ -230,8 +233,8 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Runs an action once, as soon as at most {@code bytes} are outstanding or the connection is
-   * closed: at once, or on the event loop. One action may wait at a time.
+   * Runs an action once, when at most {@code bytes} are outstanding or the connection is closed. It
+   * runs either immediately or on the event loop. Only one action may be pending.
    */
   public void whenBelow(long bytes, Runnable action) {
     Waiter mine = new Waiter(bytes, action);
@@ -251,8 +254,8 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * {@inheritDoc} Leaves at the next {@link NetworkServer#wakeLoops}, which the executor calls at
-   * the end of each burst. Executor thread.
+   * {@inheritDoc} The data is sent at the next {@link NetworkServer#wakeLoops}, which the executor
+   * calls at the end of each burst. Executor thread.
    */
   @Override
   public void send(
@@ -285,9 +288,9 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Sends bytes that stay where they are: a direct buffer from its position to its limit. {@code
-   * released} runs once, on the event loop as a rule, when they were sent or dropped. Not after
-   * {@link #takeSocket}, until that was closed.
+   * Sends the remaining bytes of a direct buffer without copying. {@code released} runs once,
+   * normally on the event loop, after they are sent or dropped. Must not be called while the socket
+   * is lent out by {@link #takeSocket}.
    */
   public void write(ByteBuffer slice, Runnable released) {
     outstanding.addAndGet(slice.remaining());
@@ -297,18 +300,21 @@ public final class Connection implements ReplySink {
     mailbox.wake();
   }
 
-  /** Says what the batch with the executor waits for, until it is given back. Executor thread. */
+  /**
+   * Sets why the executor's batch is waiting; reset when the batch is returned. Executor thread.
+   */
   public void waitFor(Wait what) {
     if (wait != what) {
       wait = what;
-      // The loop writes its state and then reads the wait; here it is the other way round.
+      // The loop writes its state and then reads wait. This does the reverse, so no update is
+      // missed.
       if (what != Wait.SERVER && intake.dependsOnWait()) {
         mailbox.run(intake::advance);
       }
     }
   }
 
-  /** What was last passed to {@link #waitFor}. */
+  /** The value last passed to {@link #waitFor}. */
   public Wait waitsFor() {
     return wait;
   }
@@ -320,8 +326,8 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Closes at once; what the socket has not taken is dropped. {@link RequestSink#disconnected}
-   * follows.
+   * Closes immediately and drops unsent output. {@link RequestSink#disconnected} is called
+   * afterwards.
    */
   public void close() {
     closing = true;
@@ -329,9 +335,9 @@ public final class Connection implements ReplySink {
   }
 
   /**
-   * Lends the socket's sending side: completes once everything sent before has left, or fails when
-   * the connection ends before. Until {@link TakenSocket#close} nobody else may send; receiving
-   * goes on.
+   * Lends out the socket's sending side. The future completes once all earlier output is sent, or
+   * fails if the connection closes first. The caller is the only permitted sender until {@link
+   * TakenSocket#close}; receiving continues.
    */
   public CompletableFuture<TakenSocket> takeSocket() {
     CompletableFuture<TakenSocket> taken = new CompletableFuture<>();
@@ -344,7 +350,7 @@ public final class Connection implements ReplySink {
   }
 
   void countRead(int bytes) {
-    // One writer, the loop.
+    // Only the event loop writes this counter.
     bytesRead.setOpaque(bytesRead.getPlain() + bytes);
   }
 

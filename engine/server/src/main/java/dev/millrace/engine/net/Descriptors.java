@@ -13,9 +13,7 @@ public final class Descriptors {
 
   private Descriptors() {}
 
-  /**
-   * How many more descriptors this process may open; as good as unlimited where that is unknown.
-   */
+  /** How many more descriptors this process may open; effectively unlimited if unknown. */
   public static long spare() {
     try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
       for (String line : Files.readAllLines(Path.of("/proc/self/limits"))) {

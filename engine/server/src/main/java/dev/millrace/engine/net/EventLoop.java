@@ -8,9 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An I/O thread: it takes turns between its mailbox and its sockets.
+ * An I/O thread that alternates between its mailbox and its sockets.
  *
- * <p>Threads: {@link #start} and {@link #stop} whichever runs the network.
+ * <p>Threads: {@link #start} and {@link #stop} are called by the thread that starts and stops the
+ * network.
  */
 final class EventLoop {
   private static final Logger LOG = LoggerFactory.getLogger(EventLoop.class);
@@ -38,9 +39,9 @@ final class EventLoop {
     }
   }
 
-  /** Closes the sockets, after what is in the mailbox, and waits for the thread to end. */
+  /** Drains the mailbox, closes the sockets, and waits for the thread to exit. */
   void stop() {
-    // Also if the network never started, because the thread frees the driver.
+    // Start the thread even if the network never started, because it frees the driver.
     start();
     mailbox.run(() -> {
       finishing = true;
@@ -58,7 +59,7 @@ final class EventLoop {
       try {
         running = turn();
       } catch (RuntimeException | Error e) {
-        // The next turn continues with what this one left, for the sake of the other clients.
+        // Keep serving the other clients; the next iteration picks up the remaining work.
         LOG.error("Unexpected error in the event loop", e);
         environment.parkNanos(PAUSE_AFTER_ERROR_NANOS);
       }

@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the log of clients that did not get in by TLS: one line every few seconds, with the latest
- * reason and the number of the others, however many try.
+ * Logs failed TLS handshakes, rate-limited to one line every few seconds with the latest reason and
+ * the number of suppressed failures.
  *
  * <p>Threads: any.
  */
@@ -20,7 +20,7 @@ final class HandshakeFailures {
   private long toldNanos = System.nanoTime() - SILENCE_NANOS;
   private long untold;
 
-  /** A client was refused, or gave up. */
+  /** Reports a handshake that was rejected, or abandoned by the client. */
   synchronized void report(AcceptedSocket socket, String reason) {
     long now = System.nanoTime();
     if (now - toldNanos < SILENCE_NANOS) {
@@ -37,7 +37,7 @@ final class HandshakeFailures {
     untold = 0;
   }
 
-  /** What is said of a failure: the innermost message, which names a certificate's fault. */
+  /** The message of the root cause, which is where certificate errors are described. */
   static String reason(Throwable failure) {
     Throwable innermost = failure;
     while (innermost.getCause() != null) {

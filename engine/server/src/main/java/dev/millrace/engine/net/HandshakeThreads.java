@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Computes the steps of TLS handshakes, in an order that wastes no work under overload. Handshakes
- * that have begun come first. Of the others the newest comes first: the client that has waited
- * longest is the closest to its own timeout, so in arrival order every answer could come too late.
+ * Runs TLS handshake steps in an order that wastes no work under overload. Handshakes in progress
+ * have priority, and new ones run in LIFO order: the oldest client is closest to its own timeout,
+ * so with FIFO every response could arrive too late.
  *
- * <p>The queue holds at most one step for each handshake (L7).
+ * <p>The queue holds at most one step per handshake (L7).
  *
  * <p>Threads: any.
  */
@@ -23,7 +23,7 @@ final class HandshakeThreads {
   private static final int THREADS_MAX = 8;
   static final int STORM_STEPS = 256;
 
-  /** How far a handshake is, in ascending priority. */
+  /** The stage of a handshake, in ascending priority. */
   enum Progress {
     UNANSWERED,
     ANSWERED
@@ -71,7 +71,7 @@ final class HandshakeThreads {
     threads.setThreadFactory(worker -> named.newThread(() -> runWithScratch(worker)));
   }
 
-  /** Half of the cores stay with the clients that are connected, if there are four or more. */
+  /** With four or more cores, leaves half of them for established connections. */
   static int countFor(int cores) {
     return Math.min(cores, Math.clamp(cores / 2, 2, THREADS_MAX));
   }

@@ -13,20 +13,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The event loop's side of one connection: decides when to read, hands batches to the sink, writes
- * replies, and sees the end through.
+ * The event loop's side of one connection: decides when to read, passes batches to the sink, writes
+ * replies, and handles closing.
  *
- * <p>L7: reading stops at a full batch as long as the server alone can make room again. While
- * progress depends on a client ({@link Wait}), stopping could deadlock, so reading goes on up to
- * {@code client-query-buffer-limit}. Input that will never run is read and ignored, for the same
- * reason.
+ * <p>L7: reading stops at a full batch as long as progress depends only on the server. While it
+ * depends on a client ({@link Wait}), stopping could deadlock, so reading continues up to {@code
+ * client-query-buffer-limit}. For the same reason, input that will never run is read and discarded.
  *
  * <p>Owned by: the connection's event loop.
  */
 final class Intake implements Endpoint {
   private static final Logger LOG = LoggerFactory.getLogger(Intake.class);
 
-  /** What the sink has been told. */
+  /** The last connection event reported to the sink. */
   private enum Announced {
     NOTHING,
     CONNECTED,
@@ -42,13 +41,13 @@ final class Intake implements Endpoint {
 
   private enum Peer {
     SENDING,
-    /** It has finished sending, or is gone; some of its bytes are still in the socket. */
+    /** The peer has half-closed or disconnected, but unread bytes remain in the socket. */
     HUNG_UP,
-    /** Its last byte was received. It may still read. */
+    /** EOF was received. The peer may still be reading. */
     ENDED
   }
 
-  /** How much input waits behind the batch that is away. */
+  /** How much input is queued behind the in-flight batch. */
   private enum Input {
     ROOM_LEFT,
     BATCH_FULL,
@@ -70,7 +69,7 @@ final class Intake implements Endpoint {
   private final RequestQueue requests;
   private final Unsent unsent = new Unsent();
 
-  /** The batch that is away, until the sink has taken it. */
+  /** The in-flight batch, until the sink accepts it. */
   private @Nullable RequestBatch unoffered;
 
   private Announced announced = Announced.NOTHING;
@@ -122,19 +121,19 @@ final class Intake implements Endpoint {
     cutOff(Closing.AT_ONCE);
   }
 
-  /** How long ago, in nanoseconds, this was last asked; asked for each batch. */
+  /** Returns the nanoseconds since the previous call; called once per batch. */
   long sinceLastRequest(long now) {
     long since = now - lastRequestNanos;
     lastRequestNanos = now;
     return since;
   }
 
-  /** How much the executor sent it the last time. */
+  /** The size of the executor's last output to this client. */
   long lastReplyBytes() {
     return lastReplyBytes;
   }
 
-  /** Does whatever can be done now. May be called at any time. */
+  /** Performs all pending work that can proceed. Safe to call at any time. */
   void advance() {
     if (retry != Retry.NONE) {
       return;
@@ -150,14 +149,14 @@ final class Intake implements Endpoint {
     updateReading();
   }
 
-  /** Continues what had to be put off; false when the sink still has no room. */
+  /** Resumes deferred work; returns false if the sink is still full. */
   boolean retry() {
     retry = Retry.NONE;
     advance();
     return retry != Retry.SINK_FULL;
   }
 
-  /** Tells the sink of the connection, once; false when the sink has no room. */
+  /** Notifies the sink of the connection, once; returns false if the sink is full. */
   private boolean announce() {
     if (announced == Announced.NOTHING) {
       if (!server.sink().connected(connection) && !mailbox.isStopping()) {
@@ -168,7 +167,7 @@ final class Intake implements Endpoint {
     return true;
   }
 
-  /** Hands the next batch to the sink when it is its turn; false when the sink has no room. */
+  /** Passes the next batch to the sink if one is ready; returns false if the sink is full. */
   private boolean deliver() {
     try {
       requests.refill();
@@ -223,11 +222,11 @@ final class Intake implements Endpoint {
     if (requests.ignoresInput()) {
       return true;
     }
-    // Before authentication, only up to an end that is in the socket's buffer already.
+    // Before authentication, read ahead only to reach an EOF that is already in the socket buffer.
     return wait != Wait.SERVER && (!connection.restricted() || peer != Peer.SENDING);
   }
 
-  /** Whether the loop has to hear of a change of {@link Wait}. Any thread. */
+  /** Whether the loop must be notified when the {@link Wait} changes. Any thread. */
   boolean dependsOnWait() {
     return peer != Peer.SENDING || input != Input.ROOM_LEFT;
   }
@@ -242,7 +241,7 @@ final class Intake implements Endpoint {
     return closing == Closing.FOR_INPUT_LIMIT;
   }
 
-  /** The executor is done with the batch. */
+  /** Called when the executor has finished the batch. */
   void returned(RequestBatch batch) {
     try {
       requests.returned(batch);
@@ -252,7 +251,7 @@ final class Intake implements Endpoint {
     advance();
   }
 
-  /** Writes replies, in order, and does what else the message says. */
+  /** Queues replies in order, then closes the connection or releases the batch if requested. */
   void write(ReplyBuffer first) {
     RequestBatch completed = (RequestBatch) first.completes();
     boolean closeAfter = first.closeAfter();
@@ -281,7 +280,7 @@ final class Intake implements Endpoint {
 
   void flush() {
     flushPending = false;
-    // Marks with nothing before them are reached already.
+    // Run any markers at the head of the queue.
     unsent.sent(0);
     link.send();
   }
@@ -297,12 +296,12 @@ final class Intake implements Endpoint {
     unsent.sent(bytes);
   }
 
-  /** Closes once all replies have left. What else the client sent is ignored. */
+  /** Closes once all replies are sent. Remaining input is discarded. */
   void closeAfterReplies() {
     requests.discard();
     if (closing == Closing.NO) {
       closing = Closing.AFTER_REPLIES;
-      // Through the mailbox, which flushes: this may be called in the middle of a poll.
+      // This may run in the middle of a poll, so go through the mailbox, which flushes.
       mailbox.run(() -> {
         afterReplies(link::close);
         advance();
@@ -364,11 +363,11 @@ final class Intake implements Endpoint {
   }
 
   /**
-   * After the client's last byte. Many clients send and hang up without waiting for a reply, so
-   * what it has sent is still executed, up to a command that waits for an event. It may also be
-   * half-closed and reading: it then stays a client, with all limits, until its replies have left.
+   * Handles EOF from the client. Many clients disconnect without waiting for a reply, so received
+   * commands still run, up to one that waits for an event. A half-closed client may still be
+   * reading: it remains a client, subject to all limits, until its replies are sent.
    *
-   * @return false when the sink has no room
+   * @return false if the sink is full
    */
   private boolean endIfDue() {
     if (peer != Peer.ENDED) {
@@ -392,7 +391,7 @@ final class Intake implements Endpoint {
       server.forget(connection);
     }
     if (!requests.hasUnfinished() && connection.isOpen()) {
-      // No limit applies to it any more, so it gets only what the socket takes at once.
+      // No limits apply to this client any more, so send only what the socket accepts immediately.
       link.send();
       link.close();
     }

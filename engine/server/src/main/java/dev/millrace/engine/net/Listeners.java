@@ -36,9 +36,9 @@ final class Listeners {
   }
 
   /**
-   * Listens on every address of a list; see {@link NetworkOptions#addresses}.
+   * Listens on all given addresses; see {@link NetworkOptions#addresses}.
    *
-   * @throws IOException when one of them cannot be had; then none of them is listened on
+   * @throws IOException if one cannot be bound; none stays bound then
    */
   void listen(List<String> addresses, int port) throws IOException {
     boolean started = false;
@@ -83,10 +83,10 @@ final class Listeners {
   }
 
   /**
-   * Listens on other addresses than before, or on another port. Another port is bound before the
-   * old one is given up; the same one must be free first.
+   * Rebinds to new addresses or a new port. A new port is bound before the old one is released; an
+   * unchanged port must be released first.
    *
-   * @throws IOException when one of them cannot be had; then the old ones may be lost
+   * @throws IOException if an address cannot be bound; the old listeners may then be closed
    */
   void relisten(List<String> addresses, int port) throws IOException {
     if (!tcp.isEmpty() && port == port()) {
@@ -106,7 +106,7 @@ final class Listeners {
    * @param permissions as in {@code chmod}; 0 leaves them as they are
    */
   void listenUnix(Path path, int permissions) throws IOException {
-    // Set first, for the clients that are accepted at once.
+    // Set before binding, because clients may be accepted immediately.
     unixPath = path;
     try {
       UnixSocketFile.removeStale(path);
@@ -120,7 +120,7 @@ final class Listeners {
     }
   }
 
-  /** The name that clients of the socket in the file system have: {@code path:0}. */
+  /** The address shown for Unix socket clients: {@code path:0}. */
   String unixName() {
     return (unixPath == null ? "?" : unixPath.toString()) + ":0";
   }

@@ -13,19 +13,19 @@ import org.jctools.queues.varhandle.MpscUnboundedVarHandleArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What other threads want done on one event loop, in order: replies ({@link ReplyBuffer}), batches
- * given back ({@link RequestBatch}) and anything else ({@link Runnable}). The loop is woken once
- * per burst, and flushes each connection once per burst.
+ * The ordered queue of work that other threads submit to one event loop: replies ({@link
+ * ReplyBuffer}), returned batches ({@link RequestBatch}) and other tasks ({@link Runnable}). The
+ * loop is woken once per burst, and flushes each connection once per burst.
  *
- * <p>The queue is bounded by what its senders have outstanding: one batch per connection, and
- * replies that {@link Connection#bytesOutstanding} shows.
+ * <p>The queue is bounded indirectly: there is one batch per connection, and replies count toward
+ * {@link Connection#bytesOutstanding}.
  *
  * <p>Owned by: its event loop; {@link #offer}, {@link #wake} and the counters any thread.
  */
 final class LoopMailbox {
   private static final int CHUNK = 1024;
 
-  /** Messages handled before the loop looks at its sockets again. */
+  /** The maximum number of messages handled between two socket polls. */
   private static final int BURST = 4096;
 
   private final Driver driver;
@@ -35,7 +35,7 @@ final class LoopMailbox {
   private final MpscUnboundedVarHandleArrayQueue<Object> queue =
       new MpscUnboundedVarHandleArrayQueue<>(CHUNK);
 
-  /** Whether the loop will look here without being told: it is awake, or being woken. */
+  /** True while the loop is awake or being woken, so that no further wake-up is needed. */
   private final AtomicBoolean attended = new AtomicBoolean();
 
   private volatile boolean stopping;
@@ -45,7 +45,7 @@ final class LoopMailbox {
   private @Nullable Intake[] unflushed = new @Nullable Intake[64];
   private int unflushedCount;
 
-  // One writer, the loop.
+  // Written only by the event loop.
   private final AtomicLong bytesRead = new AtomicLong();
   private final AtomicLong bytesWritten = new AtomicLong();
   private final AtomicLong reads = new AtomicLong();
@@ -57,17 +57,17 @@ final class LoopMailbox {
     this.lookup = new RecentCommands(commands);
   }
 
-  /** Finds the commands of this loop's connections. On the loop. */
+  /** The command lookup for this loop's connections. Event loop only. */
   CommandLookup lookup() {
     return lookup;
   }
 
-  /** Leaves a message; the loop sees it after the next {@link #wake}. Any thread. */
+  /** Enqueues a message, which the loop handles after the next {@link #wake}. Any thread. */
   void offer(Object message) {
     queue.offer(message);
   }
 
-  /** Makes the loop look, unless it will anyway. Any thread. */
+  /** Wakes the loop unless it is already awake. Any thread. */
   void wake() {
     if (!queue.isEmpty()
         && !attended.get()
@@ -77,13 +77,13 @@ final class LoopMailbox {
     }
   }
 
-  /** Runs an action on the loop, unless that has ended. Any thread. */
+  /** Runs an action on the loop, unless the loop has stopped. Any thread. */
   void run(Runnable action) {
     offer(action);
     wake();
   }
 
-  /** Does what is to be done between two polls; returns how long the next one may wait. */
+  /** Processes pending work between two polls; returns how long the next poll may block. */
   Wait take() {
     attended.setRelease(true);
     retryPostponed();
@@ -97,7 +97,7 @@ final class LoopMailbox {
     if (offering.staysAwake() || !queue.isEmpty()) {
       return Wait.NEVER;
     }
-    // Before the last look: whoever offers after that must find it false and wake us.
+    // Clear before the final check, so that a later producer sees false and wakes the loop.
     attended.set(false);
     if (!queue.isEmpty()) {
       return Wait.NEVER;
@@ -133,7 +133,7 @@ final class LoopMailbox {
     }
   }
 
-  /** Offers a batch to the sink; false when that has no room. */
+  /** Offers a batch to the sink; returns false if the sink is full. */
   boolean offerToSink(RequestBatch batch) {
     return offering.offer(batch);
   }
@@ -151,7 +151,7 @@ final class LoopMailbox {
     return batches.take(connection);
   }
 
-  /** Takes a batch back for the next connection that has something to say. */
+  /** Returns a batch to the pool. */
   void giveBatch(RequestBatch batch) {
     if (stopping) {
       batches.drop(batch);
@@ -170,7 +170,7 @@ final class LoopMailbox {
     for (int i = 0; i < waiting; i++) {
       Intake first = postponed.pollFirst();
       if (first != null && !first.retry()) {
-        // It put itself at the end; the ring is full for the others just as well.
+        // The ring is full, so stop. The intake requeued itself at the tail; restore its position.
         Intake again = postponed.pollLast();
         if (again != null) {
           postponed.addFirst(again);
@@ -180,7 +180,7 @@ final class LoopMailbox {
     }
   }
 
-  /** From now on what the sink refuses is dropped and free batches are unmapped. */
+  /** Starts shutdown: events that the sink rejects are dropped, and free batches are unmapped. */
   void stopping() {
     stopping = true;
   }
@@ -189,13 +189,13 @@ final class LoopMailbox {
     return stopping;
   }
 
-  /** Unmaps the free batches, and drops what came too late. The loop's last act. */
+  /** Drops late messages and unmaps the free batches. Called last by the loop. */
   void finish() {
     drainAfterStop();
     batches.clear();
   }
 
-  /** The loop has ended: a thread that offers now cleans up itself, one at a time. */
+  /** Releases queued messages after the loop has stopped. Producers call this, one at a time. */
   private synchronized void drainAfterStop() {
     attended.set(false);
     Object message;
@@ -210,7 +210,7 @@ final class LoopMailbox {
         case RequestBatch batch -> giveBatch(batch);
 
         default -> {
-          // An action on a socket that is closed.
+          // Drop the task, because its socket is closed.
         }
       }
     }

@@ -3,7 +3,7 @@ package dev.millrace.engine.net;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
 
-/** What a server runs on, apart from its files, which belong to the file system of {@code dir}. */
+/** A server's runtime environment, except for files, which use the file system of {@code dir}. */
 public record Machine(
     Environment environment, Network network, ProcessMemory memory, StreamBounds bounds) {
   public static final Machine SYSTEM =

@@ -5,7 +5,7 @@ import dev.millrace.engine.net.transport.TransportChoice;
 import java.io.IOException;
 import java.net.Socket;
 
-/** A server's sockets. They are an input so that a simulation can replace them. Thread-safe. */
+/** Creates a server's sockets. Injected so that a simulation can replace them. Thread-safe. */
 public interface Network {
   Network SYSTEM =
       new Network() {
@@ -25,7 +25,7 @@ public interface Network {
         }
       };
 
-  /** Opens what accepts and serves clients, with a driver for each event loop. */
+  /** Opens the transport for client connections, with one driver per event loop. */
   Transport openTransport(TransportChoice choice, int loops) throws IOException;
 
   /** Returns an unconnected socket for a link to another server. */

@@ -4,17 +4,17 @@ import dev.millrace.engine.net.transport.TransportChoice;
 import java.util.List;
 
 /**
- * What the network is started with.
+ * Startup options of the network.
  *
- * @param addresses what to listen on, maybe nothing: names, addresses, {@code *} or {@code ::*} for
- *     all; with a minus before it, one that the machine lacks is passed over (as Redis's {@code
- *     bind})
+ * @param addresses the bind list, possibly empty: host names, addresses, or the wildcards {@code *}
+ *     and {@code ::*}. As in Redis's {@code bind}, an entry with a leading minus is skipped if
+ *     unavailable
  * @param port TCP port; 0 picks a free one
  * @param ioThreads event loops, at least 1
- * @param keepAliveSeconds idle seconds before TCP asks whether the peer lives ({@code
- *     tcp-keepalive}); 0 for never
- * @param acceptBacklog connections the system queues before they are accepted
- * @param transport how sockets are driven
+ * @param keepAliveSeconds idle time before TCP keepalive probes ({@code tcp-keepalive}); 0 disables
+ *     them
+ * @param acceptBacklog the listen backlog
+ * @param transport the I/O mechanism
  */
 public record NetworkOptions(
     List<String> addresses,
@@ -35,7 +35,7 @@ public record NetworkOptions(
     return new NetworkOptions(addresses, port, ioThreads, 300, 511, TransportChoice.AUTO);
   }
 
-  /** The same with another transport. */
+  /** Returns a copy with a different transport. */
   public NetworkOptions with(TransportChoice other) {
     return new NetworkOptions(addresses, port, ioThreads, keepAliveSeconds, acceptBacklog, other);
   }

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class NetworkServer {
 
-  /** Read at the start: an executor that is bound to a core would later count only that one. */
+  /** Read once at startup, because an executor pinned to a core would later see only one core. */
   static final int CORES = Runtime.getRuntime().availableProcessors();
 
   /** Descriptors kept for segments, bases and replicas' transfers. */
@@ -57,7 +57,7 @@ public final class NetworkServer {
   private final Semaphore uncounted = new Semaphore(UNCOUNTED_MAX);
   private final AtomicInteger accepted = new AtomicInteger();
 
-  /** Null until TLS is asked for: its classes take time to load. */
+  /** Null until TLS is enabled, because its classes are slow to load. */
   private volatile @Nullable TlsEntrance tls;
 
   private final Map<Long, Connection> connections = new ConcurrentHashMap<>();
@@ -100,9 +100,9 @@ public final class NetworkServer {
   }
 
   /**
-   * Listens on every address.
+   * Listens on all configured addresses.
    *
-   * @throws IOException when one of them cannot be had; then none is listened on
+   * @throws IOException if one cannot be bound; none stays bound then
    */
   public void start() throws IOException {
     for (EventLoop loop : loops) {
@@ -127,9 +127,9 @@ public final class NetworkServer {
   }
 
   /**
-   * Listens on other addresses from now on, or on another port; 0 for none. Connections stay.
+   * Rebinds to new addresses or a new port; port 0 stops listening. Existing connections stay open.
    *
-   * @throws IOException when they cannot be had
+   * @throws IOException if binding fails
    */
   public void relisten(List<String> addresses, int port) throws IOException {
     listeners.relisten(addresses, port);
@@ -137,10 +137,9 @@ public final class NetworkServer {
   }
 
   /**
-   * Listens for clients that speak TLS, in place of where it did so before; 0 for nowhere.
-   * Connections stay.
+   * Binds or rebinds the TLS listeners; port 0 stops listening. Existing connections stay open.
    *
-   * @throws IOException when the addresses cannot be had
+   * @throws IOException if binding fails
    */
   public void listenTls(List<String> addresses, int port, TlsEngines engines) throws IOException {
     if (tls == null && port != 0) {
@@ -167,12 +166,12 @@ public final class NetworkServer {
     LOG.info("listening on {}", path);
   }
 
-  /** Changes the idle time before TCP asks whether a peer lives, for connections to come. */
+  /** Sets the TCP keepalive idle time for new connections. */
   public void keepAliveSeconds(int seconds) {
     keepAlive = new KeepAlive(seconds);
   }
 
-  /** Listens in such a way that each client is passed to {@code begin}, on its event loop. */
+  /** Returns a binder that passes each accepted client to {@code begin} on its event loop. */
   Listeners.Binder binder(BooleanSupplier hasRoom, BiConsumer<Link, LoopMailbox> begin) {
     return (address, ipv6Only) ->
         Acceptor.start(
@@ -202,7 +201,7 @@ public final class NetworkServer {
     admit(link, mailbox);
   }
 
-  /** Lets a client in, or refuses it. On its event loop. */
+  /** Admits or rejects a client. Runs on its event loop. */
   void admit(Link link, LoopMailbox mailbox) {
     if (freeDescriptors() <= 0) {
       Refusal.refuse(link, Refusal.Reason.TOO_MANY);
@@ -231,8 +230,8 @@ public final class NetworkServer {
   }
 
   /**
-   * Whether clients that connect from now on from another machine are sent away (protected mode).
-   * Those that are connected stay.
+   * Sets whether new remote connections are rejected (protected mode). Existing connections stay
+   * open.
    */
   public void admitOnlyLocal(boolean only) {
     localOnly = only;
@@ -243,9 +242,9 @@ public final class NetworkServer {
     return peer == null || peer.getAddress().isLoopbackAddress();
   }
 
-  /** For how long after a request threads may wait awake for the next: see {@link Polling}. */
+  /** Sets how long threads may busy-poll after a request: see {@link Polling}. */
   public void pollMicros(long micros) {
-    // On one core the client cannot run meanwhile.
+    // On a single core, busy-polling would keep a local client from running.
     pollNanos = machine.environment().cores() > 1 ? TimeUnit.MICROSECONDS.toNanos(micros) : 0;
   }
 
@@ -255,8 +254,9 @@ public final class NetworkServer {
   }
 
   /**
-   * Lets the event loops see the replies sent since the last call. The executor calls it at the end
-   * of each burst; it costs a look at each loop, and a system call only when that loop sleeps.
+   * Wakes the event loops to send the replies queued since the last call. The executor calls this
+   * at the end of each burst. It costs one check per loop, plus a system call if that loop is
+   * asleep.
    */
   public void wakeLoops() {
     for (EventLoop loop : loops) {
@@ -269,22 +269,22 @@ public final class NetworkServer {
     return Math.max(1, connectionsMax - REFUSAL_DESCRIPTORS);
   }
 
-  /** The part of the budget that no client holds. */
+  /** The number of descriptors in the budget that clients are not using. */
   int freeDescriptors() {
     return connectionsMax - connections.size();
   }
 
-  /** Connections the sink was told of and not yet told the end of. */
+  /** The number of connections not yet reported to the sink as disconnected. */
   public int connectionCount() {
     return connections.size();
   }
 
-  /** What clients sent and were sent since the start or {@link #resetStatistics}. */
+  /** Client traffic since startup or {@link #resetStatistics}. */
   public Traffic traffic() {
     return wholeTraffic().minus(trafficBefore);
   }
 
-  /** CONFIG RESETSTAT. The event loops own what they count: it stays, and is taken off. */
+  /** CONFIG RESETSTAT. The event loops own the counters, so this records a baseline to subtract. */
   public void resetStatistics() {
     trafficBefore = wholeTraffic();
   }
@@ -297,7 +297,9 @@ public final class NetworkServer {
     return whole;
   }
 
-  /** Batches that exist, free or in use; 0 after {@link #stop} once the executor gave all back. */
+  /**
+   * Allocated batches, free or in use; 0 after {@link #stop} once the executor has returned all.
+   */
   public int batchesMapped() {
     int sum = 0;
     for (EventLoop loop : loops) {
@@ -307,9 +309,9 @@ public final class NetworkServer {
   }
 
   /**
-   * Stops listening, without touching the connections there are.
+   * Stops listening and leaves existing connections open.
    *
-   * <p>{@link #stop} does this too.
+   * <p>{@link #stop} also does this.
    */
   public void stopListening() {
     listeners.stop();
@@ -319,9 +321,9 @@ public final class NetworkServer {
   }
 
   /**
-   * Closes everything and ends the event loops. The sink still hears of each end, but what it
-   * refuses from now on is dropped. Batches the executor holds it may give back later. Does nothing
-   * when that is done, as after a {@link #start} that failed.
+   * Closes all sockets and stops the event loops. The sink is still notified of disconnects, but
+   * events it rejects are dropped. The executor may return its batches later. Does nothing if
+   * already stopped, for example after a failed {@link #start}.
    */
   public void stop() {
     if (stopped) {

@@ -6,33 +6,33 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Offers the batches of one event loop to the executor, and wakes it once for all that a poll of
- * the sockets has brought. No request waits for others to arrive (decision 0009).
+ * Offers one event loop's batches to the executor, and wakes it once per socket poll. No request is
+ * delayed to wait for others (decision 0009).
  *
- * <p>For a little work the loop lends the executor its own core, which is quicker than waking
- * another. It stops doing so for a while when the core does not come back in time, because the
- * executor is busy or another program wants the core. Between the requests of a few quick clients
- * it stays awake ({@link Polling}).
+ * <p>At light load the loop lends its own core to the executor, which is faster than waking another
+ * core. It backs off if the core is not returned in time, because the executor is busy or another
+ * process is competing for it. With a few fast clients, the loop busy-polls between requests
+ * ({@link Polling}).
  *
  * <p>Owned by: its event loop.
  */
 final class Offering {
-  /** As {@link #commandsUntoldMax}, in bytes. A reply is taken to be as long as the last. */
+  /** Like {@link #commandsUntoldMax}, in bytes. Reply size is estimated from the last reply. */
   private static final int BYTES_UNTOLD = 64 * 1024;
 
-  /** More commands take longer than waking another core. */
+  /** Above this, running the commands takes longer than waking another core. */
   static final int COMMANDS_ON_THIS_CORE = 63;
 
   /**
-   * Under a heavy load some polls are small too. Lending for those would keep pulling the executor
-   * off the core on which it overlaps with the loop.
+   * No lending for this long after a large poll. Some polls are small even under heavy load, and
+   * lending for them would keep pulling the executor off the core where it runs in parallel.
    */
   static final long AFTER_LARGE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** About what a hand-off to another core and back takes on a virtual machine. */
+  /** Roughly the round-trip time of a hand-off to another core on a virtual machine. */
   private static final long LOAN_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
-  /** Limits the delay that is counted for late loans to 0.5 % of the time. */
+  /** Backoff factor that limits the delay from late-returned cores to 0.5 % of the time. */
   private static final int REST_PER_LOSS = 200;
 
   /** The time slice that Linux gives another program. */
@@ -41,8 +41,8 @@ final class Offering {
   private final Environment environment;
 
   /**
-   * So many commands do not wait for the end of the poll. An executor with a core of its own begins
-   * early; without one, each beginning costs more than it gains.
+   * Wakes the executor before the poll ends once this many commands are pending. An early start
+   * pays off only if the executor has its own core.
    */
   private final int commandsUntoldMax;
 
@@ -61,9 +61,9 @@ final class Offering {
   private long largePollAt;
 
   /**
-   * Nothing is offered yet.
+   * Starts with nothing pending.
    *
-   * @param pollNanos for how long after a request threads may poll
+   * @param pollNanos how long threads may busy-poll after a request
    * @param mayLendCore {@code executor-affinity}
    */
   Offering(
@@ -110,7 +110,7 @@ final class Offering {
     }
   }
 
-  /** Wakes the executor for all that was offered since the last call. */
+  /** Wakes the executor for all batches offered since the last call. */
   void handOver() {
     if (clientsHeard == 0) {
       return;
@@ -119,7 +119,7 @@ final class Offering {
     rate.polled(firstHeardAt, clientsHeard);
     long nanos = pollNanos.getAsLong();
     boolean isLarge = commandsUntold > COMMANDS_ON_THIS_CORE || largePollAt == firstHeardAt;
-    // Beside a deep pipeline or a large value, a wake-up costs less than polling does.
+    // With a deep pipeline or a large value, a wake-up is cheaper than busy-polling.
     boolean polls =
         !isLarge && rate.areFewAndQuick(nanos) && polling.begin(firstHeardAt, now + nanos);
     if (polls) {
@@ -148,12 +148,12 @@ final class Offering {
     }
   }
 
-  /** The loop has been given replies. */
+  /** Called when the loop has received replies from the executor. */
   void replied() {
     polling.replied(environment.nanoTime());
   }
 
-  /** Whether the loop must not sleep, because it has something to hand over, or polls. */
+  /** Whether the loop must stay awake, because it has batches to hand over or is busy-polling. */
   boolean staysAwake() {
     if (clientsHeard > 0) {
       return true;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.net;
 
 /**
- * How long a TLS handshake has waited for its peer. The clock stands while the server has work to
- * do, so that the server's own overload times no client out.
+ * Measures how long a TLS handshake has waited for its peer. The clock is paused while the server
+ * is working, so that server overload does not time clients out.
  *
  * <p>Threads: any.
  */
@@ -12,7 +12,7 @@ final class PeerClock {
   private long earlierNanos;
   private long startedNanos;
 
-  /** The clock runs from the start. */
+  /** Creates a running clock. */
   PeerClock(long nowNanos) {
     startedNanos = nowNanos;
   }

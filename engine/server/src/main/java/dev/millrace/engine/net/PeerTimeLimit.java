@@ -20,7 +20,7 @@ final class PeerTimeLimit {
     extendedUntilNanos = nowNanos;
   }
 
-  /** A peer has sent a whole flight of its handshake, after keeping us waiting for that long. */
+  /** Records that a peer completed a handshake flight after {@code waitedNanos}. */
   void progressed(long waitedNanos, long nowNanos) {
     if (waitedNanos >= SLOW_NANOS) {
       extendedUntilNanos = nowNanos + USUAL_NANOS;

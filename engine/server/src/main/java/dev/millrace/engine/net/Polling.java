@@ -3,13 +3,13 @@ package dev.millrace.engine.net;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Whether an event loop stays awake after a request, for its reply and for the next request; an
- * executor on another core does the same. When a few clients ask in quick succession, a wake-up for
- * each request takes longer than everything else.
+ * Decides whether an event loop busy-polls after a request, for the reply and the next request; an
+ * executor on another core does the same. When a few clients send requests back to back, wake-ups
+ * dominate latency.
  *
- * <p>Polling wastes time if nothing comes, and costs latency if other programs want the core,
- * because a thread that yields waits longer than one that is woken. So after a loss there is no
- * polling for {@value #REST_PER_LOSS} times as long.
+ * <p>Polling wastes CPU if nothing arrives, and adds latency on a contended core, because a thread
+ * that yields waits longer than one that is woken. After an unsuccessful poll, polling is therefore
+ * suspended for {@value #REST_PER_LOSS} times the time lost.
  *
  * <p>Owned by: one event loop.
  */
@@ -22,7 +22,7 @@ final class Polling {
     OFF,
     FOR_REPLY,
     FOR_REQUEST,
-    /** Over before the reply came: the executor may have yielded, and is still losing time. */
+    /** Timed out before the reply. The executor may have yielded, so lost time still accrues. */
     REPLY_LATE
   }
 
@@ -35,7 +35,7 @@ final class Polling {
     backoff = new Backoff(REST_PER_LOSS, LOSS_NANOS_MAX, now);
   }
 
-  /** A request has come; returns whether to poll until the deadline. */
+  /** Called when a request arrives; returns whether to poll until the deadline. */
   boolean begin(long now, long deadline) {
     replied(now);
     state = backoff.isResting(now) ? State.OFF : State.FOR_REPLY;
@@ -44,7 +44,7 @@ final class Polling {
     return state == State.FOR_REPLY;
   }
 
-  /** The executor has sent replies. */
+  /** Called when the executor has sent replies. */
   void replied(long now) {
     if (goesOn(now)) {
       state = State.FOR_REQUEST;
@@ -54,7 +54,7 @@ final class Polling {
     }
   }
 
-  /** Whether to stay awake still. */
+  /** Whether to keep polling. */
   boolean goesOn(long now) {
     if (state == State.OFF || state == State.REPLY_LATE) {
       return false;

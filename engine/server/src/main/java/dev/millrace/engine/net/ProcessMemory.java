@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.OptionalLong;
 
 /**
- * What the JVM and the kernel report of a server's memory. The defaults are the real figures; a
- * simulation overrides them, because its servers share one JVM.
+ * A server's memory usage as reported by the JVM and the kernel. The defaults return real figures;
+ * a simulation overrides them, because its servers share one JVM.
  */
 public interface ProcessMemory {
   ProcessMemory SYSTEM = new ProcessMemory() {};
@@ -32,7 +32,7 @@ public interface ProcessMemory {
     return MachineMemory.totalBytes();
   }
 
-  /** Empty without procfs, which is memory, not a disk: reading it waits for nothing. */
+  /** The RSS, or empty without procfs. Reading procfs involves no disk I/O and does not block. */
   default OptionalLong residentBytes() {
     try (InputStream statm = new FileInputStream("/proc/self/statm")) {
       byte[] line = new byte[128];

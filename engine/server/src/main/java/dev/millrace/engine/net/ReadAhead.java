@@ -5,10 +5,10 @@ import dev.millrace.engine.memory.Region;
 import java.util.ArrayDeque;
 
 /**
- * The bytes that a client has sent behind a command that waits. They stay undecoded, because the
- * index of short commands is larger than their bytes and lies on the Java heap.
+ * Buffers the input that follows a waiting command. It stays undecoded, because the index of short
+ * commands is larger than the commands themselves and is on the Java heap.
  *
- * <p>Owned by: the connection's event loop; {@link #bytes} by any thread.
+ * <p>Owned by: the connection's event loop; {@link #bytes} any thread.
  */
 final class ReadAhead {
   /** Pages are touched only as they are filled. */
@@ -46,12 +46,12 @@ final class ReadAhead {
     count(length);
   }
 
-  /** The address of the oldest byte; there must be one. */
+  /** The address of the oldest byte. The buffer must not be empty. */
   long address() {
     return chunks.getFirst().address() + start;
   }
 
-  /** How many bytes lie in one piece at {@link #address}. */
+  /** The number of contiguous bytes at {@link #address}. */
   int contiguousBytes() {
     return (chunks.size() == 1 ? end : CHUNK_BYTES) - start;
   }

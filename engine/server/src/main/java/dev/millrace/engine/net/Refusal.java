@@ -7,12 +7,13 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 
 /**
- * A client that may not stay: it gets an error, which always fits a new socket, and is closed.
+ * Rejects a client: sends an error, which always fits in a new socket's buffer, and closes the
+ * connection.
  *
  * <p>Owned by: the connection's event loop.
  */
 final class Refusal implements Endpoint {
-  /** Why, with the reply. */
+  /** The reason for a rejection and its error reply. */
   @SuppressWarnings("ImmutableEnumChecker") // nothing writes to the segment
   enum Reason {
     TOO_MANY("-ERR max number of clients reached\r\n"),

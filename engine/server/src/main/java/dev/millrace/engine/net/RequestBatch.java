@@ -6,19 +6,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands of one connection on their way to the executor. The executor gives it back by naming it
- * in {@link dev.millrace.engine.protocol.ReplyWriter#flush}; until then the connection sends no
- * other.
+ * A batch of one connection's commands for the executor. The executor returns it by passing it to
+ * {@link dev.millrace.engine.protocol.ReplyWriter#flush}; until then the connection submits no
+ * other batch.
  *
- * <p>Owned by: its event loop, the executor between {@link RequestSink#offer} and giving it back.
+ * <p>Owned by: its event loop, or the executor from {@link RequestSink#offer} until it is returned.
  */
 public final class RequestBatch extends RequestBuffer {
   private @Nullable Connection connection;
 
   /**
-   * A batch.
+   * Creates an empty batch.
    *
-   * @param spares its loop's
+   * @param spares the spare regions of its event loop
    */
   public RequestBatch(SpareRegions spares) {
     super(spares);

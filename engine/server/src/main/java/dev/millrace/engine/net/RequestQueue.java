@@ -8,16 +8,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cuts the bytes of one connection into batches, of which one at a time is with the executor.
+ * Splits one connection's input into batches. At most one batch is in flight to the executor.
  *
  * <pre>
- *   socket → (read ahead) → filling ──(next)──→ away ──(returned)──→ pool
+ *   socket → (read ahead) → filling ──(next)──→ in flight ──(returned)──→ pool
  * </pre>
  *
- * While a batch is away, the next fills up to {@link #BATCH_BYTES} or {@link #BATCH_COMMANDS}. A
- * connection that has nothing unfinished holds no buffer.
+ * While a batch is in flight, the next fills up to {@link #BATCH_BYTES} or {@link #BATCH_COMMANDS}.
+ * An idle connection holds no buffer.
  *
- * <p>Owned by: the connection's event loop, except where a method says otherwise.
+ * <p>Owned by: the connection's event loop, unless a method states otherwise.
  */
 final class RequestQueue {
   /** A batch is full once it has this many bytes and a complete command. */
@@ -25,17 +25,17 @@ final class RequestQueue {
 
   static final int BATCH_COMMANDS = 1024;
 
-  /** What was read ahead enters a batch in pieces of this size. */
+  /** Read-ahead data is copied into a batch in pieces of this size. */
   private static final int PIECE_BYTES = 32 * 1024;
 
-  /** Pieces in a row, before the other connections get their turn. */
+  /** The number of pieces copied before yielding to other connections. */
   private static final int PIECES_AT_ONCE = 32;
 
   private static final Logger LOG = LoggerFactory.getLogger(RequestQueue.class);
 
   private enum Decoding {
     CURRENT,
-    /** The batch that is away may be the AUTH that lifts the limits for the bytes behind it. */
+    /** The in-flight batch may be an AUTH that lifts the limits for the following input. */
     POSTPONED,
     /** After a protocol error, or because the connection is closing: input is ignored. */
     STOPPED
@@ -59,7 +59,7 @@ final class RequestQueue {
     return decoding == Decoding.STOPPED;
   }
 
-  /** Takes bytes from the socket, unless it {@link #ignoresInput}. */
+  /** Accepts bytes from the socket. Not to be called while {@link #ignoresInput} is true. */
   void receive(long address, int bytes) {
     if (!ahead.isEmpty() || (isBatchFull() && connection.waitsFor() != Connection.Wait.SERVER)) {
       ahead.append(address, bytes);
@@ -73,7 +73,7 @@ final class RequestQueue {
     return !ahead.isEmpty() && !isBatchFull();
   }
 
-  /** Moves a bounded part of what was read ahead into the batch that is filling. */
+  /** Moves a bounded amount of read-ahead data into the batch being filled. */
   void refill() {
     for (int i = 0; i < PIECES_AT_ONCE && needsRefill(); i++) {
       int bytes = Math.min(ahead.contiguousBytes(), PIECE_BYTES);
@@ -97,7 +97,7 @@ final class RequestQueue {
     into.receive(address, bytes);
   }
 
-  /** Decodes what is there, one command only while the client must authenticate. */
+  /** Decodes the buffered input; only one command at a time for an unauthenticated client. */
   private void decode() {
     RequestBatch in = filling;
     if (in == null || decoding == Decoding.STOPPED) {
@@ -133,7 +133,7 @@ final class RequestQueue {
     }
   }
 
-  /** Moves what follows the complete commands to a batch of its own. */
+  /** Moves the bytes after the last complete command to a new batch. */
   private void carryTail(RequestBatch from) {
     if (from.error() == null && decoder.consumed() < from.filled()) {
       RequestBatch next = mailbox.takeBatch(connection);
@@ -153,12 +153,12 @@ final class RequestQueue {
                 && (batch.count() > 0 || decoding == Decoding.POSTPONED)));
   }
 
-  /** Whether further input could only be read ahead. */
+  /** Whether the next batch is full, so that further input must go to the read-ahead buffer. */
   boolean isFull() {
     return !ahead.isEmpty() || isBatchFull();
   }
 
-  /** The batch whose turn it is, which is away from now on; null if there is none. */
+  /** Returns the next ready batch and marks it in flight; null if there is none. */
   @Nullable RequestBatch next() {
     RequestBatch ready = filling;
     if (away != null || ready == null || (ready.count() == 0 && ready.error() == null)) {
@@ -170,7 +170,7 @@ final class RequestQueue {
     return ready;
   }
 
-  /** The executor is done with the batch. */
+  /** Called when the executor has finished the batch. */
   void returned(RequestBatch batch) {
     assert batch == away : "a batch given back twice";
     away = null;
@@ -180,12 +180,12 @@ final class RequestQueue {
     }
   }
 
-  /** Whether a batch is away, or more may follow without further input. */
+  /** Whether a batch is in flight or read-ahead data remains. */
   boolean hasUnfinished() {
     return away != null || !ahead.isEmpty();
   }
 
-  /** Drops all but the batch that is away, and ignores further input. */
+  /** Drops everything except the in-flight batch, and ignores further input. */
   void discard() {
     decoding = Decoding.STOPPED;
     ahead.clear();
@@ -195,10 +195,10 @@ final class RequestQueue {
     }
   }
 
-  // Any thread may ask for the figures below. It may see a batch that is the executor's or another
-  // connection's by now.
+  // The getters below may be called from any thread. They may read a batch that now belongs to the
+  // executor or another connection.
 
-  /** The bytes behind the batch that is away. */
+  /** The number of bytes queued behind the in-flight batch. */
   long bytes() {
     RequestBatch batch = filling;
     return ahead.bytes() + (batch == null ? 0 : batch.filled());

@@ -7,38 +7,38 @@ package dev.millrace.engine.net;
  * <p>Owned by: one event loop.
  */
 final class RequestRate {
-  /** Longer times count as this, so that an idle client does not hide the active ones. */
+  /** Caps each sample, so that an idle client does not mask the active ones. */
   private static final long NANOS_MAX = 20_000_000;
 
   /**
-   * With more clients than these, a thread that is woken finds enough work to be worth it. On two
-   * cores that is so much earlier, because polling threads compete with local clients.
+   * With more clients than this, a wake-up finds enough work to amortize its cost. The threshold is
+   * much lower on two cores, where polling threads compete with local clients.
    */
   private static final int CLIENTS_POLLED_FOR = NetworkServer.CORES > 2 ? 16 : 3;
 
-  /** Each new sample counts for one part in two to the power of this. */
+  /** Each new sample has a weight of 1 / 2^SMOOTHING. */
   private static final int SMOOTHING = 6;
 
   private long lastPoll;
   private long betweenArrivals = NANOS_MAX;
   private long betweenRequestsOfAClient;
 
-  /** A poll of the sockets found requests of so many clients. */
+  /** Records a socket poll that found requests from {@code clients} clients. */
   void polled(long now, int clients) {
     long each = Math.min(NANOS_MAX, (now - lastPoll) / clients);
     betweenArrivals += (each - betweenArrivals) >> SMOOTHING;
     lastPoll = now;
   }
 
-  /** A client sent requests, so long after its previous ones. */
+  /** Records the interval between two batches of one client. */
   void request(long nanosSinceItsLast) {
     long period = Math.min(NANOS_MAX, nanosSinceItsLast);
     betweenRequestsOfAClient += (period - betweenRequestsOfAClient) >> SMOOTHING;
   }
 
   /**
-   * Whether a few clients ask so often that the next request may come within that time, once no
-   * thread has to be woken for it, which about halves the time between two.
+   * Whether there are few clients and the next request is likely within {@code nanos}. Assumes that
+   * busy-polling roughly halves the interval between requests.
    */
   boolean areFewAndQuick(long nanos) {
     return betweenArrivals < 2 * nanos

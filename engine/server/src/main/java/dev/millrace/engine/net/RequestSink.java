@@ -1,32 +1,32 @@
 package dev.millrace.engine.net;
 
 /**
- * What the event loops deliver to the executor: a ring as a rule. Each method is called on the
- * connection's event loop and must not wait; false means that there is no room just now: the loop
- * stops reading that connection and offers the same again soon.
+ * Carries events from the event loops to the executor, normally through a ring. Each method is
+ * called on the connection's event loop and must not block. A false result means the sink is full:
+ * the loop stops reading that connection and retries soon.
  *
- * <p>For each connection, in this order: {@link #connected} once; batches, one at a time; {@link
- * #disconnected} once, and nothing after it.
+ * <p>The order per connection is: {@link #connected} once, batches one at a time, and finally
+ * {@link #disconnected} once.
  */
 public interface RequestSink {
-  /** Delivers commands, or the mistake that ends the connection, or both. */
+  /** Delivers commands, a protocol error that ends the connection, or both. */
   boolean offer(RequestBatch batch);
 
-  /** Wakes the executor for all that was offered: one system call for many clients. */
+  /** Wakes the executor for all offered batches: one system call for many clients. */
   void offered();
 
-  /** The same, but lets the executor run on the calling thread's core before this returns. */
+  /** Like {@link #offered}, but lets the executor run on the caller's core before returning. */
   void offeredOnThisCore();
 
-  /** More is likely to be offered before this moment of {@link System#nanoTime}. */
+  /** Hints that more batches are likely before the given {@link System#nanoTime}. */
   void expectMore(long untilNanos);
 
-  /** A client has connected. To refuse it, answer an error and close. */
+  /** Reports a new client. To reject it, reply with an error and close it. */
   boolean connected(Connection connection);
 
   /**
-   * The client is gone, or we closed it. A batch the executor still holds must be given back all
-   * the same; replies sent from now on may be dropped.
+   * Reports that either side closed the connection. The executor must still return any batch it
+   * holds; later replies may be dropped.
    */
   boolean disconnected(Connection connection);
 }

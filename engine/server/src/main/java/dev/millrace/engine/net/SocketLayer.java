@@ -3,16 +3,16 @@ package dev.millrace.engine.net;
 import java.io.IOException;
 import java.net.Socket;
 
-/** What is spoken over a socket to another server: what we have to say, or TLS and that in it. */
+/** The layer over a socket to another server: plain TCP or TLS. */
 @FunctionalInterface
 public interface SocketLayer {
   /**
-   * Begins it. Whoever closes the socket that was given ends both at once; the one returned need
-   * not be closed, and should not by a thread that must not wait.
+   * Sets up the layer. Closing the underlying socket closes both immediately. The returned socket
+   * need not be closed, and closing it may block.
    *
-   * @param connected with its time-outs set
-   * @return what to read and write by
-   * @throws IOException when both sides do not agree, or the other cannot be trusted
+   * @param connected a connected socket with its timeouts set
+   * @return the socket to read and write
+   * @throws IOException if the handshake fails or the peer is not trusted
    */
   Socket over(Socket connected) throws IOException;
 }

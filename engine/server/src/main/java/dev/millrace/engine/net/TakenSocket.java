@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the transfer thread.
  */
 public final class TakenSocket implements AutoCloseable {
-  /** The most that one write sends. */
+  /** The maximum size of one write. */
   public static final int COPY_BYTES = 128 * 1024;
 
   private static final SystemCall CLOSE = SystemCall.returningInt("close");
@@ -34,7 +34,7 @@ public final class TakenSocket implements AutoCloseable {
     this.descriptor = descriptor;
   }
 
-  /** Whose socket it is. */
+  /** The connection that owns the socket. */
   public Connection connection() {
     return connection;
   }
@@ -50,11 +50,11 @@ public final class TakenSocket implements AutoCloseable {
   }
 
   /**
-   * Reads a part of a file on the calling thread, and sends it through the event loop. The previous
+   * Reads part of a file on the calling thread and sends it through the event loop. The previous
    * write must have completed.
    *
-   * @return how many bytes that was, once the socket has taken them; fails if the connection ends
-   * @throws EOFException if the file ends within those bytes
+   * @return a future for the number of bytes written to the socket; fails if the connection closes
+   * @throws EOFException if the file ends within the range
    */
   public CompletableFuture<Long> writeFile(FileChannel file, long position, long bytes)
       throws IOException {

@@ -8,8 +8,8 @@ final class Threads {
   private Threads() {}
 
   /**
-   * Returns whether the thread ended in time. An interrupt is kept for the caller and does not end
-   * the wait, because what follows frees memory and descriptors that the thread uses.
+   * Returns whether the thread ended in time. Waits uninterruptibly and restores the interrupt
+   * flag, because the caller then frees memory and descriptors that the thread uses.
    */
   static boolean join(Environment environment, Thread thread, long seconds) {
     long deadline = environment.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);

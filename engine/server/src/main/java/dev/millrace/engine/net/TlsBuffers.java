@@ -13,7 +13,7 @@ import java.util.ArrayDeque;
  * <p>Owned by: its event loop.
  */
 final class TlsBuffers implements AutoCloseable {
-  /** More than the longest record. With so many bytes waiting, a handshake stops receiving. */
+  /** Larger than any TLS record. A handshake stops receiving with this many bytes buffered. */
   static final int RECORD_BYTES_MAX = 32 * 1024;
 
   private static final int FREE_MAX = 256;
@@ -40,7 +40,7 @@ final class TlsBuffers implements AutoCloseable {
       return end - start;
     }
 
-    /** The same object every time. */
+    /** Returns a view of the range. Every call reuses the same ByteBuffer. */
     ByteBuffer view(int from, int to) {
       return view.limit(to).position(from);
     }

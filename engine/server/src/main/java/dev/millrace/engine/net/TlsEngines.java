@@ -11,6 +11,6 @@ public interface TlsEngines {
     STORM
   }
 
-  /** An engine that the caller releases. */
+  /** Creates an engine, which the caller must release. */
   SSLEngine create(Load load);
 }

@@ -11,15 +11,15 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Where TLS clients come in. Until its handshake is complete a connection is not a client: it holds
- * only its socket and what the handshake needs, and its peer has a {@link PeerTimeLimit}. While too
- * many are in progress, further clients wait in the kernel's backlog (L7).
+ * Accepts TLS connections. A connection becomes a client only after its handshake: until then it
+ * holds just its socket and handshake state, and is subject to a {@link PeerTimeLimit}. While too
+ * many handshakes are in progress, new clients wait in the kernel's backlog (L7).
  *
- * <p>Handshakes are computed by {@link HandshakeThreads}, so that the event loops keep serving
- * however many arrive.
+ * <p>Handshakes run on {@link HandshakeThreads}, so that a burst of them does not stall the event
+ * loops.
  *
- * <p>Threads: the event loops; {@link #listeners}, {@link #stopHandshakes} and {@link #close}
- * whichever starts and stops the network.
+ * <p>Threads: the event loops; {@link #listeners}, {@link #stopHandshakes} and {@link #close} the
+ * thread that starts and stops the network.
  */
 final class TlsEntrance implements AutoCloseable {
   private static final int HANDSHAKES_MAX = 4096;
@@ -37,7 +37,7 @@ final class TlsEntrance implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("tls-timeout").factory());
 
-  /** Nothing listens yet. */
+  /** Does not start listening. */
   TlsEntrance(NetworkServer server, TlsEngines engines) {
     this.server = server;
     this.engines = engines;
@@ -54,8 +54,8 @@ final class TlsEntrance implements AutoCloseable {
   }
 
   /**
-   * Handshakes use the descriptors that clients have left. If a new client needs one of them, this
-   * ends the handshake whose peer is the slowest.
+   * Aborts the handshake with the slowest peer if a new client needs its descriptor. Handshakes may
+   * only use descriptors that clients do not need.
    */
   void yieldDescriptor() {
     if (handshakes.size() >= server.freeDescriptors()) {
@@ -84,7 +84,7 @@ final class TlsEntrance implements AutoCloseable {
     socket.begin(link);
   }
 
-  /** The peer has sent enough for the server to answer. */
+  /** Called when the peer has sent enough for the server to respond. */
   void progressed(TlsLink link) {
     long now = System.nanoTime();
     timeLimit.progressed(link.peerClock.waitedNanos(now), now);
@@ -109,14 +109,16 @@ final class TlsEntrance implements AutoCloseable {
     }
   }
 
-  /** Ends the handshakes, while the event loops can still take the results of running steps. */
+  /**
+   * Aborts all handshakes. The event loops must still be running to receive in-progress results.
+   */
   void stopHandshakes() {
     timer.close();
     handshakes.forEach(link -> link.abort("the server is shutting down"));
     threads.stop();
   }
 
-  /** After the event loops have ended. */
+  /** Frees the buffers. Call only after the event loops have stopped. */
   @Override
   public void close() {
     buffersOfLoops.values().forEach(TlsBuffers::close);

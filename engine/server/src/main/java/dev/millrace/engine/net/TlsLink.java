@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS over any transport: the endpoint of a socket's link, and after the handshake the link of a
- * client. Plaintext counts as sent only when the socket has taken its records.
+ * A TLS layer over any transport. It acts as the {@link Endpoint} of the socket and, after the
+ * handshake, as the client's {@link Link}. Plaintext counts as sent only once its records are
+ * written to the socket.
  *
  * <p>Owned by: the connection's event loop; {@link #abort} and {@link #peerClock} any thread.
  */
@@ -37,7 +38,7 @@ final class TlsLink implements Link, Endpoint {
   private @Nullable Endpoint client;
   private State state = State.HANDSHAKE;
 
-  /** Whether a handshake thread has the records. */
+  /** Whether a handshake thread currently owns {@link #records}. */
   private boolean stepRuns;
 
   private HandshakeThreads.@Nullable Step lastStep;
@@ -134,7 +135,7 @@ final class TlsLink implements Link, Endpoint {
   private void decrypt() {
     try {
       if (state == State.OPEN && !records.decrypt(client())) {
-        // After close_notify nothing more comes, even if the socket stays open.
+        // No data follows close_notify, even if the socket stays open.
         socket.receiving(false);
         inputEnded();
       }
@@ -152,7 +153,7 @@ final class TlsLink implements Link, Endpoint {
     close();
   }
 
-  // As the endpoint of the socket.
+  // Endpoint methods, called by the socket.
 
   @Override
   public void received(long address, int bytes) {
@@ -238,7 +239,7 @@ final class TlsLink implements Link, Endpoint {
     }
   }
 
-  // As the link of the client.
+  // Link methods, called by the client.
 
   @Override
   public AcceptedSocket socket() {

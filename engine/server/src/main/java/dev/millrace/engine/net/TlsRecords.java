@@ -16,14 +16,15 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection's {@link SSLEngine}, with the records that it has yet to decrypt and those that
- * the socket has yet to take.
+ * One connection's {@link SSLEngine}, with its undecrypted input records and unsent output records.
  *
  * <p>Owned by: the event loop. Between {@link #beginStep} and {@link #endStep} the handshake thread
- * has it, and the loop may only call {@link #append} and {@link #inputBytes}.
+ * owns it, and the loop may only call {@link #append} and {@link #inputBytes}.
  */
 final class TlsRecords {
-  /** Encrypted at once. What a client leaves unread stays in replies, which limits count (L7). */
+  /**
+   * The most plaintext encrypted at a time. The rest stays in replies, where limits count it (L7).
+   */
   private static final int WINDOW_BYTES = 64 * 1024;
 
   private static final int PLAINTEXT_BYTES_MAX = 16 * 1024;
@@ -51,7 +52,7 @@ final class TlsRecords {
     return engine;
   }
 
-  /** Keeps bytes from the socket. */
+  /** Buffers bytes received from the socket. */
   void append(long address, int bytes) throws SSLException {
     if (input == null) {
       input = buffers.take();
@@ -63,28 +64,28 @@ final class TlsRecords {
     input.end += bytes;
   }
 
-  /** The received bytes that are held. */
+  /** The number of buffered input bytes. */
   int inputBytes() {
     return input == null ? 0 : input.end;
   }
 
-  /** Prepares {@link #step}. Input must be waiting, and no output. */
+  /** Prepares {@link #step}. Requires pending input and no pending output. */
   void beginStep() {
     stepEnd = inputBytes();
     output = buffers.take();
   }
 
   /**
-   * Takes the handshake as far as the input allows. Handshake thread.
+   * Advances the handshake as far as the input allows. Handshake thread.
    *
-   * @param scratch the engine wants room for plaintext, although there is none yet
+   * @param scratch a plaintext buffer, which the engine requires although it produces none yet
    * @return whether the handshake is complete
    */
   boolean step(Buffer scratch) throws SSLException {
     boolean progressed = false;
     while (true) {
-      // After any progress the engine is first asked without input. BoringSSL reports the end of
-      // the handshake one call late, and would decrypt the client's first request in that call.
+      // After any progress, first call the engine without input. BoringSSL reports the end of the
+      // handshake one call late, and would decrypt the client's first request in that call.
       SSLEngineResult result = unwrap(progressed ? 0 : stepEnd, scratch);
       if (result.getStatus() == Status.CLOSED) {
         throw new SSLException(HandshakeFailures.HUNG_UP);
@@ -112,7 +113,7 @@ final class TlsRecords {
     sent(0);
   }
 
-  /** Passes on the plaintext of all complete records; returns false after the peer's last. */
+  /** Delivers the plaintext of all complete records; returns false once the peer has closed. */
   boolean decrypt(Endpoint to) throws SSLException {
     Buffer plaintext = buffers.decrypted;
     boolean open = true;
@@ -159,7 +160,9 @@ final class TlsRecords {
     }
   }
 
-  /** Does what the engine asks for, until it needs input or nothing; returns that status. */
+  /**
+   * Runs the engine's tasks and wraps until it needs input or is done; returns the final status.
+   */
   private HandshakeStatus respond(HandshakeStatus asked) throws SSLException {
     HandshakeStatus status = asked;
     while (status == HandshakeStatus.NEED_TASK || status == HandshakeStatus.NEED_WRAP) {
@@ -220,7 +223,7 @@ final class TlsRecords {
     try {
       wrap(nothing);
     } catch (SSLException e) {
-      // The peer learns of the end from the socket.
+      // Ignored: the peer sees the socket close.
     }
   }
 
@@ -234,7 +237,7 @@ final class TlsRecords {
     }
   }
 
-  /** The socket has taken that much of the output. */
+  /** Releases output bytes that were written to the socket. */
   void sent(int bytes) {
     if (output != null) {
       output.start += bytes;

@@ -1,15 +1,14 @@
 package dev.millrace.engine.net;
 
 /**
- * What all clients together have sent and were sent.
+ * Network traffic totals across all clients.
  *
  * @param bytesRead bytes received
- * @param bytesWritten bytes handed to sockets, those sent by a {@link TakenSocket} not counted
- * @param reads how often a socket had something to read
- * @param writes how often a socket was given something to send
+ * @param bytesWritten bytes passed to sockets, excluding those sent by a {@link TakenSocket}
+ * @param reads the number of socket reads
+ * @param writes the number of socket writes
  */
 public record Traffic(long bytesRead, long bytesWritten, long reads, long writes) {
-  /** None yet. */
   static final Traffic NONE = new Traffic(0, 0, 0, 0);
 
   Traffic plus(Traffic more) {

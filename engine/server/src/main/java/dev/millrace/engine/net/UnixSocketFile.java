@@ -23,16 +23,16 @@ final class UnixSocketFile {
   private final Path path;
   private final @Nullable Object inode;
 
-  /** Right after the bind. */
+  /** Records the file's inode. Call immediately after binding. */
   UnixSocketFile(Path path) throws IOException {
     this.path = path;
     this.inode = inodeAt(path);
   }
 
   /**
-   * Frees the name for a bind.
+   * Deletes a stale socket file so that the path can be bound.
    *
-   * @throws IOException if a server listens there, or may do so
+   * @throws IOException if a server is, or might be, listening on it
    */
   static void removeStale(Path path) throws IOException {
     if (Files.exists(path) && isListenedOn(path)) {
@@ -64,7 +64,7 @@ final class UnixSocketFile {
     }
   }
 
-  /** As {@code chmod}. */
+  /** Sets the file mode, as {@code chmod} does. */
   void permit(int permissions) throws IOException {
     Set<PosixFilePermission> set = EnumSet.noneOf(PosixFilePermission.class);
     for (int bit = 0; bit < PERMISSIONS.length; bit++) {

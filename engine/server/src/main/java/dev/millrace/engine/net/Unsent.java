@@ -5,9 +5,8 @@ import dev.millrace.engine.protocol.ReplyBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replies of one connection that its socket has not taken yet, as one chain of buffers. Small
- * replies that pile up are merged, so that a client that does not read holds little more memory
- * than its replies have bytes (L7).
+ * One connection's unsent replies, as a chain of buffers. Small replies are merged, so that a
+ * client that does not read uses little more memory than the size of its replies (L7).
  *
  * <p>Owned by: the connection's event loop.
  */
@@ -32,7 +31,7 @@ final class Unsent {
     }
   }
 
-  /** Lists the next bytes. */
+  /** Adds the next unsent byte ranges to {@code into}. */
   void list(Spans into) {
     int skip = (int) sentOfHead;
     for (ReplyBuffer b = head; b != null && into.add(b.address() + skip, b.length() - skip); ) {
@@ -41,7 +40,7 @@ final class Unsent {
     }
   }
 
-  /** Gives back the buffers that are complete after that many more bytes, and empty ones. */
+  /** Advances by {@code bytes} and releases buffers that are fully sent or empty. */
   void sent(long bytes) {
     sentOfHead += bytes;
     ReplyBuffer first;
@@ -55,7 +54,7 @@ final class Unsent {
     }
   }
 
-  /** Gives back everything: the socket is closed. */
+  /** Releases all buffers after the socket is closed. */
   void discard() {
     ReplyBuffer first = head;
     head = null;

@@ -9,14 +9,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 
-/** Settings for who works with a log and is no server. */
+/** Builds the configuration for tools that read an AOF without a server. */
 final class ConfigOfTool {
   private ConfigOfTool() {}
 
   /**
-   * The defaults, but for these.
+   * Returns the default configuration with overrides.
    *
-   * @param directives as on a server's command line
+   * @param directives the overrides, as on a server's command line
    */
   static Config with(List<String> directives) throws IOException {
     Config config = new Config();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Key names: those that match a glob pattern, some exact ones, and those in some hash slots. */
+/** Selects keys by glob pattern, exact name or hash slot. */
 public final class KeySelection {
   private final byte @Nullable [] pattern;
   private final List<byte[]> names;

@@ -31,13 +31,13 @@ import java.util.TreeSet;
 final class NeededKeys {
   private static final int CHUNK_BYTES = 64 << 10;
 
-  /** What these do to one key does not depend on their other keys. */
+  /** Multi-key commands whose effect on one key does not depend on the other keys. */
   private static final Set<String> INDEPENDENT = Set.of("del", "unlink", "mset");
 
   private static final Set<String> ON_ALL =
       Set.of("select", "flushall", "flushdb", "swapdb", "function", "script");
 
-  /** A command that has several keys; none if it can read or write keys that it does not name. */
+  /** A multi-key command. {@code keys} is empty if it can access undeclared keys. */
   private record Link(long offset, List<ByteBuffer> keys) {}
 
   @FunctionalInterface
@@ -98,7 +98,7 @@ final class NeededKeys {
     }
   }
 
-  /** Masters before Redis 7 can replicate a script as it is. */
+  /** Includes scripts, because masters before Redis 7 can replicate them verbatim. */
   private static boolean usesUndeclaredKeys(Command command, Request request) {
     if (command.fullName().equals("sort")) {
       for (int i = 2; i + 1 < request.argc(); i++) {

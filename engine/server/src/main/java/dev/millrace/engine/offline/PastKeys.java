@@ -26,7 +26,7 @@ import java.util.Set;
  * <p>Owned by: one thread.
  */
 public final class PastKeys implements AutoCloseable {
-  /** More than servers have: an AOF does not say how many its server had. */
+  /** A generous upper bound, because an AOF does not record its server's database count. */
   private static final String DATABASES = "1000";
 
   private static final int CHUNK_BYTES = 64 << 10;
@@ -41,17 +41,17 @@ public final class PastKeys implements AutoCloseable {
       this.entry = entry;
     }
 
-    /** The number of its database. */
+    /** The key's database number. */
     public int database() {
       return database;
     }
 
-    /** A copy of its name. */
+    /** A copy of the key's name. */
     public byte[] name() {
       return Memory.bytes(Entry.keyAddress(entry), Entry.keyLength(entry));
     }
 
-    /** Its hash slot. */
+    /** The key's hash slot. */
     public int slot() {
       return SlotHashing.slot(Entry.keyAddress(entry), Entry.keyLength(entry));
     }
@@ -98,10 +98,10 @@ public final class PastKeys implements AutoCloseable {
     }
   }
 
-  /** Is given keys. */
+  /** A callback that receives keys. */
   @FunctionalInterface
   public interface Reader {
-    /** One of them. */
+    /** Called once per key. */
     void take(PastKey key) throws IOException;
   }
 
@@ -186,7 +186,7 @@ public final class PastKeys implements AutoCloseable {
     return past.usedBytes();
   }
 
-  /** Passes the selected keys, in order of database. */
+  /** Visits the selected keys in database order. */
   public void forEach(Reader reader) throws IOException {
     Dataset dataset = past.dataset();
     for (int i = 0; i < dataset.keyspace.databases(); i++) {

@@ -36,7 +36,9 @@ public final class StreamKeys implements AutoCloseable {
     void visit(long end, Request request);
   }
 
-  /** Passes the whole commands in bytes of the stream, which begin with one at {@code start}. */
+  /**
+   * Visits each complete command in {@code bytes}. Offset {@code start} must be a command boundary.
+   */
   public void decode(long start, MemorySegment bytes, Visitor visitor) throws IOException {
     byte[] chunk = new byte[CHUNK_BYTES];
     long[] end = {start};
@@ -71,7 +73,7 @@ public final class StreamKeys implements AutoCloseable {
     }
   }
 
-  /** Whether a command, whole as the log has it, names this key as one of its keys. */
+  /** Whether {@code key} is among the keys of a RESP-encoded command from the AOF. */
   public boolean isOn(byte[] command, byte[] key) throws IOException {
     found = false;
     decoder.take(

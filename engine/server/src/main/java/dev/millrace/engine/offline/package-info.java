@@ -1,7 +1,7 @@
 /**
- * What the tools do with an AOF and no server: rebuild the keys of an earlier offset ({@code
- * PastKeys}), check that its commands are supported ({@code StreamCheck}), and find the commands
- * that name a key ({@code StreamKeys}).
+ * Offline AOF access for tools: rebuilds keys as of an earlier offset ({@code PastKeys}), checks
+ * that all commands are supported ({@code StreamCheck}), and finds the commands that touch a key
+ * ({@code StreamKeys}).
  */
 @NullMarked
 package dev.millrace.engine.offline;

@@ -4,21 +4,21 @@ import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.pipeline.SlotCheck;
 import dev.millrace.engine.pubsub.MessageRoute;
 
-/** The server's place in a cluster, where each server has some of the keys. */
+/** The server's membership in a sharded cluster. */
 public interface Membership {
-  /** Who knows which keys are here. */
+  /** Checks whether this node serves a command's keys. */
   SlotCheck slots();
 
-  /** How messages reach those who listen at the other servers. */
+  /** Routes Pub/Sub messages to subscribers on other nodes. */
   MessageRoute messages();
 
   /**
-   * The work of CLUSTER's subcommands, READONLY, READWRITE and ASKING, by their full names, and of
-   * DEBUG where it is about other nodes.
+   * Returns the handler, by full name, for a CLUSTER subcommand, READONLY, READWRITE, ASKING or a
+   * cluster-related DEBUG subcommand.
    */
   CommandHandler handler(String command);
 
-  /** How consensus sets this node's role in its shard. */
+  /** The interface through which consensus sets this node's role in its shard. */
   ShardRole shardRole();
 
   /** Keeps this node reachable for the others while a script is busy. Executor thread. */
@@ -27,9 +27,9 @@ public interface Membership {
   /** Hands this master's slots to a replica before a shutdown, and waits. Not on the executor. */
   void failOverBeforeShutdown() throws InterruptedException;
 
-  /** How many connections there are with the other servers. */
+  /** The number of cluster bus connections. */
   int connections();
 
-  /** Bytes that those connections keep. */
+  /** The memory used by the cluster bus connections. */
   long connectionBytes();
 }

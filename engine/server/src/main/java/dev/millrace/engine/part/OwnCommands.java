@@ -11,16 +11,16 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs commands in the server's own name, between those of clients: with all that follows from
- * them, in the stream and for who watches the keys.
+ * Runs commands on behalf of the server, between client commands. They have all the usual side
+ * effects: they are propagated, and clients watching their keys are notified.
  *
  * <p>Runs on: executor thread.
  */
 public interface OwnCommands {
-  /** Runs one, on a database of that number. */
+  /** Runs a command on the given database. */
   void run(int database, List<byte[]> command);
 
-  /** Runs one that deletes keys which another shard has, and labels it as a slot migration's. */
+  /** Runs a command that deletes keys now owned by another shard, labelled as slot migration. */
   void removeMigrated(List<byte[]> command);
 
   /**
@@ -30,11 +30,11 @@ public interface OwnCommands {
   byte[] answer(List<byte[]> command);
 
   /**
-   * Runs commands of another master one after the other, on database 0, and labels them as a slot
-   * migration's. Only that master decides whether a key has expired.
+   * Runs another master's commands in order on database 0, labelled as slot migration. Only that
+   * master decides whether a key has expired. Stops at the first failure.
    *
-   * @param commands found by {@link #lookup}
-   * @return the first that failed and its error, after which none is run; null when none did
+   * @param commands resolved by {@link #lookup}
+   * @return the failed command and its error; null if all succeeded
    */
   @Nullable String runOfMaster(RequestBuffer commands, JsonDialect dialect);
 
@@ -47,6 +47,6 @@ public interface OwnCommands {
   /** The full names of all commands that may change the dataset. */
   Set<String> writeCommands();
 
-  /** What finds commands by their names. Any thread. */
+  /** Resolves command names. Any thread. */
   CommandLookup lookup();
 }

@@ -9,30 +9,28 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A dataset of a part's own, on which the server's commands work as on the server's. Nobody hears
- * of what they do there.
+ * A plugin's private dataset, on which the server's commands can run. Changes to it are not
+ * propagated and send no notifications.
  *
- * <p>Owned by: the thread that makes it.
+ * <p>Owned by: the thread that creates it.
  */
 public interface OwnDataset extends AutoCloseable {
   /** The commands that work on values. */
   CommandTable commands();
 
-  /** Its keys. */
   Keyspace keyspace();
 
-  /** Its values. */
   ValueTypes types();
 
   /**
-   * Runs one of its commands, which has the right number of arguments.
+   * Runs a command, which must have a valid number of arguments.
    *
-   * @param protocol of RESP, 2 or 3
-   * @return the reply, be it an error; whoever has it gives it back
+   * @param protocol the RESP version, 2 or 3
+   * @return the reply, possibly an error; the caller must release it
    */
   ReplyBuffer answer(int protocol, List<byte[]> command);
 
-  /** A reply that somebody else writes. */
+  /** Builds a reply with the given callback. */
   ReplyBuffer write(int protocol, Consumer<ReplyWriter> reply);
 
   @Override

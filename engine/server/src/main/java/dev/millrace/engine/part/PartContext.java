@@ -16,24 +16,24 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * What a {@link ServerPart} may use that speaks to others, and not only to the dataset.
+ * The server's services that a {@link ServerPart} may use beyond the dataset.
  *
- * @param config as it was read
- * @param clients those of this server
- * @param channels what they listen to
- * @param executor runs what it is given on the executor thread
- * @param toServers what is spoken with other servers
- * @param nodes what is spoken between the nodes of a cluster, by who connects and by who accepts
+ * @param config the loaded configuration
+ * @param clients this server's clients
+ * @param channels the Pub/Sub channels
+ * @param executor runs tasks on the executor thread
+ * @param toServers the socket layer for connections to other servers
+ * @param nodes the socket layers of the cluster bus
  * @param tls the TLS configuration, for sockets that a library opens; only if TLS is configured
- * @param file the configuration as it is now, to be written to its file
+ * @param file captures the current configuration for rewriting the config file
  * @param keyspace the keys
- * @param commands runs what changes them
- * @param role whether this server follows another
+ * @param commands runs commands on behalf of the server
+ * @param role whether this server is a master or a replica
  * @param replication the replication stream, its AOF and the replicas
- * @param replies what waits to be told to clients
- * @param clock the executor's
- * @param progress changes whenever the executor goes on to another command; for any thread
- * @param datasets makes a dataset of a part's own, for the thread that asks
+ * @param replies the gate in which replies are held
+ * @param clock the executor's clock
+ * @param progress changes whenever the executor moves on to another command; any thread
+ * @param datasets creates a private dataset owned by the calling thread
  */
 public record PartContext(
     Config config,
@@ -53,10 +53,10 @@ public record PartContext(
     LongSupplier progress,
     Supplier<OwnDataset> datasets) {
   /**
-   * What is spoken between the nodes of a cluster.
+   * The socket layers, plain or TLS, between cluster nodes.
    *
-   * @param to by who connects
-   * @param from by who accepts
+   * @param to for outgoing connections
+   * @param from for accepted connections
    */
   public record NodeLayers(SocketLayer to, SocketLayer from) {}
 }

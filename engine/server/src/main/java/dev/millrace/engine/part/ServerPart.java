@@ -15,71 +15,75 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A feature that a module of its own brings to the server, which does not know it: the module names
- * its class in {@code META-INF/services}, and is on the server's class path. One object is for one
- * server, and is asked in the order of the methods here.
+ * A server plugin. The server has no dependency on it: the plugin's module is on the class path and
+ * lists its class in {@code META-INF/services}. Each instance belongs to one server, which calls
+ * the methods in the order they are declared here.
  *
  * <p>Owned by: the starting thread, then the executor thread.
  */
 public interface ServerPart {
-  /** Whether it joins a server of that kind. */
+  /** Whether the plugin applies to a server in this mode. */
   default boolean joins(Mode mode) {
     return mode.keepsData();
   }
 
-  /** Declares the part's directives, before any configuration is read. */
+  /** Declares the plugin's directives, before any configuration is read. */
   default void declare(Declarations directives) {}
 
-  /** Gives the part what it may use; the configuration is read by now. */
+  /** Passes the shared components to the plugin, after the configuration is read. */
   default void join(SharedParts server) {}
 
   /**
-   * The configuration is read, and nothing is loaded yet.
+   * Called after the configuration is read and before any data is loaded.
    *
-   * @throws IOException when the server cannot start like that: why
+   * @throws IOException if the server cannot start with this configuration
    */
   default void prepare(Config config) throws IOException {}
 
-  /** The server's place in a cluster, if this part gives it one. After {@link #prepare}. */
+  /** The cluster membership, if this plugin provides one. Called after {@link #prepare}. */
   default @Nullable Membership membership() {
     return null;
   }
 
   /**
-   * Gives it what is around the dataset: clients, channels, other servers.
+   * Passes the server's services to the plugin: clients, channels and links to other servers.
    *
-   * @throws IOException when the server cannot start like that: why
+   * @throws IOException if the server cannot start
    */
   default void settle(PartContext server) throws IOException {}
 
-  /** The server is a node of a cluster. After {@link #settle}. */
+  /** Called after {@link #settle} if the server is a cluster node. */
   default void joinShard(ShardRole role) {}
 
   /**
-   * The AOF that the start found, if any, is open, and the retention size and time have not been
-   * applied to it yet: the plugin says now what must be kept for it. After {@link #settle}.
+   * Called after {@link #settle}, once any existing AOF is open but before size and time retention
+   * is applied. The plugin must register now the data it needs retained.
    */
   default void recovered() {}
 
-  /** Its commands, which are found as every other's are. */
+  /** The plugin's commands, registered like the built-in ones. */
   default List<CommandGroup> commands() {
     return List.of();
   }
 
   /**
-   * Those of its commands that change values, over another dataset than the server's: an earlier
-   * state that is made again from the log.
+   * The plugin's write commands, bound to a separate dataset in which an earlier state is rebuilt
+   * from the AOF.
    */
   default List<CommandGroup> commandsOn(SharedParts another) {
     return List.of();
   }
 
-  /** May do a command's work, as {@link Interception#around}. After {@link #prepare}. */
+  /**
+   * May wrap or replace a handler; see {@link Interception#around}. Called after {@link #prepare}.
+   */
   default CommandHandler around(String command, CommandHandler handler) {
     return handler;
   }
 
-  /** Who may refuse a command before the server's own guards are asked. After {@link #prepare}. */
+  /**
+   * Checks that may reject a command, run before the server's own. Called after {@link #prepare}.
+   */
   default List<Gatekeeper> gatekeepers() {
     return List.of();
   }
@@ -89,7 +93,7 @@ public interface ServerPart {
     return MasterCheck.NONE;
   }
 
-  /** Its periodic work, which is not started again after {@link #stop}. */
+  /** The plugin's periodic jobs. No run starts after {@link #stop}. */
   default List<Periodic> jobs() {
     return List.of();
   }
@@ -104,7 +108,7 @@ public interface ServerPart {
   /** Frees memory and files. Called by the stopping thread, once the executor has ended. */
   default void close() throws IOException {}
 
-  /** Its sections of INFO, which follow the server's own. */
+  /** The plugin's INFO sections, which follow the server's own. */
   default List<InfoSection> sections() {
     return List.of();
   }

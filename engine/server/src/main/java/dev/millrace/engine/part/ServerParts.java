@@ -19,24 +19,24 @@ import java.util.ServiceLoader;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of one server that modules beside it bring. */
+/** The plugins of one server. */
 public final class ServerParts implements PluginCommands {
   private final List<ServerPart> all;
 
   // Written by the stopping thread, read by the executor.
   private volatile List<Periodic> jobs = List.of();
 
-  /** These and no others. */
+  /** Uses exactly the given plugins. */
   public ServerParts(List<ServerPart> all) {
     this.all = List.copyOf(all);
   }
 
-  /** Those on the class path that join a server that keeps data. */
+  /** Loads the plugins on the class path that apply to a server with a dataset. */
   public static ServerParts found() {
     return found(Mode.STANDALONE);
   }
 
-  /** Those on the class path that join a server of that kind. */
+  /** Loads the plugins on the class path that apply to the given mode. */
   public static ServerParts found(Mode mode) {
     return new ServerParts(
         ServiceLoader.load(ServerPart.class).stream()
@@ -45,17 +45,17 @@ public final class ServerParts implements PluginCommands {
             .toList());
   }
 
-  /** Declares the directives of all. */
+  /** Declares the directives of all plugins. */
   public void declare(Declarations directives) {
     all.forEach(part -> part.declare(directives));
   }
 
-  /** Has all join a server. */
+  /** Calls {@link ServerPart#join} on each plugin. */
   public void join(SharedParts server) {
     all.forEach(part -> part.join(server));
   }
 
-  /** Tells all that the configuration is read. */
+  /** Calls {@link ServerPart#prepare} on each plugin. */
   public void prepare(Config config) throws IOException {
     for (ServerPart part : all) {
       part.prepare(config);
@@ -66,7 +66,7 @@ public final class ServerParts implements PluginCommands {
     }
   }
 
-  /** The server's place in a cluster; null when it has all keys itself. */
+  /** The cluster membership; null if the server is not in a cluster. */
   public @Nullable Membership membership() {
     for (ServerPart part : all) {
       Membership place = part.membership();
@@ -77,7 +77,7 @@ public final class ServerParts implements PluginCommands {
     return null;
   }
 
-  /** Has a dispatcher send clients elsewhere whose keys are not here; returns it. */
+  /** Enables cluster redirections on the dispatcher if this is a cluster node, and returns it. */
   public Dispatcher guided(Dispatcher dispatcher) {
     Membership place = membership();
     if (place != null) {
@@ -86,7 +86,7 @@ public final class ServerParts implements PluginCommands {
     return dispatcher;
   }
 
-  /** Gives all what is around the dataset. */
+  /** Passes the server's services, and any shard role, to each plugin. */
   public void settle(PartContext server) throws IOException {
     for (ServerPart part : all) {
       part.settle(server);
@@ -110,14 +110,14 @@ public final class ServerParts implements PluginCommands {
     }
   }
 
-  /** Makes all plugins free what they hold; the executor has ended. */
+  /** Closes all plugins, after the executor has stopped. */
   public void close() throws IOException {
     for (ServerPart part : all) {
       part.close();
     }
   }
 
-  /** The commands of all. */
+  /** The commands of all plugins. */
   public CommandGroup commands() {
     return table -> with(List.of(), ServerPart::commands).forEach(group -> group.declare(table));
   }
@@ -129,7 +129,7 @@ public final class ServerParts implements PluginCommands {
         all.forEach(part -> part.commandsOn(another).forEach(group -> group.declare(table)));
   }
 
-  /** Who does a command's work once every part was asked. */
+  /** Lets each plugin wrap a command's handler, and returns the outermost one. */
   public CommandHandler around(String command, CommandHandler handler) {
     CommandHandler outermost = handler;
     for (ServerPart part : all) {
@@ -138,7 +138,7 @@ public final class ServerParts implements PluginCommands {
     return outermost;
   }
 
-  /** Those of all parts who may refuse a command, and then the server's own. */
+  /** The gatekeepers of all plugins, followed by the server's own. */
   public List<Gatekeeper> gatekeepers(List<Gatekeeper> own) {
     List<Gatekeeper> every = with(List.of(), ServerPart::gatekeepers);
     every.addAll(own);
@@ -173,7 +173,7 @@ public final class ServerParts implements PluginCommands {
     }
   }
 
-  /** The server's own sections of INFO, and those of all parts. */
+  /** The server's own INFO sections, followed by those of all plugins. */
   public List<InfoSection> sections(List<InfoSection> own) {
     return with(own, ServerPart::sections);
   }

@@ -5,9 +5,9 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * What consensus asks of the cluster: a shard's elected leader is the master of its slots, and the
- * other nodes are its replicas. A call does nothing if that is so already, or cannot be yet, so the
- * caller repeats it regularly.
+ * The cluster operations that consensus uses to make a shard's elected leader the master of its
+ * slots and the other nodes its replicas. A call does nothing if the change is already made or not
+ * yet possible, so the caller repeats it periodically.
  *
  * <p>Runs on: executor thread.
  */
@@ -22,7 +22,7 @@ public interface ShardRole {
   /** This node follows the leader that serves replicas at this address. */
   void follow(ReplicaOf leader);
 
-  /** This node as one word, for its leader's {@link #invite} and {@link #isReplica}. */
+  /** Encodes this node as one argument for its leader's {@link #invite} and {@link #isReplica}. */
   String describe();
 
   /**
@@ -32,10 +32,14 @@ public interface ShardRole {
    */
   void invite(String follower, List<String> hosts);
 
-  /** Whether the cluster would let a follower take this leader's slots, or there are none. */
+  /**
+   * Whether the follower may take over this leader's slots; also true if the leader has no slots.
+   */
   boolean isReplica(String follower);
 
-  /** The slots that clients have read on this replica since the last call, as one word. */
+  /**
+   * The slots that clients have read on this replica since the last call, encoded as one argument.
+   */
   String takeSlotsRead();
 
   /** Whether this node owns all slots in a result of {@link #takeSlotsRead}. */

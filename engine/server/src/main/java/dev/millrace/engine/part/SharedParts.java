@@ -4,9 +4,9 @@ import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.value.ValueTypes;
 
 /**
- * What of the server a {@link ServerPart} may use.
+ * The dataset components that a {@link ServerPart} may use.
  *
- * @param types values of every type
- * @param scratch memory for the time of one command
+ * @param types the value types
+ * @param scratch temporary memory, valid for one command
  */
 public record SharedParts(ValueTypes types, Scratch scratch) {}

@@ -1,4 +1,4 @@
-/** How a module beside the server brings a feature to it. */
+/** The plugin interface through which other modules add features to the server. */
 @NullMarked
 package dev.millrace.engine.part;
 

@@ -6,7 +6,7 @@ public enum AofLoss {
   NONE,
   /** A file that the next start needs is missing or corrupt. */
   MISSING_FILE,
-  /** A write or fsync had failed for good before the stop. */
+  /** A write or fsync had failed permanently before the shutdown. */
   FAILED,
   /** The last writes could not be written or fsynced during the stop. */
   UNWRITTEN_END,

@@ -5,10 +5,10 @@ import dev.millrace.engine.core.TimeIndex;
 import java.util.List;
 
 /**
- * When the stream came: for any time an offset up to which everything had come by then, exact to
- * {@value #GRAIN_MILLIS} ms, or more coarsely where much is kept. Errs on the late side.
+ * Maps times to the stream offset received by then, with a resolution of {@value #GRAIN_MILLIS} ms,
+ * or coarser for long histories. Arrival times are rounded up.
  *
- * <p>L7: {@value #ENTRIES_MAX} entries at most; when they are all used, every other one goes.
+ * <p>L7: holds at most {@value #ENTRIES_MAX} entries; when full, every second entry is dropped.
  *
  * <p>Owned by: one thread.
  */
@@ -20,7 +20,7 @@ public final class ArrivalTimes {
   private long grain = GRAIN_MILLIS;
   private long grainBegan = Long.MIN_VALUE;
 
-  /** What a log knows of the time before a start; what came later counts as come now. */
+  /** Restores the times recorded in the AOF; data after the last record counts as arriving now. */
   public static ArrivalTimes of(List<OffsetTime> known, long end, long now) {
     ArrivalTimes times = new ArrivalTimes();
     for (OffsetTime one : known) {
@@ -31,7 +31,7 @@ public final class ArrivalTimes {
   }
 
   /**
-   * Everything before {@code offset} has come by {@code now}. Neither ever decreases, or not much.
+   * Records that all data before {@code offset} arrived by {@code now}. Both are roughly monotonic.
    */
   public void note(long offset, long now) {
     int last = marks.size() - 1;
@@ -55,19 +55,19 @@ public final class ArrivalTimes {
     grain *= 2;
   }
 
-  /** Up to where everything had come by {@code time}; -1 when nothing is known of that time. */
+  /** The offset received by {@code time}; -1 if unknown. */
   public long offsetAt(long time) {
     int next = marks.countUpToTime(time);
     return next == 0 ? -1 : marks.offset(next - 1);
   }
 
-  /** By when everything before {@code offset} had come; -1 when that is not known. */
+  /** The time by which all data before {@code offset} had arrived; -1 if unknown. */
   public long timeOf(long offset) {
     int next = marks.countUpToOffset(offset - 1);
     return next == marks.size() ? -1 : marks.time(next);
   }
 
-  /** Forgets what is before {@code offset}, which nobody asks for any more. */
+  /** Drops the entries before {@code offset}, which are no longer needed. */
   public void forgetBefore(long offset) {
     marks.dropBefore(offset);
   }

@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * With {@code aof-compression yes}, compresses older segments on a thread of the lowest priority,
- * which runs only while there are any.
+ * With {@code aof-compression yes}, compresses older segments on a lowest-priority thread that
+ * exists only while there is work.
  *
- * <p>Owned by: executor thread. That thread hands its outcome back through {@code state}.
+ * <p>Owned by: executor thread. The compression thread reports its outcome through {@code state}.
  */
 final class BackgroundCompression implements Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundCompression.class);
@@ -39,7 +39,7 @@ final class BackgroundCompression implements Periodic {
   private volatile State state = State.IDLE;
   private volatile boolean isClosed;
 
-  // Owned by the thread that is running.
+  // Owned by the compression thread.
   private String lastFailure = "";
 
   BackgroundCompression(Environment environment, PersistenceSettings settings, DiskLog disk) {

@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The one queue of requests for a base or for another AOF, with the one timer of their retries. A
- * request waits until {@link LogKeeper} and the dataset allow it, and one base serves all.
+ * The single queue and retry timer for requests to write a base or replace the AOF. A request waits
+ * until {@link LogKeeper} and the dataset allow it, and one base satisfies all queued requests.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,30 +22,33 @@ public final class BaseRequests implements Slice {
 
   private static final long RETRY_MILLIS = 2_000;
 
-  /** What wants a base or another AOF. */
+  /** The reason for requesting a base or a new AOF. */
   public enum Cause {
     /** An AOF for replicas, if there is no AOF. */
     FIRST_REPLICA,
     /** An AOF for restarts, after {@code CONFIG SET appendonly yes}. */
     APPENDONLY,
-    /** A renewal, because a promoted replica's dataset is not what its AOF holds. */
+    /** A renewal, because a promoted replica's dataset does not match its AOF. */
     PROMOTION,
     /** A renewal after an I/O error; an AOF in memory if only replicas need one. */
     FAILURE,
     FIRST_BASE,
     REPAIR,
     GROWTH,
-    /** {@code BGREWRITEAOF}, or a shutdown. Without an AOF for restarts it is written apart. */
+    /**
+     * {@code BGREWRITEAOF}, or a shutdown. Writes a standalone base if there is no AOF for
+     * restarts.
+     */
     COMMAND,
     FULL_SYNC
   }
 
   private static final Set<Cause> FOR_BASE = EnumSet.range(Cause.FIRST_BASE, Cause.FULL_SYNC);
 
-  /** The server's own idea, which does not cut the pause after a failure short. */
+  /** Causes that the server triggers itself; they do not cancel the retry delay after a failure. */
   private static final Set<Cause> AUTOMATIC = EnumSet.range(Cause.FAILURE, Cause.GROWTH);
 
-  /** What the dataset allows. */
+  /** The dataset state that determines whether a base may start. */
   record DatasetFacts(DatasetPosition position, ReplicaCondition condition, Loading loading) {}
 
   private final LogKeeper keeper;
@@ -93,12 +96,14 @@ public final class BaseRequests implements Slice {
     }
   }
 
-  /** Whether a request of this cause waits. One for another AOF does until that is in place. */
+  /**
+   * Whether a request with this cause is queued. A request for a new AOF stays until that exists.
+   */
   public boolean has(Cause cause) {
     return queue.contains(cause);
   }
 
-  /** Starts an AOF for replicas, at once if possible, so that it has all that follows. */
+  /** Starts an AOF for replicas, immediately if possible, so that it captures all later writes. */
   public void startForReplicas() {
     add(Cause.FIRST_REPLICA);
     if (keeper.state() == LogState.OFF && !isClosed) {
@@ -107,7 +112,7 @@ public final class BaseRequests implements Slice {
     }
   }
 
-  /** Begins a base for a full sync; false if none can begin, and the replica has to ask again. */
+  /** Starts a base for a full sync; returns false if it cannot start now and must be retried. */
   public boolean startForFullSync(long nowMillis) {
     add(Cause.FULL_SYNC);
     startBase(nowMillis);
@@ -126,20 +131,22 @@ public final class BaseRequests implements Slice {
     return true;
   }
 
-  /** A master is followed again: its dataset will begin the AOF. */
+  /**
+   * Cancels a promotion's renewal on becoming a replica: the master's dataset will start the AOF.
+   */
   public void demoted() {
     if (queue.remove(Cause.PROMOTION) && keeper.state() == LogState.RENEWING) {
       snapshots.cancel();
     }
   }
 
-  /** Withdraws what {@code appendonly yes} has requested; returns whether a base was cancelled. */
+  /** Withdraws the requests of {@code appendonly yes}; returns whether a base was cancelled. */
   boolean appendonlyOff() {
     queue.removeAll(EnumSet.of(Cause.APPENDONLY, Cause.FIRST_BASE, Cause.COMMAND));
     return bases.giveUp();
   }
 
-  /** The server stops: no AOF and no base begins any more. */
+  /** Called at shutdown: no further AOF or base is started. */
   void close() {
     isClosed = true;
   }
@@ -159,7 +166,9 @@ public final class BaseRequests implements Slice {
     return isBaseQueued() || bases.isUnderWay();
   }
 
-  /** Whether a base waits for nothing, or only for a delayed replica to reach a segment's end. */
+  /**
+   * Whether a queued base can start, at the latest when a delayed replica reaches a segment end.
+   */
   public boolean isBaseDue() {
     if (queue.isEmpty() || isClosed || !isBaseQueued() || !bases.canBegin()) {
       return false;
@@ -167,19 +176,19 @@ public final class BaseRequests implements Slice {
     return has(Cause.COMMAND) || has(Cause.FULL_SYNC) || mayAddAutomatic();
   }
 
-  /** Whether the server may begin a base of its own accord. */
+  /** Whether the server may start a base automatically. */
   boolean mayAddAutomatic() {
     return disk.isWriting()
         && !dataset.loading.isUnderWay()
         && retry.isOver(monotonicMillis.getAsLong());
   }
 
-  /** How many bases were begun for other causes than a full sync. */
+  /** The number of bases started for reasons other than a full sync. */
   long count() {
     return count;
   }
 
-  /** Begins the change of the AOF that is due, if there is one. */
+  /** Starts any pending AOF creation or replacement. */
   @Override
   public boolean run(long nowMillis) {
     keeper.update();
@@ -220,7 +229,7 @@ public final class BaseRequests implements Slice {
 
   private void replaceLog(boolean mayRetry) {
     if (has(Cause.FAILURE) && !keeper.isNeededByClients()) {
-      // Writers would soon wait for a disk that only replicas use.
+      // Otherwise writers would soon stall on a disk that only replicas need.
       if (mayRetry || !disk.require().isInMemory()) {
         maker.start(Purpose.REPLICAS, "its disk is failing", this::ended);
       }
@@ -233,7 +242,7 @@ public final class BaseRequests implements Slice {
     }
   }
 
-  /** A delayed replica's dataset lacks what it has only received. */
+  /** Not on a delayed replica, whose dataset lacks the writes received but not yet applied. */
   private boolean mayRenewFailed() {
     return keeper.state() == LogState.FAILED && dataset.position.isAtEnd();
   }
@@ -245,12 +254,12 @@ public final class BaseRequests implements Slice {
     ended(result != Result.FAILED);
   }
 
-  /** The pause follows a success too, because the next journal may fail at once. */
+  /** The retry delay also follows a success, because the next journal may fail immediately. */
   private void recoveryEnded(Result result) {
     ended(result != Result.FAILED && has(Cause.PROMOTION));
   }
 
-  /** The AOF that was just written has another history than the dataset. */
+  /** Whether the newly written AOF belongs to a different history than the dataset. */
   private boolean isPromotedAgain() {
     return dataset.position.history().validUpTo(disk.require().history().id()) < 0;
   }

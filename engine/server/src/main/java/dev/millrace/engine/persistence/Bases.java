@@ -27,15 +27,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes bases: the dataset at one offset of the stream, from which a restart and a full sync begin.
+ * Writes bases: snapshots of the dataset at one stream offset, from which restarts and full syncs
+ * begin.
  *
  * <pre>
- * 1. the segment ends at the offset X, so that the next one begins there with SELECT
- * 2. the log is pinned at X (L4), before
- * 3. the snapshot is cut: the dataset exactly at X
- * 4. the snapshot thread writes it to a temporary file, and the log adopts that: a crash before leaves
- *    the older base and the segments after it in force
- * 5. the pin goes
+ * 1. roll the segment at offset X, so that the next one starts there with SELECT
+ * 2. pin the AOF at X, before the snapshot starts (L4)
+ * 3. start the snapshot of the dataset exactly at X
+ * 4. the snapshot thread writes a temporary file, which the AOF adopts; after an earlier
+ *    crash, the previous base and its segments remain valid
+ * 5. release the pin
  * </pre>
  *
  * <p>Owned by: executor thread.
@@ -43,23 +44,25 @@ import org.slf4j.LoggerFactory;
 public final class Bases {
   private static final Logger LOG = LoggerFactory.getLogger(Bases.class);
 
-  /** What {@link #databaseAt} says of a base it does not know. */
+  /** Returned by {@link #databaseAt} for an unknown base. */
   public static final int UNKNOWN_DATABASE = -1;
 
-  /** Told how the taking of a base goes, on the executor thread. */
+  /** Notified of a base's progress, on the executor thread. */
   public interface Listener {
-    /** The base will be the dataset at {@code offset}; at once when the base is asked for. */
+    /** Reports the base's offset, immediately when the base is started or joined. */
     default void cut(long offset) {}
 
-    /** Whether a replica waits for it, which needs it whatever becomes of {@code appendonly}. */
+    /**
+     * Whether a replica is waiting for the base, so that {@code appendonly no} must not cancel it.
+     */
     default boolean isForReplica() {
       return false;
     }
 
-    /** It is there. */
+    /** The base is complete and part of the AOF. */
     void adopted(BaseInfo base);
 
-    /** It could not be written; the older one stands. */
+    /** The base could not be written; the previous base remains valid. */
     void failed(String reason);
   }
 
@@ -80,11 +83,11 @@ public final class Bases {
   private long lastDurationMillis = -1;
 
   /**
-   * Takes bases.
+   * Creates the base writer.
    *
    * @param logAllows whether the state of the AOF allows a base
-   * @param cut ends the segment where the dataset stands, and says where that is
-   * @param header what a base taken at an offset says about itself
+   * @param cut rolls the segment at the dataset's offset and returns that offset
+   * @param header supplies the RDB header for a base at an offset
    */
   public Bases(
       Snapshots snapshots,
@@ -107,17 +110,19 @@ public final class Bases {
     return isUnderWay() && !apart;
   }
 
-  /** True while any base is being written, also one {@link #takeApart apart}. */
+  /** True while any base is being written, including a {@link #takeApart standalone} one. */
   public boolean isUnderWay() {
     return taking && !givenUp;
   }
 
-  /** Where the stream stood when the last base was cut, be it there yet or not. */
+  /** The offset of the most recently started base, which may still be incomplete. */
   public long cutOffset() {
     return cutOffset;
   }
 
-  /** How far the AOF grew while its newest base was written; 0 if that was not written here. */
+  /**
+   * The AOF's growth while its newest base was written; 0 if this process did not write that base.
+   */
   long bytesDuringNewest(SegmentedLog log) {
     List<BaseInfo> all = log.bases();
     return !all.isEmpty() && all.getFirst().equals(lastAdopted) ? bytesDuringLast : 0;
@@ -128,38 +133,38 @@ public final class Bases {
     return failuresInARow > 0;
   }
 
-  /** Bases that failed since the last that was written. */
+  /** The number of consecutive failed bases. */
   long failuresInARow() {
     return failuresInARow;
   }
 
-  /** Duration of the last one, or -1. */
+  /** The duration of the last base, or -1. */
   public long lastDurationMillis() {
     return lastDurationMillis;
   }
 
-  /** When the one under way began, in milliseconds since the epoch. */
+  /** The start time of the base in progress, in Unix milliseconds. */
   public long startedMillis() {
     return startedMillis;
   }
 
   /**
-   * The database the stream has selected at the offset of a base; {@link #UNKNOWN_DATABASE} of all
-   * but the last one taken since the start, for only their files tell.
+   * The database selected in the stream at a base's offset. Known only for the last base taken
+   * since startup; for others it is only in the file, and the result is {@link #UNKNOWN_DATABASE}.
    */
   public int databaseAt(long offset) {
     RdbHeader.ReplicationPoint point = lastPoint;
     return point != null && point.offset() == offset ? point.selectedDatabase() : UNKNOWN_DATABASE;
   }
 
-  /** Waits for the base that is being written. */
+  /** Adds a listener to the base in progress. */
   public void join(Listener listener) {
     assert isTaking();
     listeners.add(listener);
     listener.cut(cutOffset);
   }
 
-  /** Takes a base now, which {@link #canBegin} must allow. */
+  /** Starts a base. Requires {@link #canBegin}. */
   void take(SegmentedLog log, Listener listener, long nowMillis) {
     long offset = begin(nowMillis, false);
     Pin pin = log.pin(offset);
@@ -179,8 +184,8 @@ public final class Bases {
   }
 
   /**
-   * Writes the dataset as a log of one base, while no journal is at work there. {@link #canBegin}
-   * must allow it.
+   * Writes the dataset as a standalone AOF with a single base, in a directory that no journal is
+   * writing to. Requires {@link #canBegin}.
    */
   public void takeApart(LogOfOneBase.Opening place, ReplicationHistory history, long nowMillis) {
     long offset = begin(nowMillis, true);
@@ -188,7 +193,7 @@ public final class Bases {
     snapshots.start(log, fileAt(offset), header.apply(offset), log::complete, this::ended);
   }
 
-  /** Whether the volume is likely to have space for a base, if retention gives way. */
+  /** Whether a base is likely to fit on the volume, counting space that retention can free. */
   public boolean isLikelyToFit(SegmentedLog log) {
     return expectedBytes(log, log.writtenOffset()) < log.roomBytes();
   }
@@ -200,8 +205,8 @@ public final class Bases {
   /**
    * Writes the dataset to memory, for full syncs only. No snapshot may be running.
    *
-   * @param offset where the dataset stands
-   * @return the database that the stream has selected there
+   * @param offset the dataset's offset
+   * @return the database selected in the stream at that offset
    */
   public int takeInMemory(MemoryBase into, long offset, Consumer<SnapshotOutcome> whenEnded) {
     RdbHeader says = header.apply(offset);
@@ -209,7 +214,7 @@ public final class Bases {
     return Objects.requireNonNull(says.replication()).selectedDatabase();
   }
 
-  /** What a restart would read up to {@code offset}: the newest base and the log after it. */
+  /** The bytes a restart would read up to {@code offset}: the newest base and later segments. */
   private static long bytesToRead(SegmentedLog log, long offset) {
     List<BaseInfo> all = log.bases();
     return all.isEmpty()
@@ -232,9 +237,9 @@ public final class Bases {
   }
 
   /**
-   * Gives up the base under way, if there is one and no replica waits for it.
+   * Cancels the base in progress, unless a replica is waiting for it.
    *
-   * @return whether one was given up; it ends soon
+   * @return whether a base was cancelled; it ends asynchronously
    */
   public boolean giveUp() {
     if (!isUnderWay() || listeners.stream().anyMatch(Listener::isForReplica)) {
@@ -282,7 +287,7 @@ public final class Bases {
             reason(outcome),
             outcome.failure() instanceof DiskFullException ? null : outcome.failure());
       }
-      // Says nothing about the disk.
+      // A cancellation does not count as a disk failure.
       case ABORTED ->
           LOG.info("the AOF base at offset {} was not written: {}", cutOffset, reason(outcome));
     }
@@ -294,12 +299,12 @@ public final class Bases {
     return failure == null ? "the snapshot was cancelled" : String.valueOf(failure.getMessage());
   }
 
-  /** A base of no keys at an offset, for a replica that wants the stream and no dataset. */
+  /** An empty RDB at an offset, for a replica that wants only the stream. */
   public byte[] ofNoKeys(long offset) {
     return withoutKeys(offset, List.of());
   }
 
-  /** A base of no keys at an offset, with the function libraries there are. */
+  /** An RDB at an offset with the function libraries and no keys. */
   public byte[] ofFunctions(long offset) {
     return withoutKeys(offset, snapshots.libraries());
   }

@@ -8,8 +8,8 @@ import dev.millrace.engine.pipeline.ReplicationStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the dataset stands: in which replication history, and at which offset. That is the end of
- * the stream, except on a delayed replica.
+ * The dataset's replication history and offset. The offset is the end of the stream, except on a
+ * delayed replica.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,10 +19,10 @@ public final class DatasetPosition {
     /** The offset after the last unit that was applied. */
     long appliedOffset();
 
-    /** The database that is selected in the stream there. */
+    /** The database selected in the stream at the applied offset. */
     int appliedDatabase();
 
-    /** Whether a segment ends, or can end, there. */
+    /** Whether a segment ends, or can end, at the applied offset. */
     boolean isAtSegmentEnd();
   }
 
@@ -31,7 +31,7 @@ public final class DatasetPosition {
   private ReplicationHistory history;
   private @Nullable Applied delayed;
 
-  /** At the end of {@code stream}, in a history of its own. */
+  /** Starts at the end of {@code stream}, with a new replication ID. */
   public DatasetPosition(
       Environment environment, ReplicationStream stream, ReplicaCondition condition) {
     this.condition = condition;
@@ -44,7 +44,7 @@ public final class DatasetPosition {
     return history;
   }
 
-  /** The stream continues under these IDs. */
+  /** Replaces the replication IDs. */
   public void history(ReplicationHistory next) {
     history = next;
   }
@@ -59,7 +59,7 @@ public final class DatasetPosition {
     return delayed == null ? stream.databaseAtEnd() : delayed.appliedDatabase();
   }
 
-  /** From now on the dataset is where {@code applied} says; with null, at the end of the stream. */
+  /** Takes the dataset's offset from {@code applied}, or from the end of the stream if null. */
   public void trail(@Nullable Applied applied) {
     delayed = applied;
   }
@@ -69,7 +69,7 @@ public final class DatasetPosition {
     return delayed != null;
   }
 
-  /** Whether the dataset is the state of the stream at its end, and will stay so. */
+  /** Whether the dataset matches the end of the stream and is not delayed. */
   boolean isAtEnd() {
     return mayBeSaved() && !isDelayed();
   }
@@ -84,7 +84,7 @@ public final class DatasetPosition {
     return mayBeSaved() && (delayed == null || delayed.isAtSegmentEnd());
   }
 
-  /** Ends the segment where the dataset stands, and returns that offset. */
+  /** Ends the segment at the dataset's offset, and returns that offset. */
   long cut() {
     return offset() == stream.offset() ? stream.roll() : offset();
   }

@@ -23,11 +23,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Digests of the dataset as it stands at replication offsets to come: two nodes of one history that
- * are asked for the same offset answer the same, or differ.
+ * Computes digests of the dataset at future replication offsets. Two nodes of one history return
+ * the same digest for the same offset unless their data differs.
  *
- * <p>L6: the dataset goes into a snapshot like any other, cut between the unit that reaches the
- * offset and the next; the snapshot's thread reads it back and computes.
+ * <p>L6: a normal snapshot is taken right after the unit that reaches the offset; the snapshot
+ * thread reads it back and computes the digest.
  *
  * <p>Owned by: executor thread.
  */
@@ -41,29 +41,31 @@ public final class DigestsAtOffset {
   private final PriorityQueue<Wanted> waiting =
       new PriorityQueue<>(Comparator.comparingLong(Wanted::offset));
 
-  // The least of those waiting.
+  // The lowest requested offset.
   private long next = Long.MAX_VALUE;
 
-  /** Is told what came of a request. */
+  /** Receives the result of a request. */
   public interface Listener {
-    /** The digest of the dataset at {@code offset}, the first end of a unit not before it. */
+    /**
+     * Delivers the digest. {@code offset} is the first unit boundary at or after the requested one.
+     */
     void taken(long offset, RdbDigest digest);
 
-    /** There is none. */
+    /** The digest could not be computed. */
     void failed(String why);
 
-    /** Whether nobody wants it any more. */
+    /** Whether the request was abandoned. */
     boolean isGone();
   }
 
   private record Wanted(long offset, int part, Listener listener) {}
 
   /**
-   * None are wanted yet.
+   * Starts with no requests.
    *
-   * @param datasetOffset where the dataset stands
-   * @param directory where a snapshot may be written, under a temporary name
-   * @param databases how many there are
+   * @param datasetOffset the dataset's current offset
+   * @param directory where to write the temporary snapshot
+   * @param databases the number of databases
    */
   public DigestsAtOffset(
       Environment environment,
@@ -80,19 +82,19 @@ public final class DigestsAtOffset {
     this.databases = databases;
   }
 
-  /** Where the dataset stands: on a delayed replica, before the stream's end. */
+  /** The dataset's offset, which trails the end of the stream on a delayed replica. */
   public long datasetOffset() {
     return datasetOffset.getAsLong();
   }
 
   /**
-   * Asks for one.
+   * Requests a digest.
    *
-   * @param offset not before where the dataset stands
-   * @param part a part whose keys are wanted too; -1 for none
+   * @param offset at or after the dataset's current offset
+   * @param part a part of the digest whose keys should also be listed; -1 for none
    */
   public void request(long offset, int part, Listener listener) {
-    // L7: no more are kept than there are clients.
+    // L7: bounds the queue by the number of clients.
     forgetGone();
     waiting.add(new Wanted(offset, part, listener));
     next = Math.min(next, offset);
@@ -103,7 +105,7 @@ public final class DigestsAtOffset {
     next = waiting.isEmpty() ? Long.MAX_VALUE : waiting.element().offset();
   }
 
-  /** Between two units, all effects in the stream: takes those whose offset is reached. */
+  /** Starts the digests whose offset is reached. Call between units, after effects are appended. */
   public void look() {
     if (next != Long.MAX_VALUE && datasetOffset.getAsLong() >= next) {
       take();

@@ -19,11 +19,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log with the journal that writes it, as the stream ring's consumer. With {@code appendonly
- * no} there is none until the first replica needs it; the ring runs either way.
+ * Holds the AOF and its journal, and consumes the stream ring. With {@code appendonly no} there is
+ * no AOF until the first replica needs one; the ring runs either way.
  *
- * <p>Threads: {@link #open} by whoever starts the log; the handler's methods by the journal thread;
- * the rest any.
+ * <p>Threads: {@link #open} the thread that starts the AOF; the handler methods the journal thread;
+ * other methods any thread.
  */
 public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   /** Without a running journal, the thread only has to keep the ring from filling up. */
@@ -34,7 +34,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   private final DurableListener durableListener;
   private volatile FailureListener failureListener = (state, why) -> {};
 
-  // Published by open(): the log before the journal, so that whoever sees the journal sees the log.
+  // open() publishes log before journal, so a thread that sees the journal also sees the log.
   private volatile @Nullable SegmentedLog log;
   private volatile @Nullable Journal journal;
   private volatile @Nullable ReplicationHistory historyOfNextJournal;
@@ -42,7 +42,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   private volatile boolean writesAwaited;
   private volatile Runnable afterWrite = () -> {};
 
-  // The journal thread's own.
+  // Journal thread only.
   private @Nullable Journal caughtUp;
 
   // Guarded by this.
@@ -63,12 +63,12 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     writesAwaited = wanted;
   }
 
-  /** Sets what the journal thread runs after each write. Before {@link #open}. */
+  /** Sets a task that the journal thread runs after each write. Call before {@link #open}. */
   public void afterWrite(Runnable task) {
     afterWrite = task;
   }
 
-  /** Sets the pace of the journal thread, and how long it naps between two writes. */
+  /** Sets the journal thread's pacer and how long it sleeps between writes. */
   synchronized void pacedBy(Pace threadPace, long napNanos) {
     pace = threadPace;
     writingNapNanos = napNanos;
@@ -82,16 +82,16 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     }
   }
 
-  /** Sets what is notified when the state of a journal changes. Before {@link #open}. */
+  /** Sets the listener for journal state changes. Call before {@link #open}. */
   public void reportFailuresTo(FailureListener listener) {
     failureListener = listener;
   }
 
   /**
-   * Starts writing to {@code opened} from where it ends, which the backlog must hold until then. A
-   * log before it must have ended there.
+   * Starts a journal at the end of {@code opened}. The backlog must still hold that offset, and any
+   * previous AOF must have ended there.
    *
-   * @throws IOException when the segment there cannot be opened
+   * @throws IOException if the segment cannot be opened
    */
   public void open(SegmentedLog opened) throws IOException {
     if (!state().isOver()) {
@@ -105,17 +105,17 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     adjustPace();
   }
 
-  /** Sets the IDs that a new journal must note first, because it may have missed their event. */
+  /** Sets the replication IDs that a new journal records first, in case it missed their event. */
   void historyOfNextJournal(@Nullable ReplicationHistory history) {
     historyOfNextJournal = history;
   }
 
-  /** A stock server would apply the segment at this offset to the wrong database. */
+  /** Records that a stock server would apply the segment at this offset to the wrong database. */
   void misreadAt(long segment) {
     misread = segment;
   }
 
-  /** The stream continues elsewhere. */
+  /** Clears {@link #misreadAt} when the stream restarts at another position. */
   void forgetMisread() {
     misread = Manifest.NOT_MISREAD;
   }
@@ -127,30 +127,30 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
         >= (bases.isEmpty() ? 0 : bases.getFirst().offset());
   }
 
-  /** Whether a journal is at work, and does not wait. */
+  /** Whether a journal is running and not blocked by an error. */
   public boolean isWriting() {
     return state() == JournalState.RUNNING;
   }
 
-  /** True once there is a log. */
+  /** True once an AOF has been opened. */
   public boolean isRunning() {
     return journal != null;
   }
 
-  /** The newest journal, as a STOP names it; null while there is none. */
+  /** The newest journal, used as the target of a STOP event; null if there is none. */
   public @Nullable Journal journal() {
     return journal;
   }
 
-  /** The log; null while there is none. */
+  /** The AOF; null if there is none. */
   public @Nullable SegmentedLog log() {
     return log;
   }
 
   /**
-   * The log of a caller that knows there is one.
+   * Returns the AOF, which must exist.
    *
-   * @throws IllegalStateException when there is none
+   * @throws IllegalStateException if there is none
    */
   public SegmentedLog require() {
     SegmentedLog open = log;
@@ -167,7 +167,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     return bases.isEmpty() ? 0 : bases.getFirst().bytes();
   }
 
-  /** What a start would read for the dataset at {@code end}: the newest base, the stream after. */
+  /** The bytes a restart would read to reach {@code end}: the newest base and later segments. */
   public long bytesToRead(long end) {
     SegmentedLog open = log;
     if (open == null) {
@@ -185,13 +185,13 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     return writer == null ? JournalState.STOPPED : writer.state();
   }
 
-  /** Replication offset up to which the stream is durable; everything when there is no log. */
+  /** The offset up to which the stream is fsynced; {@code Long.MAX_VALUE} without an AOF. */
   public long durableOffset() {
     SegmentedLog open = log;
     return open == null ? Long.MAX_VALUE : open.durableOffset();
   }
 
-  /** Lets a journal that waits for room on a full disk end. Any thread. */
+  /** Makes a journal that is waiting for disk space stop. Any thread. */
   public void giveUp() {
     Journal writer = journal;
     if (writer != null) {
@@ -213,7 +213,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     }
   }
 
-  /** The journal, once it knows what must be on disk before it writes. Journal thread. */
+  /** Returns the journal after passing on the metadata it must persist first. Journal thread. */
   private @Nullable Journal prepared() {
     Journal writer = journal;
     if (writer == null || writer.state().isOver()) {
@@ -252,7 +252,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     }
   }
 
-  /** Closes the ledger; the ring has stopped. */
+  /** Closes the ledger. Call after the ring has stopped. */
   @Override
   public void close() throws IOException {
     SegmentedLog open = log;

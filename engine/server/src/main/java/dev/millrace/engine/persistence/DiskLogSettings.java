@@ -14,17 +14,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** What the directives say of the log on disk, in the log's own terms. */
+/** Translates the persistence directives into AOF options. */
 public final class DiskLogSettings {
   /**
-   * The newest one, and the one before as long as {@code aof-retention-size} has room for it: a
-   * server that is ahead of its new master goes back to before the newest, when that is young.
+   * Keeps the newest base, and the previous one if it fits in {@code aof-retention-size}: a server
+   * that is ahead of its new master may have to roll back to before a recent base.
    */
   private static final int BASES_KEPT = 2;
 
   private DiskLogSettings() {}
 
-  /** When what is written is forced to the disk. */
+  /** The fsync policy for {@code appendfsync}. */
   public static FsyncPolicy fsync(PersistenceSettings settings) {
     return switch (settings.appendfsync.value()) {
       case ALWAYS -> FsyncPolicy.ALWAYS;
@@ -33,7 +33,7 @@ public final class DiskLogSettings {
     };
   }
 
-  /** What the reply to a write waits for. */
+  /** The durability that a write must reach before its reply is sent. */
   static ReplyGate.Until repliesWait(PersistenceSettings settings) {
     if (fsync(settings) == FsyncPolicy.ALWAYS) {
       return ReplyGate.Until.DURABLE;
@@ -41,7 +41,7 @@ public final class DiskLogSettings {
     return settings.aofWriteBeforeReply.value() ? ReplyGate.Until.WRITTEN : ReplyGate.Until.NOW;
   }
 
-  /** How the log is written and what of it is kept, as it is set now. */
+  /** The current write and retention options of the AOF. */
   public static LogOptions options(Environment environment, PersistenceSettings settings) {
     long seconds = settings.aofRetentionTime.value();
     long bytes = settings.aofRetentionSize.value();
@@ -55,12 +55,12 @@ public final class DiskLogSettings {
         environment);
   }
 
-  /** Opens the log of the log's directory, or begins one there. Does I/O. */
+  /** Opens or creates the AOF in the configured directory. Performs I/O. */
   public static SegmentedLog open(Environment environment, Config config) throws IOException {
     return open(environment, config, config.persistence.logDirectory());
   }
 
-  /** The same in another directory. */
+  /** Opens or creates the AOF in the given directory. Performs I/O. */
   public static SegmentedLog open(Environment environment, Config config, Path directory)
       throws IOException {
     return SegmentedLog.open(

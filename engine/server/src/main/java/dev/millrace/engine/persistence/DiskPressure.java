@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  * <p>Owned by: executor thread.
  */
 final class DiskPressure implements BackPressure {
-  /** The promise is 10 ms; the rest is for the round that begins just below this. */
+  /** The guarantee is 10 ms; the margin covers a round that starts just below this limit. */
   static final long UNWRITTEN_MILLIS_MAX = 8;
 
   private static final long UNWRITTEN_NANOS_MAX =
@@ -28,10 +28,10 @@ final class DiskPressure implements BackPressure {
   interface Progress {
     long appendedOffset();
 
-    /** Up to where a crash loses nothing; the largest offset if waiting would not change that. */
+    /** The offset that survives a process crash; the maximum offset if waiting would not help. */
     long writtenOffset();
 
-    /** Whether writes are refused because the disk is full or has failed, which beats waiting. */
+    /** Whether the disk is full or has failed. Writes are then rejected instead of stalled. */
     default boolean isFailing() {
       return false;
     }
@@ -39,7 +39,7 @@ final class DiskPressure implements BackPressure {
     /** Whether the backlog, and the snapshot under way, can take more. */
     boolean hasRoom();
 
-    /** Makes the journal write at once, and wake the executor when it has; or no longer. */
+    /** While true, the journal writes immediately and wakes the executor after each write. */
     void awaitWrites(boolean awaited);
   }
 
@@ -87,17 +87,17 @@ final class DiskPressure implements BackPressure {
         && unwritten.nanosAt(progress.writtenOffset(), nowNanos) >= UNWRITTEN_NANOS_MAX;
   }
 
-  /** For how long writers have been waiting now; 0 when they are not. */
+  /** The duration of the current write stall; 0 if there is none. */
   long currentStallNanos() {
     return held == Held.NOTHING ? 0 : nanoClock.getAsLong() - heldSinceNanos;
   }
 
-  /** For how long they have waited in total. */
+  /** The total duration of all write stalls. */
   long totalStallNanos() {
     return endedStallNanos + currentStallNanos();
   }
 
-  /** How often they have had to wait. */
+  /** The number of write stalls. */
   long stalls() {
     return stalls;
   }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 final class DiskWatch implements Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
 
-  /** Redis calls an fsync delayed after the same time. */
+  /** The same threshold that Redis uses for a delayed fsync. */
   private static final long SLOW_FSYNC_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final long LONG_STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -97,7 +97,7 @@ final class DiskWatch implements Periodic {
     return TimeUnit.NANOSECONDS.toMillis(nanos);
   }
 
-  /** The figures now. */
+  /** The current disk statistics. */
   DiskStatus status() {
     SegmentedLog log = store.log().log();
     DiskStatus.Stalls stalls =

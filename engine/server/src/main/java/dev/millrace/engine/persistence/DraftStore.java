@@ -9,7 +9,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the snapshot thread a draft of the log's to write to.
+ * A snapshot store that writes to a {@link BaseDraft} of the AOF.
  *
  * <p>Owned by: snapshot thread.
  */
@@ -20,7 +20,7 @@ public final class DraftStore implements SnapshotStore {
     BaseDraft open() throws IOException;
   }
 
-  /** What is done with a finished draft. */
+  /** Installs a finished draft. */
   @FunctionalInterface
   public interface Adoption {
     void adopt(BaseDraft draft) throws IOException;
@@ -68,7 +68,7 @@ public final class DraftStore implements SnapshotStore {
     }
   }
 
-  /** Hands the finished draft on. */
+  /** Passes the finished draft to {@code by}, then closes it. */
   public void adopt(Adoption by) throws IOException {
     BaseDraft written = Objects.requireNonNull(draft);
     try {

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves the dataset when a save point says so, and again after any save that failed.
+ * Starts a save when a save point is reached, and retries failed saves.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,7 +19,7 @@ final class DueSaves {
   private static final Logger LOG = LoggerFactory.getLogger(DueSaves.class);
   private static final long RETRY_MILLIS = 5_000;
 
-  /** Without save points a failed save refuses no writes, so its retries may spare the disk. */
+  /** Without save points a failed save does not block writes, so it is retried less often. */
   private static final long UNHURRIED_RETRY_MILLIS = 60_000;
 
   private static final long SECOND_MILLIS = 1_000;
@@ -28,13 +28,13 @@ final class DueSaves {
   private final RdbSaves saves;
   private final LongSupplier changes;
 
-  /** A save that was cancelled is not begun again before this time. */
+  /** Delays the next attempt after a cancelled save. */
   private final Cooldown afterCancel = new Cooldown(RETRY_MILLIS);
 
   /**
-   * Saves by {@code points}.
+   * Creates the scheduler.
    *
-   * @param changes how often the dataset was changed in all
+   * @param changes the total number of changes to the dataset
    */
   DueSaves(Supplier<List<SavePoint>> points, RdbSaves saves, LongSupplier changes) {
     this.points = points;
@@ -42,7 +42,9 @@ final class DueSaves {
     this.changes = changes;
   }
 
-  /** Repeats the last save if it failed a while ago; whether it has. No snapshot may be running. */
+  /**
+   * Retries a failed save after a delay; returns true if it started. No snapshot may be running.
+   */
   boolean retry(long nowMillis) {
     long pauseMillis = points.get().isEmpty() ? UNHURRIED_RETRY_MILLIS : RETRY_MILLIS;
     if (saves.lastOk() || Math.abs(nowMillis - saves.endedMillis()) < pauseMillis) {
@@ -53,7 +55,9 @@ final class DueSaves {
     return true;
   }
 
-  /** Starts a save if a save point is reached; whether it has. No snapshot may be running. */
+  /**
+   * Starts a save if a save point is reached, and returns true if so. No snapshot may be running.
+   */
   boolean start(long nowMillis) {
     if (!saves.lastOk() || !afterCancel.isOver(nowMillis)) {
       return false;
@@ -76,7 +80,7 @@ final class DueSaves {
     return true;
   }
 
-  /** The first point that so many changes, unsaved for so long, have reached; or null. */
+  /** The first save point whose change and time thresholds are met; null if none. */
   static @Nullable SavePoint reached(List<SavePoint> points, long unsaved, long elapsedSeconds) {
     for (SavePoint point : points) {
       if (unsaved >= point.changes() && elapsedSeconds > point.seconds()) {

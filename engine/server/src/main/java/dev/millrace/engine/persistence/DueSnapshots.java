@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Begins the save that a save point calls for, or requests a base when the AOF has grown enough.
+ * Starts a save when a save point is reached, or requests a base when the AOF has grown enough.
  *
  * <p>Owned by: executor thread.
  */

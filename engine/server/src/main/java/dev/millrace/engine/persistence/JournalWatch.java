@@ -9,10 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What follows when the journal fares otherwise than before: the executor looks whether writes can
- * go on, and a server that has promised to keep them stops if it cannot.
+ * Reacts to journal state changes: wakes the executor to recheck whether writes can proceed, and
+ * stops the server if a failure breaks its durability guarantee.
  *
- * <p>Threads: the journal's.
+ * <p>Threads: journal thread.
  */
 final class JournalWatch implements FailureListener {
   private static final Logger LOG = LoggerFactory.getLogger(JournalWatch.class);
@@ -23,10 +23,10 @@ final class JournalWatch implements FailureListener {
   private final Runnable onFatal;
 
   /**
-   * Of one journal.
+   * Creates the listener.
    *
-   * @param isNeededByClients whether its AOF keeps what clients are promised
-   * @param wake has the executor look
+   * @param isNeededByClients whether clients rely on this AOF for durability
+   * @param wake wakes the executor
    */
   JournalWatch(
       PersistenceSettings settings,
@@ -46,7 +46,7 @@ final class JournalWatch implements FailureListener {
     if (state == JournalState.FAILED
         && until != ReplyGate.Until.NOW
         && isNeededByClients.getAsBoolean()) {
-      // What was promised cannot be kept, and the held replies must never leave.
+      // Durability can no longer be guaranteed, so the held replies must never be sent.
       LOG.error(
           "Can't recover from AOF write error when {} ({}). Exiting...",
           until == ReplyGate.Until.DURABLE

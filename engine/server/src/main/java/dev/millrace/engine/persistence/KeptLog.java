@@ -1,17 +1,17 @@
 package dev.millrace.engine.persistence;
 
 /**
- * The log that the next start reads, as far as there is one.
+ * The AOF that the next restart will load, if any.
  *
  * <p>Owned by: executor thread.
  */
 public interface KeptLog {
-  /** Whether the configuration wants one. */
+  /** Whether {@code appendonly} is on. */
   boolean isWanted();
 
   /**
-   * Replication offset up to which a start would find the dataset after a power cut; -1 while it
-   * would not find it at all.
+   * The offset up to which a restart would recover the dataset after a power cut; -1 if it could
+   * not recover it at all.
    */
   long durableOffset();
 }

@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * The log that BGREWRITEAOF writes with {@code appendonly no}, which nobody appends to. Its
- * directory belongs to this server meanwhile.
+ * The standalone AOF that BGREWRITEAOF writes with {@code appendonly no}. It is never appended to,
+ * and its directory is locked while it is written.
  *
  * <p>Owned by: snapshot thread.
  */
@@ -22,7 +22,7 @@ final class LogAtRest implements LogOfOneBase.Opening {
   private final Path directory;
   private boolean takenForThis;
 
-  /** The log of the directory that is set now. */
+  /** Uses the currently configured AOF directory. */
   LogAtRest(Environment environment, Config config, LogDirectories directories) {
     this.environment = environment;
     this.config = config;

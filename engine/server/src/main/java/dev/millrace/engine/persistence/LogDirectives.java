@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts the directives of the log into effect when they change.
+ * Applies changes to the AOF directives.
  *
  * <p>Owned by: executor thread.
  */
@@ -57,7 +57,7 @@ final class LogDirectives {
     this.shutdown = shutdown;
   }
 
-  /** Sees to it that changes have effect; the log was opened by what is set now. */
+  /** Registers the change listeners. The AOF was already opened with the current settings. */
   void watch() {
     settings.appendonly.onChange(this::turn);
     settings.appendfsync.onChange(this::configure);
@@ -80,15 +80,15 @@ final class LogDirectives {
     LogOptions options = keeper.options();
     SegmentedLog open = log.log();
     if (open != null) {
-      // At once: a journal that waits for room on a full disk reads no event before there is some.
+      // Apply directly too, because a journal waiting for disk space does not read events.
       open.configure(options);
     }
     stream.control(StreamEvent.Kind.CONFIGURE, options);
   }
 
   /**
-   * Turned on, the log begins with a base of the present dataset. Turned off it goes on for
-   * replicas' sake; only a restart with the setting off does without it.
+   * Handles a change of {@code appendonly}. Turning it on starts the AOF with a base of the current
+   * dataset. After turning it off, the AOF is still written for replicas until the next restart.
    */
   private void turn() throws ConfigException {
     if (!settings.appendonly.value()) {

@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log directories that belong to this server, of which no other server reads or writes a byte:
- * that of {@code appendonly yes}, and one for replicas with {@code appendonly no}, which has a
- * number when other servers keep theirs in the same {@code dir}.
+ * The AOF directories that this server has locked for exclusive use: the one for {@code appendonly
+ * yes}, and a replica-only one for {@code appendonly no}. The latter gets a numeric suffix if
+ * several servers share a {@code dir}.
  *
  * <p>Threads: any.
  */
@@ -49,7 +49,7 @@ public final class LogDirectories implements AutoCloseable {
     return process + (port == 0 ? "" : ", port " + port) + (host.isEmpty() ? "" : ", host " + host);
   }
 
-  /** Process IDs repeat from container to container. */
+  /** The host name, needed because PIDs are not unique across containers. */
   private static String host() {
     try {
       return Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
@@ -59,11 +59,11 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /**
-   * Has a directory belong to this server from now on, if it does not already.
+   * Locks a directory for this server, unless it already holds the lock.
    *
-   * @param patience how long to wait for an owner that is ending
-   * @return whether it did not
-   * @throws DirectoryInUseException when it is another's: whose
+   * @param patience how long to wait for an owner that is shutting down
+   * @return true if the lock was newly acquired
+   * @throws DirectoryInUseException if another server owns it; the message names the owner
    */
   public synchronized boolean own(Path directory, Duration patience)
       throws DirectoryInUseException {
@@ -74,7 +74,7 @@ public final class LogDirectories implements AutoCloseable {
     return true;
   }
 
-  /** Lets others have it. */
+  /** Releases the lock on a directory. */
   public synchronized void leave(Path directory) throws IOException {
     DirectoryLock lock = owned.remove(directory);
     if (lock != null) {
@@ -82,7 +82,7 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
-  /** Makes a directory for replicas this server's own, the first that no other server has. */
+  /** Locks the first replica-only AOF directory that no other server is using. */
   synchronized Path ownForReplicas(Path logDirectory) throws IOException {
     for (int number = 1; ; number++) {
       String numbered = REPLICAS + (number == 1 ? "" : "-" + number);
@@ -91,12 +91,12 @@ public final class LogDirectories implements AutoCloseable {
         own(free, Duration.ZERO);
         return free;
       } catch (DirectoryInUseException e) {
-        // The next one, then.
+        // Try the next number.
       }
     }
   }
 
-  /** Deletes what servers have left that kept a log for replicas only, and are gone. */
+  /** Deletes replica-only AOFs left behind by servers that are no longer running. */
   public void deleteLeftForReplicas(Path logDirectory) throws IOException {
     Path data = logDirectory.resolveSibling("");
     if (!Files.isDirectory(data)) {
@@ -112,14 +112,14 @@ public final class LogDirectories implements AutoCloseable {
       try (DirectoryLock _ = DirectoryLock.take(environment, directory, owner, Duration.ZERO)) {
         OldLogs.delete(directory);
       } catch (DirectoryInUseException e) {
-        // Its server is at work.
+        // Its server is still running.
       }
     }
   }
 
   /**
-   * Deletes the temporary files of an AOF that a start with {@code appendonly no} does not open,
-   * such as the base of a killed BGREWRITEAOF. Nothing else would.
+   * Deletes temporary files, such as the base of a killed BGREWRITEAOF, from an AOF that is not
+   * opened because of {@code appendonly no}. They would otherwise never be removed.
    */
   public void deleteTemporaryFiles(Path logDirectory) {
     try (DirectoryStream<Path> files =
@@ -138,18 +138,20 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
-  /** Who wants them next may wait for them; or not, after all. Not for the executor. */
+  /**
+   * Sets whether the locks show a shutdown, for which a successor may wait. Not on the executor.
+   */
   public synchronized void ending(boolean isEnding) {
     owned.values().forEach(lock -> lock.ending(isEnding));
   }
 
-  /** The port is another. */
+  /** Updates the owner recorded in the locks after a port change. */
   public synchronized void portChanged(Config config) {
     owner = described(config);
     owned.values().forEach(lock -> lock.owner(owner));
   }
 
-  /** Lets others have them all. */
+  /** Releases all locks. */
   @Override
   public synchronized void close() throws IOException {
     for (DirectoryLock lock : owned.values()) {

@@ -18,33 +18,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the {@link LogState} of the AOF, and answers the questions that depend on it. {@link
- * BaseRequests} decides when it changes. Every replacement of the AOF is a {@link Change}:
+ * Owns the {@link LogState} of the AOF and the queries that depend on it. {@link BaseRequests}
+ * decides when it changes. Every replacement of the AOF is a {@link Change}:
  *
  * <pre>
- *                                         a start after a crash finds
- * 1. the segment ends at the offset X,    the former AOF, or the RDB file
- *    and the backlog is held there (L7)
+ * step                                    a restart after a crash finds
+ * 1. roll the segment at offset X, and    the old AOF, or the RDB file
+ *    hold the backlog there (L7)
  * 2. the journal writes up to X and stops the same, up to X
- * 3. the next AOF is made                 the former or the next one; it completes what is half made
- *                                         ({@code LogStart}, {@code LogRollback}), and deletes an AOF
- *                                         that has no base yet
- * 4. a new journal writes there           the next one
+ * 3. create the new AOF                   the old or the new AOF; it completes an interrupted
+ *                                         change ({@code LogStart}, {@code LogRollback}), and
+ *                                         deletes an AOF that has no base yet
+ * 4. start a journal on the new AOF       the new AOF
  * </pre>
  *
- * <p>Owned by: executor thread, except where a method says otherwise.
+ * <p>Owned by: executor thread, unless a method states otherwise.
  */
 public final class LogKeeper implements KeptLog {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogKeeper.class);
 
-  /** In memory, an open segment cannot be deleted. */
+  /** Keeps in-memory segments small, because the open segment cannot be deleted. */
   private static final long MEMORY_SEGMENT_BYTES_MAX = 4 << 20;
 
-  /** What the AOF is for; during a change, what the next one is for. */
+  /** The purpose of the AOF; during a change, that of the new AOF. */
   enum Purpose {
     NONE,
-    /** No start reads it, and no client waits for it. */
+    /** For replicas only: a restart does not load it, and replies do not wait for it. */
     REPLICAS,
     RESTART
   }
@@ -58,19 +58,19 @@ public final class LogKeeper implements KeptLog {
   // Read by the snapshot thread too.
   private volatile LogState state = LogState.OFF;
 
-  /** The last state that was not a change. */
+  /** The last non-transitional state. */
   private LogState settled = LogState.OFF;
 
-  /** Where the stream's part in the AOF ends while a switch gives the files other offsets. */
+  /** Caps the written and durable offsets during a switch, when the files get unrelated offsets. */
   private long switchedAt = Long.MAX_VALUE;
 
   // Read by the journal's thread too.
   private volatile Purpose purpose = Purpose.NONE;
 
   /**
-   * There is no AOF yet.
+   * Starts without an AOF.
    *
-   * @param flushEffects appends what the current unit has done so far to the stream
+   * @param flushEffects appends the current unit's effects so far to the stream
    */
   LogKeeper(
       Config config,
@@ -95,14 +95,14 @@ public final class LogKeeper implements KeptLog {
     stream.segmentBytes(segmentBytes());
   }
 
-  /** The stream continues where the AOF ends that the start has found. */
+  /** Resumes appending to the AOF recovered at startup. */
   public void goOn(SegmentedLog found) throws IOException {
     disk.open(found);
     stream.continueSegment(found.openSegmentStart());
     enter(LogState.RUNNING, Purpose.RESTART, "the start has found it");
   }
 
-  /** Follows what other threads have done. */
+  /** Updates the state after a journal failure or a first base, which occur on other threads. */
   void update() {
     if (state.hasJournal() && disk.state() == JournalState.FAILED) {
       enter(LogState.FAILED, purpose, "its journal has failed");
@@ -111,7 +111,7 @@ public final class LogKeeper implements KeptLog {
     }
   }
 
-  /** Lets nothing more into the AOF, if anything still gets there. */
+  /** Stops the journal, if there is one, so that nothing more is appended to the AOF. */
   void detach(String reason) {
     if (state.hasJournal()) {
       end();
@@ -119,14 +119,14 @@ public final class LogKeeper implements KeptLog {
     }
   }
 
-  /** The journal writes all there is, and stops. */
+  /** Makes the journal write all pending data and stop. */
   void end() {
     flushEffects.run();
     stream.publish();
     stream.control(StreamEvent.Kind.STOP, disk.journal());
   }
 
-  /** The stream goes under other IDs from here on. */
+  /** Records new replication IDs at the current offset. */
   public void historyChanged(ReplicationHistory changed) {
     disk.historyOfNextJournal(changed);
     stream.control(StreamEvent.Kind.REPLICATION_ID, changed);
@@ -140,12 +140,12 @@ public final class LogKeeper implements KeptLog {
     return purpose;
   }
 
-  /** Whether there is an AOF that a start reads, or will be once it has a base. */
+  /** Whether the AOF is meant to be loaded at restart, even if it has no base yet. */
   public boolean isForRestart() {
     return purpose == Purpose.RESTART;
   }
 
-  /** The same, and {@code appendonly} has not been turned off since. Any thread. */
+  /** Whether {@link #isForRestart} holds and {@code appendonly} is still on. Any thread. */
   boolean isNeededByClients() {
     return isForRestart() && isWanted();
   }
@@ -155,7 +155,7 @@ public final class LogKeeper implements KeptLog {
     return config.persistence.appendonly.value();
   }
 
-  /** Whether a start would read the AOF. */
+  /** Whether a restart would load the AOF. */
   boolean isReadAtStart() {
     return isNeededByClients() && state != LogState.STARTING && disk.require().isRecoverable();
   }
@@ -183,7 +183,7 @@ public final class LogKeeper implements KeptLog {
     return isForRestart() && log != null && disk.isWriting() ? log.writtenOffset() : Long.MAX_VALUE;
   }
 
-  /** Why writes must be refused; null if they need not be. */
+  /** The journal state that requires rejecting writes; null if writes are allowed. */
   public @Nullable JournalState obstacleToWrites() {
     return !isFailing() || !isNeededByClients()
         ? null
@@ -195,32 +195,34 @@ public final class LogKeeper implements KeptLog {
     return settled == LogState.FAILED || disk.state().isFailing();
   }
 
-  /** Whether only another AOF can help. */
+  /** Whether the AOF has failed permanently and must be replaced. */
   boolean hasFailed() {
     return settled == LogState.FAILED || disk.state() == JournalState.FAILED;
   }
 
-  /** Whether a base may begin. It needs a journal to begin its segment, if there is an AOF. */
+  /** Whether a base may start. With an AOF, this needs a journal to open the following segment. */
   boolean mayBeginBase() {
     return state == LogState.OFF || state.hasJournal();
   }
 
-  /** Whether a base of the AOF, with the stream after it, leads to the dataset. */
+  /** Whether a base of the AOF plus the stream after it reproduces the dataset. */
   public boolean maySendBase() {
     return state.hasJournal();
   }
 
-  /** Whether the AOF can keep what a rollback discards. */
+  /** Whether the AOF can preserve the writes that a rollback discards. */
   public boolean mayRollBack() {
     return isForRestart() && state.hasJournal();
   }
 
-  /** Whether the AOF still is that one, or there still is none where that is null. */
+  /**
+   * Whether {@code known} (null for none) is still the current AOF and no change is in progress.
+   */
   public boolean isStill(@Nullable SegmentedLog known) {
     return disk.log() == known && !state.isChanging();
   }
 
-  /** Whether all is on disk that is to be there, once the journal is over. */
+  /** Whether all required data reached the disk. Valid once the journal has ended. */
   boolean isKept() {
     return disk.state() == JournalState.STOPPED || acknowledgeableOffset() >= stream.offset();
   }
@@ -232,32 +234,32 @@ public final class LogKeeper implements KeptLog {
         : Math.max(0, stream.offset() - disk.require().writtenOffset());
   }
 
-  /** What a start would read. */
+  /** The number of bytes a restart would read. */
   long bytesToRead() {
     return disk.bytesToRead(stream.offset());
   }
 
-  /** How long a segment may become; 0 while no journal would begin the next one. */
+  /** The segment size limit; 0 while there is no journal to open the next segment. */
   long segmentBytes() {
     long set = state.hasJournal() ? config.persistence.aofSegmentSize.value() : 0;
     return set > 0 && disk.require().isInMemory() ? Math.min(set, MEMORY_SEGMENT_BYTES_MAX) : set;
   }
 
-  /** How the AOF is to be kept. */
+  /** The AOF options for the current purpose. */
   LogOptions options() {
     LogOptions set = DiskLogSettings.options(disk.environment(), config.persistence);
     // An AOF for replicas is never rolled back.
     return purpose == Purpose.REPLICAS ? set.withFsync(FsyncPolicy.NO).withBasesKept(1) : set;
   }
 
-  /** Begins the change of a full sync or a rollback; null while another one is under way. */
+  /** Starts the change for a full sync or rollback; null if another change is in progress. */
   public @Nullable Change beginSwitch() {
     return state.isChanging()
         ? null
         : begin(LogState.SWITCHING, purpose, "the dataset is being replaced");
   }
 
-  /** Takes step 1, between two units. */
+  /** Starts a change by rolling the segment (step 1). Call between two units. */
   Change begin(LogState through, Purpose next, String reason) {
     flushEffects.run();
     Change change = new Change(stream.roll());
@@ -295,7 +297,7 @@ public final class LogKeeper implements KeptLog {
       return offset;
     }
 
-    /** Whether step 2 is over, well or not. Any thread. */
+    /** Whether the old journal has stopped or failed (step 2). Any thread. */
     public boolean hasJournalEnded() {
       return disk.state().isOver();
     }
@@ -305,15 +307,15 @@ public final class LogKeeper implements KeptLog {
       return before.hasJournal() && disk.state() == JournalState.STOPPED;
     }
 
-    /** Whether the readers of the stream have taken all of it. */
+    /** Whether all consumers have reached the end of the stream. */
     public boolean isDrained() {
       return stream.isDrained();
     }
 
     /**
-     * The stream continues where the next AOF begins. It must be drained.
+     * Restarts the stream at the new AOF's first offset. The stream must be drained.
      *
-     * @param database what is selected there
+     * @param database the database selected at that offset
      */
     public void restartStream(long at, int database) {
       hold.close();
@@ -323,31 +325,31 @@ public final class LogKeeper implements KeptLog {
       hold = backlog.hold(at);
     }
 
-    /** Takes step 4 in the next AOF, if there is one. On a thread that may do I/O. */
+    /** Starts a journal on the new AOF, if any (step 4). Call on a thread that may do I/O. */
     public void startJournal(@Nullable SegmentedLog next) throws IOException {
       if (next != null) {
         disk.open(next);
       }
     }
 
-    /** Takes step 4 in the former AOF, if that can continue. On a thread that may do I/O. */
+    /** Restarts the journal on the old AOF if it is complete. Call on a thread that may do I/O. */
     public void resumeFormer() throws IOException {
       if (isFormerComplete()) {
         disk.open(disk.require());
       }
     }
 
-    /** The next AOF is in place. */
+    /** Completes the change: the new AOF is in place. */
     public void done() {
       settle(purpose, LogState.FAILED, "the next AOF is in place");
     }
 
-    /** The next AOF is not wanted any more, or another one will be made. */
+    /** Cancels the change: the new AOF is no longer needed, or is superseded. */
     public void undone(String reason) {
       settle(purposeBefore, hasFailed() ? LogState.FAILED : LogState.DETACHED, reason);
     }
 
-    /** The next AOF cannot be made, and the former one may be gone. */
+    /** Fails the change: the new AOF could not be created, and the old one may be lost. */
     public void failed(String cause) {
       settle(purposeBefore, LogState.FAILED, cause);
     }
@@ -367,7 +369,7 @@ public final class LogKeeper implements KeptLog {
       enter(next, reached, reason);
       if (next.hasJournal()) {
         switchedAt = Long.MAX_VALUE;
-        // Also tells the journal how far the stream has come meanwhile.
+        // This also notifies the journal of the current end of the stream.
         stream.control(StreamEvent.Kind.CONFIGURE, options());
       }
     }

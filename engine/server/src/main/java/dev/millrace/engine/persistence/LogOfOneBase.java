@@ -9,19 +9,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a snapshot as a log that holds a base and nothing after it, in the place of the log that
- * the directory held. That one stands until the base is complete; see {@link SegmentedLog#restart}.
+ * Replaces a directory's AOF with one that consists of a single base. The old AOF remains valid
+ * until the base is complete; see {@link SegmentedLog#restart}.
  *
  * <p>Owned by: snapshot thread.
  */
 public final class LogOfOneBase implements SnapshotStore {
-  /** Opens the log to replace, or begins one. */
+  /** Opens the AOF to replace, or creates one. */
   @FunctionalInterface
   public interface Opening {
     /** Runs on the snapshot thread. */
     SegmentedLog open() throws IOException;
 
-    /** The log is closed, complete or not. May be said twice. */
+    /** Called after the AOF is closed, whether complete or not. May be called twice. */
     default void closed() throws IOException {}
   }
 
@@ -55,7 +55,7 @@ public final class LogOfOneBase implements SnapshotStore {
     }
   }
 
-  /** Makes what was written the log. */
+  /** Installs the written base as the new AOF. */
   void complete() throws IOException {
     try {
       draft.adopt(written -> Objects.requireNonNull(log).restart(written, history));

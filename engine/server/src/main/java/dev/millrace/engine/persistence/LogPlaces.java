@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a log begins while the server runs: in the log's directory when it is for restarts; when it
- * is for replicas only, in a directory beside that, or in memory where no file can be written.
+ * Chooses the location of an AOF created at runtime. An AOF for restarts uses the configured
+ * directory; a replica-only AOF uses a sibling directory, or memory if no file can be written.
  *
- * <p>Threads: any that may do I/O, one at a time; {@link #at} by the executor.
+ * <p>Threads: any that may do I/O, one at a time; {@link #at} the executor.
  */
 final class LogPlaces {
   private static final Logger LOG = LoggerFactory.getLogger(LogPlaces.class);
@@ -31,20 +31,20 @@ final class LogPlaces {
   private final LogDirectories directories;
   private final Supplier<ReplicationHistory> history;
 
-  // Written by the thread that begins a log, read by the one that begins the next.
+  // Written by the thread that creates an AOF, read by the thread that creates the next one.
   private volatile @Nullable Path ofReplicas;
 
   /**
-   * Where a log's stream begins.
+   * The starting point of a new AOF.
    *
-   * @param directory of the log that a start reads, whether it is to be that one or not
+   * @param directory the configured AOF directory, even if the new AOF is for replicas only
    */
   record Beginning(Path directory, LogOptions options, long offset, ReplicationHistory history) {}
 
   /**
-   * Places under the directory that is set.
+   * Uses the configured directory.
    *
-   * @param history the IDs that the stream goes under
+   * @param history supplies the current replication IDs
    */
   LogPlaces(
       Environment environment,
@@ -57,12 +57,12 @@ final class LogPlaces {
     this.history = history;
   }
 
-  /** Where a log would begin now. Executor thread. */
+  /** Captures the starting point for a new AOF. Executor thread. */
   Beginning at(long offset, LogOptions options) {
     return new Beginning(config.persistence.logDirectory(), options, offset, history.get());
   }
 
-  /** Begins the log that a start goes on from. What the directory held is put aside. */
+  /** Creates an AOF for restarts. An existing directory is renamed first. */
   SegmentedLog forRestart(Beginning from) throws IOException {
     directories.own(from.directory, Duration.ZERO);
     OldLogs.putAside(environment, from.directory, from.options.name());
@@ -70,9 +70,9 @@ final class LogPlaces {
   }
 
   /**
-   * Begins a log that no start reads.
+   * Creates a replica-only AOF.
    *
-   * @param onDisk false when the disk was no good for the one before
+   * @param onDisk false to use memory, because the previous AOF's disk failed
    */
   SegmentedLog forReplicas(Beginning from, boolean onDisk) throws IOException {
     Path data = from.directory.resolveSibling("");
@@ -106,7 +106,7 @@ final class LogPlaces {
     return opened;
   }
 
-  /** Deletes the log for replicas that another has replaced; it is closed. */
+  /** Deletes the replica-only AOF after it has been replaced and closed. */
   void leaveReplicas() throws IOException {
     Path left = ofReplicas;
     if (left != null) {

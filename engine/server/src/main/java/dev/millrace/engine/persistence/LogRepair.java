@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the AOF's files checked in the background, and repairs the AOF with a new base when a file
- * that a restart needs is missing or corrupt. The dataset in memory is then the only intact copy,
- * so a shutdown checks once more and waits for the repair.
+ * Verifies the AOF's files in the background, and repairs the AOF with a new base when a file
+ * needed for a restart is missing or corrupt. The in-memory dataset is then the only intact copy,
+ * so a shutdown runs a final check and waits for the repair.
  *
  * <p>Owned by: executor thread.
  */
@@ -49,10 +49,10 @@ final class LogRepair implements Periodic {
   private @Nullable LastCheck lastCheck;
 
   /**
-   * Watches whichever AOF {@code disk} has.
+   * Monitors the current AOF of {@code disk}.
    *
-   * @param thread does the checks
-   * @param datasetOffset where the dataset stands in the stream
+   * @param thread runs the checks
+   * @param datasetOffset the dataset's replication offset
    */
   LogRepair(
       DiskLog disk,
@@ -88,7 +88,7 @@ final class LogRepair implements Periodic {
     }
   }
 
-  /** Not while the journal is stopped, when the files are being replaced. */
+  /** The on-disk AOF; null while the journal is stopped, because its files are being replaced. */
   private @Nullable SegmentedLog runningLog() {
     SegmentedLog log = disk.log();
     return log == null || log.isInMemory() || !disk.isWriting() ? null : log;
@@ -112,7 +112,7 @@ final class LogRepair implements Periodic {
 
   private void report(@Nullable Exception failure) {
     if (failure instanceof RejectedExecutionException) {
-      return; // The thread is busy or has ended; the next tick asks again.
+      return; // The thread is busy or stopped; the next tick retries.
     }
     String cause = failure == null ? "" : String.valueOf(failure.getMessage());
     if (failure != null && !cause.equals(lastFailure)) {
@@ -122,7 +122,7 @@ final class LogRepair implements Periodic {
   }
 
   /**
-   * Whether a base would repair the AOF. A delayed replica's dataset may be before the bad file.
+   * Whether a base would repair the AOF. A delayed replica may not have passed the bad file yet.
    */
   boolean isPossible() {
     SegmentedLog log = runningLog();
@@ -136,14 +136,16 @@ final class LogRepair implements Periodic {
     return log != null && log.checks().needsRepair();
   }
 
-  /** The same after one more look at the files. Does I/O, once the executor has ended. */
+  /**
+   * Rechecks the segments and returns {@link #isNeeded}. Does I/O; call after the executor stops.
+   */
   boolean isNeededAfterStop() throws IOException {
-    // The end of the open segment has got its checksum only now.
+    // The tail of the open segment had no checksum until now.
     disk.require().checks().checkSegmentsForRestart();
     return isNeeded();
   }
 
-  /** For a shutdown: has the files checked, and returns true until that is done. */
+  /** Starts the final file check of a shutdown, and returns true until it has finished. */
   boolean isCheckAwaited() {
     SegmentedLog log = runningLog();
     if (log == null) {
@@ -175,7 +177,7 @@ final class LogRepair implements Periodic {
     return check;
   }
 
-  /** A shutdown has begun or was cancelled: an earlier check does not count for it. */
+  /** Discards the previous check when a shutdown starts or is cancelled. */
   void forgetLastCheck() {
     lastCheck = null;
   }

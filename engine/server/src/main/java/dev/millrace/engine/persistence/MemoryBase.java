@@ -17,16 +17,16 @@ import java.util.function.LongSupplier;
 public final class MemoryBase implements SnapshotStore, AutoCloseable {
   private static final long CHECK_EVERY_BYTES = 16L << 20;
 
-  /** Left to the dataset and the rest of the machine. */
+  /** Memory that must stay free for the dataset and the rest of the machine. */
   private static final long RESERVE_BYTES = 128L << 20;
 
   private final MemoryFile file = new MemoryFile();
   private final LongSupplier availableBytes;
 
   /**
-   * An empty one.
+   * Creates an empty snapshot.
    *
-   * @param availableBytes how much memory the system can still give
+   * @param availableBytes the system's available memory
    */
   public MemoryBase(LongSupplier availableBytes) {
     this.availableBytes = availableBytes;
@@ -56,7 +56,7 @@ public final class MemoryBase implements SnapshotStore, AutoCloseable {
 
       @Override
       public void force() {
-        // Memory has no disk to wait for.
+        // Nothing to fsync in memory.
       }
 
       @Override
@@ -82,7 +82,7 @@ public final class MemoryBase implements SnapshotStore, AutoCloseable {
     return file.open();
   }
 
-  /** Returns the memory, which takes a while: not on the executor. */
+  /** Frees the memory. This is slow, so do not call it on the executor. */
   @Override
   public void close() throws IOException {
     file.close();

@@ -12,23 +12,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What becomes of a log that is in the way of another: one that a start may have read is kept under
- * another name, one that was there for replicas only is deleted.
+ * Disposes of an AOF that is being replaced: an AOF for restarts is renamed, and a replica-only AOF
+ * is deleted.
  *
  * <p>Threads: any that may do I/O.
  */
 public final class OldLogs {
   private static final Logger LOG = LoggerFactory.getLogger(OldLogs.class);
 
-  /** In the name of a log that was put aside: a redis-server's. */
+  /** The name infix of a renamed redis-server AOF. */
   public static final String OF_REDIS = ".redis-";
 
-  /** In the name of one of our own, or one that was left over. */
+  /** The name infix of a renamed Millrace or leftover AOF. */
   public static final String OLDER = ".old-";
 
   private OldLogs() {}
 
-  /** Keeps what a log's directory holds under another name. */
+  /** Renames an existing AOF directory to preserve its contents. */
   public static void putAside(Environment environment, Path directory, String logName)
       throws IOException {
     if (Files.exists(directory)) {
@@ -43,12 +43,12 @@ public final class OldLogs {
     }
   }
 
-  /** The name under which a log is put aside. */
+  /** The path to which an old AOF is renamed. */
   public static Path aside(Environment environment, Path log, String kind) {
     return log.resolveSibling(log.getFileName() + kind + environment.nanoTime());
   }
 
-  /** Deletes a log that was kept for replicas only. */
+  /** Deletes a replica-only AOF. */
   public static void delete(Path directory) throws IOException {
     if (!Files.exists(directory)) {
       return;

@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * What INFO tells of saves, bases and the log, in the terms of Redis's users.
+ * Maps the state of saves, bases and the AOF to Redis's INFO fields.
  *
  * <p>Owned by: executor thread.
  */
@@ -55,7 +55,7 @@ final class PersistenceFacts implements PersistenceStatus {
 
   @Override
   public boolean isSaving() {
-    // To Redis's users the save of a full sync is one like any other.
+    // Redis reports the snapshot for a full sync as an ordinary background save.
     return saveRequests.isSaving() || (bases.isTaking() && replicasAwaitBase.getAsBoolean());
   }
 

@@ -9,8 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the RDB files that this server writes say of themselves: by whom, when, and of which place
- * in which history.
+ * Builds the headers of this server's RDB files: version, creation time, replication ID and offset.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,29 +18,28 @@ final class RdbHeaders {
   private final Keyspace keyspace;
   private final DatasetPosition position;
 
-  /** For files of {@code keyspace}. */
   RdbHeaders(Clock clock, Keyspace keyspace, DatasetPosition position) {
     this.clock = clock;
     this.keyspace = keyspace;
     this.position = position;
   }
 
-  /** Of a base of the log, after which the stream goes on at {@code offset}. */
+  /** The header of an AOF base at {@code offset}. */
   RdbHeader ofBase(long offset) {
     return header(pointAt(offset), true);
   }
 
   /**
-   * Of a file that stands for itself. That of a diverged dataset names no offset, because a start
-   * would resume replication there (L5).
+   * The header of a standalone RDB file. It has no offset if the dataset has diverged, because a
+   * restart would resume replication from there (L5).
    */
   RdbHeader ofFile(long offset) {
     return header(position.mayBeSaved() ? pointAt(offset) : null, false);
   }
 
   private RdbHeader.ReplicationPoint pointAt(long offset) {
-    // Also on a master: a server that loads the file may continue in the stream of a successor,
-    // which knows nothing of this file and does not select the database again.
+    // Record the selected database on a master too: a server that loads this file may resume from a
+    // successor's stream, which will not repeat the SELECT.
     return new RdbHeader.ReplicationPoint(
         position.history().id().toString(), offset, position.database(), keyspace.hasLocalWrites());
   }

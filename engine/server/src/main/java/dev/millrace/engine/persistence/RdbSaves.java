@@ -11,13 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the dataset to the RDB file of {@code dir} and {@code dbfilename}: SAVE, BGSAVE, save
- * points, and the stop of a server without a log.
+ * Writes the dataset to the RDB file given by {@code dir} and {@code dbfilename}: for SAVE, BGSAVE,
+ * save points, and a shutdown without an AOF.
  *
  * <pre>
- * 1. write temp-<pid>-<name>, forced   crash: a leftover that the next start deletes
- * 2. rename it over the RDB file       crash: the old file or the new one, each whole
- * 3. force the directory
+ * 1. write and fsync temp-<pid>-<name>   crash: a leftover that the next start deletes
+ * 2. rename it over the RDB file         crash: the old or the new file, both complete
+ * 3. fsync the directory
  * </pre>
  *
  * <p>Owned by: executor thread.
@@ -37,9 +37,9 @@ public final class RdbSaves {
   private long changesSaved;
 
   /**
-   * Saves to the file that {@code target} names at the time.
+   * Evaluates {@code target} at the start of each save.
    *
-   * @param startMillis when the server started, which counts as the last save
+   * @param startMillis the server's start time, which counts as the last save
    */
   public RdbSaves(
       Snapshots snapshots, Supplier<Path> target, Supplier<RdbHeader> header, long startMillis) {
@@ -58,12 +58,12 @@ public final class RdbSaves {
     return failuresInARow == 0;
   }
 
-  /** Saves that failed since the last that succeeded. */
+  /** The number of consecutive failed saves. */
   long failuresInARow() {
     return failuresInARow;
   }
 
-  /** When the dataset was last saved whole, in milliseconds since the epoch. */
+  /** The time of the last successful save, in Unix milliseconds. */
   public long lastSaveMillis() {
     return lastSaveMillis;
   }
@@ -78,12 +78,12 @@ public final class RdbSaves {
     return lastDurationMillis;
   }
 
-  /** When the save under way began. */
+  /** The start time of the save in progress. */
   public long startedMillis() {
     return startedMillis;
   }
 
-  /** Changes of the dataset that the last save holds, of {@code Call.changesTotal()}. */
+  /** The value of {@code Call.changesTotal()} covered by the last successful save. */
   public long changesSaved() {
     return changesSaved;
   }
@@ -100,7 +100,7 @@ public final class RdbSaves {
     startedMillis = nowMillis;
     changesAtStart = changes;
     Path file = target.get();
-    // Process IDs repeat from container to container, and several may save here, each to its file.
+    // Include the target's name: containers that share this directory may have the same PID.
     Path temporary =
         file.resolveSibling("temp-" + ProcessHandle.current().pid() + "-" + file.getFileName());
     snapshots.start(
@@ -114,9 +114,7 @@ public final class RdbSaves {
         });
   }
 
-  /**
-   * The same for SAVE or a shutdown. As in Redis, a failure does not make the server refuse writes.
-   */
+  /** Starts a save for SAVE or a shutdown. As in Redis, a failure does not block writes. */
   void startInForeground(long changes, long nowMillis, Consumer<SnapshotOutcome.Result> whenEnded) {
     long failuresBefore = failuresInARow;
     start(
@@ -131,7 +129,7 @@ public final class RdbSaves {
   private void ended(SnapshotOutcome outcome) {
     saving = false;
     boolean saved = outcome.result() == SnapshotOutcome.Result.DONE;
-    // One that was given up, for what it was of is deleted, says nothing about the disk.
+    // A cancelled save, for example after FLUSHALL, does not count as a disk failure.
     if (outcome.result() != SnapshotOutcome.Result.ABORTED) {
       failuresInARow = saved ? 0 : failuresInARow + 1;
     }

@@ -23,7 +23,7 @@ final class SaveRequests {
     BACKGROUND
   }
 
-  /** A SAVE or a BGSAVE; {@code ended} is told whether the file was written. */
+  /** A SAVE or BGSAVE; {@code ended} receives whether the file was written. */
   record Request(Kind kind, Consumer<Boolean> ended) {}
 
   private final PersistenceSettings settings;
@@ -33,10 +33,10 @@ final class SaveRequests {
   private final Deque<Request> toCome = new ArrayDeque<>();
   private long count;
 
-  /** FLUSHALL commands that call for a save, counted since the start. */
+  /** The number of FLUSHALL commands since startup that require a save. */
   private long flushes;
 
-  /** How many of them came before the latest save for a FLUSHALL began, and ended. */
+  /** The value of {@link #flushes} covered by the last started, and the last finished, save. */
   private long flushesBegun;
 
   private long flushesEnded;
@@ -88,9 +88,9 @@ final class SaveRequests {
   }
 
   /**
-   * Starts the next one; no snapshot runs.
+   * Starts the next queued save. No snapshot may be running.
    *
-   * @return whether one waited
+   * @return whether a save was queued
    */
   boolean startNext(long nowMillis) {
     if (isSavingFlush()) {
@@ -112,13 +112,13 @@ final class SaveRequests {
   }
 
   /**
-   * FLUSHALL is about to delete everything, which a running save would bring back. Where save
-   * points are all that keeps the dataset, the RDB file is replaced too, as in Redis.
+   * Called before FLUSHALL. Cancels a running save, which would persist the deleted keys. If save
+   * points are the only persistence, the RDB file is also rewritten, as in Redis.
    *
-   * @return true until that save has ended, even in failure; null if there is no such save
+   * @return a supplier that is true until that save ends or fails; null if no save is needed
    */
   @Nullable BooleanSupplier flushingAll() {
-    // The save for an earlier FLUSHALL is short, and a stream of them must not starve it.
+    // Do not cancel an earlier FLUSHALL's save: it is short, and repeated flushes would starve it.
     if (isRequestedSaveRunning()) {
       snapshots.cancel();
     }
@@ -136,22 +136,22 @@ final class SaveRequests {
         && !settings.save.value().isEmpty();
   }
 
-  /** Whether what a FLUSHALL has left is being saved, or will be. */
+  /** Whether the save after a FLUSHALL is running or pending. */
   boolean isSavingFlush() {
     return flushesEnded < flushes;
   }
 
-  /** Whether a save is under way that INFO reports: any but the one for a FLUSHALL. */
+  /** Whether INFO should report a save in progress; excludes the save after a FLUSHALL. */
   boolean isSaving() {
     return isSavingFlush() ? isAsked() : saves.isSaving();
   }
 
-  /** Changes that the last save does not hold. */
+  /** The number of changes since the last successful save. */
   long changesSince() {
     return call.changesTotal() - saves.changesSaved();
   }
 
-  /** How many were begun. */
+  /** The number of requested saves that were started. */
   long count() {
     return count;
   }
@@ -160,7 +160,6 @@ final class SaveRequests {
     return snapshots;
   }
 
-  /** What carries the requests out. */
   RdbSaves saves() {
     return saves;
   }

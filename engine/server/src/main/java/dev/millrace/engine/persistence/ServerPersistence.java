@@ -11,7 +11,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SAVE, BGSAVE and BGREWRITEAOF: one snapshot at a time, the rest waits, and saves come first.
+ * Schedules SAVE, BGSAVE and BGREWRITEAOF. One snapshot runs at a time; other requests are queued,
+ * and saves have priority.
  *
  * <p>Owned by: executor thread.
  */
@@ -57,8 +58,8 @@ final class ServerPersistence implements Persistence, Slice {
       return Answer.ALREADY;
     }
     baseRequests.add(BaseRequests.Cause.COMMAND);
-    // In a transaction the dataset is ahead of the stream: a base cut there would hold what the
-    // stream after it repeats.
+    // Inside a transaction the dataset is ahead of the stream, so a base taken now would contain
+    // writes that the stream then repeats.
     if (!call.client().isExecuting()) {
       run(clockMillis.getAsLong());
     }
@@ -86,7 +87,7 @@ final class ServerPersistence implements Persistence, Slice {
     return saves.lastSaveMillis();
   }
 
-  /** Starts what waits, once nothing is under way. */
+  /** Starts the next queued save or base if no snapshot is running. */
   @Override
   public boolean run(long nowMillis) {
     if (!snapshots.isRunning() && !saveRequests.startNext(nowMillis)) {

@@ -6,7 +6,7 @@ import dev.millrace.engine.snapshot.KeySaveRest;
 import dev.millrace.engine.snapshot.SnapshotFile;
 import java.util.function.LongSupplier;
 
-/** What the directives say of how a snapshot is written. */
+/** Translates the persistence directives into snapshot options. */
 public final class SnapshotSettings {
   private static final long SOFT_BYTES = 4L << 20;
   private static final long CONGESTED_BYTES = 32L << 20;
@@ -14,9 +14,9 @@ public final class SnapshotSettings {
   private SnapshotSettings() {}
 
   /**
-   * As it is set now, for the next snapshot.
+   * The options for the next snapshot, from the current settings.
    *
-   * @param bytesPerSecond its rate limit at each step; 0 for none
+   * @param bytesPerSecond the rate limit, evaluated at each step; 0 for none
    */
   public static SnapshotFile.Options options(
       Environment environment, PersistenceSettings settings, LongSupplier bytesPerSecond) {

@@ -22,11 +22,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The executor's half of a snapshot: makes the cut, walks the dataset a slice per round, and hands
- * what it sees to the snapshot thread. One snapshot is taken at a time.
+ * The executor's side of a snapshot: fixes the snapshot point, walks the dataset one slice per
+ * round, and passes the entries to the snapshot thread. One snapshot runs at a time.
  *
- * <p>L6: a slice ends after {@value #SLICE_NANOS} ns, and does nothing while the snapshot thread
- * has enough to write. That thread wakes the executor when it has made room.
+ * <p>L6: a slice ends after {@value #SLICE_NANOS} ns, and does nothing while the snapshot thread's
+ * queue is full. That thread wakes the executor when there is room again.
  *
  * <p>Owned by: executor thread.
  */
@@ -40,12 +40,12 @@ public final class Snapshots implements Slice {
   private final RequestRing ring;
   private final Supplier<SnapshotFile.Options> options;
   private @Nullable SnapshotChannel channel;
-  // The same once every entry has been put, while the file is written to its end.
+  // Holds the channel after the last entry is queued, until the file is complete.
   private @Nullable SnapshotChannel finished;
   private @Nullable SnapshotWalk walk;
   private @Nullable SnapshotEntries entries;
   private boolean running;
-  private long emittedByWalk; // once it is over
+  private long emittedByWalk; // set when the walk has finished
   private long cuts;
   private final AtomicLong chunksWritten = new AtomicLong();
   private long lastCutNanos;
@@ -54,7 +54,7 @@ public final class Snapshots implements Slice {
   /**
    * Takes snapshots of the keyspace.
    *
-   * @param isTorn whether it holds a part of an abandoned script, which no snapshot may keep
+   * @param isTorn whether it holds partial writes of an abandoned script, which must not be saved
    */
   public Snapshots(
       Keyspace keyspace,
@@ -68,49 +68,49 @@ public final class Snapshots implements Slice {
     this.options = options;
   }
 
-  /** Sets who tells, at each cut, the sources of the function libraries there are. */
+  /** Sets the supplier of the function libraries' source code, called at each snapshot. */
   public void libraries(Supplier<List<byte[]>> sources) {
     libraries = sources;
   }
 
-  /** Memory the dataset takes, which is seldom less than a file of it. */
+  /** The dataset's memory usage, which is usually an upper bound on its RDB size. */
   long datasetBytes() {
     return keyspace.usedBytes();
   }
 
-  /** The sources of the function libraries there are. */
+  /** The source code of all function libraries. */
   List<byte[]> libraries() {
     return libraries.get();
   }
 
-  /** True from the cut until the file is complete, or has failed. */
+  /** True from the start of a snapshot until its file is complete or has failed. */
   public boolean isRunning() {
     return running;
   }
 
-  /** True while so much waits to be written that background work should not change the dataset. */
+  /** True while the write queue is so long that background work should not modify the dataset. */
   public boolean isCrowded() {
     SnapshotChannel open = channel;
     return open != null && open.isCrowded();
   }
 
-  /** True while so much waits to be written that commands should wait too. */
+  /** True while the write queue is so long that write commands should wait too. */
   public boolean isCongested() {
     SnapshotChannel open = channel;
     return open != null && open.isCongested();
   }
 
-  /** Entries of the snapshot under way that were handed over so far; 0 when there is none. */
+  /** The number of entries that the running snapshot has emitted; 0 if none is running. */
   public long emittedEntries() {
     return walk == null ? emittedByWalk : walk.emittedEntries();
   }
 
   /**
-   * Cuts a snapshot of the dataset as it is now.
+   * Starts a point-in-time snapshot of the dataset.
    *
-   * @param whenWritten does on the snapshot thread what is left to do with a finished file, and may
-   *     throw to fail the snapshot
-   * @param whenEnded told the outcome on the executor thread
+   * @param whenWritten post-processes the finished file on the snapshot thread; throwing fails the
+   *     snapshot
+   * @param whenEnded called with the outcome on the executor thread
    */
   public void start(
       SnapshotStore store,
@@ -158,7 +158,7 @@ public final class Snapshots implements Slice {
     ring.wake();
   }
 
-  /** A number that grows for as long as a snapshot is getting on. Any thread. */
+  /** A counter that increases while a snapshot is making progress. Any thread. */
   public long progress() {
     return chunksWritten.get();
   }
@@ -168,7 +168,7 @@ public final class Snapshots implements Slice {
     return cuts;
   }
 
-  /** How long the last {@link #start} held the executor up, ns. */
+  /** How long the last {@link #start} blocked the executor, in nanoseconds. */
   public long lastCutNanos() {
     return lastCutNanos;
   }
@@ -179,7 +179,7 @@ public final class Snapshots implements Slice {
     lastCutNanos = 0;
   }
 
-  /** What is left to do with a finished file. */
+  /** Post-processing of a finished snapshot file. */
   @FunctionalInterface
   public interface Completion {
     /** Runs on the snapshot thread. */
@@ -242,7 +242,7 @@ public final class Snapshots implements Slice {
     return false;
   }
 
-  /** Gives up a snapshot under way; its outcome is told as ever. */
+  /** Cancels the running snapshot. Its outcome is still reported. */
   public void cancel() {
     stopWalk();
     SnapshotChannel last = finished;

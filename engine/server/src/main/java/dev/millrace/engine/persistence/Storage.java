@@ -27,9 +27,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The entry of this package: the AOF, snapshots and saves of one server.
+ * The entry point of this package: the AOF, snapshots and saves of one server.
  *
- * <p>Owned by: executor thread, except where a method says otherwise.
+ * <p>Owned by: executor thread, unless a method states otherwise.
  */
 public final class Storage implements StorageAtShutdown {
 
@@ -60,9 +60,9 @@ public final class Storage implements StorageAtShutdown {
   private boolean failedBeforeStop;
 
   /**
-   * Touches no file and starts no thread.
+   * Does no I/O and starts no thread.
    *
-   * @param fatal ends the server when the AOF cannot keep what was promised
+   * @param fatal stops the server when the AOF cannot meet its durability guarantee
    */
   public Storage(Core core, StreamBounds bounds, Runnable fatal) {
     this.bounds = bounds;
@@ -185,7 +185,7 @@ public final class Storage implements StorageAtShutdown {
     return baseRequests;
   }
 
-  /** Sets what disconnects the replicas when the AOF that they read is renewed. */
+  /** Sets the callback that disconnects replicas when the AOF they read is replaced. */
   public void dismissReadersBy(Runnable dismissal) {
     maker.dismissReadersBy(dismissal);
   }
@@ -215,7 +215,7 @@ public final class Storage implements StorageAtShutdown {
     return saveRequests.forbidWrites();
   }
 
-  /** FLUSHALL is about to delete everything. If it calls for a save, its reply waits for that. */
+  /** Called before FLUSHALL. If it requires a save, its reply is held until the save ends. */
   public void flushingAll() {
     BooleanSupplier isUnsaved = persistence.flushingAll();
     Client client = core.dataset().call.current();
@@ -224,7 +224,7 @@ public final class Storage implements StorageAtShutdown {
     }
   }
 
-  /** DEBUG POPULATE has made keys that are not in the stream. */
+  /** Records that DEBUG POPULATE created keys that are not in the replication stream. */
   public void populated() {
     lastBase.populated();
   }
@@ -270,7 +270,8 @@ public final class Storage implements StorageAtShutdown {
   }
 
   /**
-   * Unlimited during a shutdown and a renewal, because writers wait for it. On the snapshot thread.
+   * The snapshot rate limit; none during a shutdown or AOF renewal, because writers are waiting.
+   * Snapshot thread.
    */
   private long snapshotRate() {
     return core.shutdown().isUnderWay() || keeper.state() == LogState.RENEWING
@@ -330,9 +331,7 @@ public final class Storage implements StorageAtShutdown {
     diskWatch.resetStatistics();
   }
 
-  /**
-   * The job that starts the snapshots that save points, the growth of the AOF or its repair need.
-   */
+  /** The job that starts snapshots for save points, AOF growth and AOF repair. */
   public Periodic dueSnapshots() {
     PersistenceSettings settings = core.config().persistence;
     DueSaves saves =
@@ -381,11 +380,11 @@ public final class Storage implements StorageAtShutdown {
   }
 
   /**
-   * Cancels the running snapshot and ends the AOF where the stream ends. If another AOF is about to
-   * replace it, that is the one to end. Any thread but the executor, which still runs.
+   * Cancels the running snapshot, waits for any AOF replacement, and stops the journal at the end
+   * of the stream. Any thread except the executor, which must still be running.
    */
   public void stop() throws InterruptedException {
-    // Read first: the stop also fails a journal on a full disk, which may have lost nothing.
+    // Read this first: stopping also fails a journal on a full disk, even if nothing was lost.
     failedBeforeStop = hasLogFailed();
     ExecutorCalls executor = new ExecutorCalls(core.requests());
     executor.run(baseRequests::close);
@@ -394,7 +393,7 @@ public final class Storage implements StorageAtShutdown {
     compression.close();
     while (executor.call(() -> keeper.state().isChanging())) {
       if (store.log().state().isWaiting()) {
-        // No space will appear while we wait.
+        // Do not wait for disk space during shutdown.
         store.log().giveUp();
       }
       environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
@@ -405,7 +404,7 @@ public final class Storage implements StorageAtShutdown {
     store.awaitDrained(executor::submit);
   }
 
-  /** What the AOF lacks after {@link #stop}. On the same thread, once the executor has ended. */
+  /** Reports any AOF data loss after {@link #stop}. Same thread, after the executor has stopped. */
   public AofLoss lossAfterStop() throws IOException {
     boolean ranUntilStop =
         keeper.state().hasJournal() || (keeper.state() == LogState.FAILED && !failedBeforeStop);

@@ -4,7 +4,7 @@ import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.util.function.Consumer;
 
 /**
- * What a shutdown needs of the AOF and the RDB file, so that the next start finds the whole
+ * The AOF and RDB operations that a shutdown uses to ensure that a restart recovers the whole
  * dataset.
  *
  * <p>Owned by: executor thread.
@@ -19,7 +19,7 @@ public interface StorageAtShutdown {
   /** Bytes of writes that exist only in memory, because the disk is full or has failed. */
   long unwritableBytes();
 
-  /** Has the AOF's files checked off the executor, and returns true until that is done. */
+  /** Starts a background check of the AOF's files, and returns true until it has finished. */
   boolean isCheckAwaited();
 
   /**
@@ -33,7 +33,7 @@ public interface StorageAtShutdown {
   /** Whether a file that the next start needs is missing or corrupt. */
   boolean needsRepair();
 
-  /** A shutdown has begun, or was cancelled: an earlier check does not count for the next. */
+  /** Discards the previous check when a shutdown starts or is cancelled. */
   void forgetLastCheck();
 
   /**

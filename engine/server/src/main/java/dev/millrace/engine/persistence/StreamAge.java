@@ -3,9 +3,9 @@ package dev.millrace.engine.persistence;
 import dev.millrace.engine.core.TimeIndex;
 
 /**
- * How long ago each part of the stream was appended, as far as a follower of it, such as the
- * journal, has not reached that part yet. It may overestimate an age by one grain, or by more when
- * all its marks are in use, and never underestimates one. It allocates nothing.
+ * Tracks the age of the stream bytes that a consumer, such as the journal, has not reached yet. It
+ * may overestimate an age by {@code grainNanos}, or by more when all marks are in use, but never
+ * underestimates it. Does not allocate.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,7 +21,7 @@ final class StreamAge {
     this.marks = new TimeIndex(capacity);
   }
 
-  /** The stream now ends at {@code offset}, which is lower than before if it has restarted. */
+  /** Records the new end of the stream, which may be lower after a stream restart. */
   void appended(long offset, long nowNanos) {
     if (offset < end) {
       marks.truncate(0);
@@ -33,7 +33,9 @@ final class StreamAge {
     end = offset;
   }
 
-  /** The age of the byte at {@code reached}, which never moves back; 0 at the end of the stream. */
+  /**
+   * The age of the byte at {@code reached}, which must not decrease; 0 at the end of the stream.
+   */
   long nanosAt(long reached, long nowNanos) {
     if (reached >= end) {
       marks.truncate(0);

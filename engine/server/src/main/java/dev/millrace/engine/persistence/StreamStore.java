@@ -32,9 +32,9 @@ public final class StreamStore {
   private static final int WARN_EVERY_SECONDS = 5;
 
   /**
-   * How late the journal may write what no client waits for. A wake-up and a write cost as much as
-   * dozens of commands; but with a much longer nap, a journal that is scheduled late would reach
-   * the limit of {@link DiskPressure} and make writers wait.
+   * How long the journal may delay writes that no client waits for. A wake-up and a write cost as
+   * much as dozens of commands. With a much longer delay, a late-scheduled journal would hit the
+   * {@link DiskPressure} limit and stall writers.
    */
   private static final long JOURNAL_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -98,15 +98,12 @@ public final class StreamStore {
     return position;
   }
 
-  /**
-   * Adds a reader of the stream beside the journal, on a thread of that name. Before {@link
-   * #start}.
-   */
+  /** Adds a stream consumer on its own named thread. Call before {@link #start}. */
   public Pace addConsumer(String threadName, EventHandler<StreamEvent> consumer) {
     return ring.addConsumer(threadName, consumer);
   }
 
-  /** The stream continues where an earlier run left it. Before anything is appended. */
+  /** Resumes the stream at the position of an earlier run. Call before anything is appended. */
   public void resume(ReplicationHistory history, long offset) {
     position.history(history);
     stream.restartAt(offset, 0);
@@ -120,14 +117,16 @@ public final class StreamStore {
     backlog.handOver();
   }
 
-  /** Sets what every reply waits for, and so how promptly the journal takes what is published. */
+  /**
+   * Sets the durability that replies wait for, which determines how promptly the journal writes.
+   */
   void repliesWait(ReplyGate.Until until) {
     repliesWait = until;
     paceJournal();
     awaitWrites(false);
   }
 
-  /** Sets how late the journal may write for the sake of replicas, which are sent only after it. */
+  /** Limits the journal's write delay, because replicas only receive data after it is written. */
   public void replicasWait(long napNanos) {
     if (napNanos != replicasNapNanos) {
       replicasNapNanos = napNanos;
@@ -135,7 +134,7 @@ public final class StreamStore {
     }
   }
 
-  /** Ends the journal's nap, because a client waits for replicas. Any thread. */
+  /** Wakes the journal, because a client is waiting for replicas. Any thread. */
   public void hurryJournal() {
     journalPace.hurry();
   }
@@ -154,7 +153,7 @@ public final class StreamStore {
   }
 
   /**
-   * Waits until all consumers have taken all that was published, or the AOF has failed.
+   * Waits until all consumers have caught up, or the AOF has failed.
    *
    * @param executor runs a task on the thread that appends
    */
@@ -167,7 +166,7 @@ public final class StreamStore {
       executor.accept(() -> asked.complete(stream.isDrained()));
       drained = asked;
       if (log.state().isWaiting()) {
-        // No space will appear while we wait: what is not written stays unwritten, and is reported.
+        // Do not wait for disk space during shutdown. The unwritten data is reported as lost.
         log.giveUp();
       }
       long seconds = TimeUnit.NANOSECONDS.toSeconds(environment.nanoTime() - startNanos);
@@ -179,7 +178,7 @@ public final class StreamStore {
     } while (!drained.join() && log.state() != JournalState.FAILED);
   }
 
-  /** Ends the threads and releases memory and files; the executor has ended. */
+  /** Stops the threads and releases memory and files. Call after the executor has stopped. */
   public void close() throws IOException {
     ring.close();
     log.close();

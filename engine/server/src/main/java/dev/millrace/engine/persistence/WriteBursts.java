@@ -28,7 +28,7 @@ final class WriteBursts {
     this.marks = marks;
   }
 
-  /** The stream ends at {@code end} now. Allocates only when a burst begins or ends. */
+  /** Records the current end of the stream. Allocates only when a burst begins or ends. */
   void observe(long end, TimeMark.Origin by) {
     if (end == offset && lastWriteMillis == NO_BURST) {
       return;
@@ -49,7 +49,7 @@ final class WriteBursts {
     }
   }
 
-  /** The stream continues at another offset, without a write. */
+  /** Moves to a new offset after a stream restart, without recording a write. */
   void restartAt(long start) {
     endBurst();
     offset = start;

@@ -35,7 +35,7 @@ public final class WriteTimes {
   private final ExecutorService files;
   private long restartsSeen;
 
-  // Owned by the thread of the files: a failure is logged once, not every second.
+  // Owned by the file thread. Ensures that a failure is logged once, not every second.
   private String lastFailure = "";
 
   WriteTimes(

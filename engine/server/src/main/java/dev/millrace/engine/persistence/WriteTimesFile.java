@@ -38,7 +38,7 @@ public final class WriteTimesFile {
 
   private final Path path;
 
-  /** The times of the AOF in this directory. */
+  /** Accesses the write times of the AOF in the given directory. */
   public WriteTimesFile(Path logDirectory) {
     path = logDirectory.resolve("ledger").resolve("times");
   }
@@ -97,7 +97,7 @@ public final class WriteTimesFile {
       TimeMark discarded = markAt(file, count);
       file.truncate(count * RECORD_BYTES);
       if (discarded != null && discarded.millis() <= mark.millis()) {
-        // What remains of those writes had happened by then too.
+        // The writes that were kept also happened no later than the discarded mark.
         write(file, count++, new TimeMark(mark.offset(), discarded.millis(), discarded.origin()));
       }
       write(file, count++, mark);

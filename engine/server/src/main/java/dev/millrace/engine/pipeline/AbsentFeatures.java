@@ -58,7 +58,7 @@ public final class AbsentFeatures {
           "arlastitems",
           "arinfo");
 
-  /** Those that change no hash or document, unlike FT.ADD, FT.DEL and FT.DROP. */
+  /** Search commands that modify no hash or document, unlike FT.ADD, FT.DEL and FT.DROP. */
   private static final Set<String> INDEX_COMMANDS =
       Set.of(
           "ft.create",
@@ -86,8 +86,8 @@ public final class AbsentFeatures {
   private AbsentFeatures() {}
 
   /**
-   * The feature of a command that this server lacks, if the command is known to change nothing but
-   * that feature's own data; otherwise null. Another module's command may write any key.
+   * Returns the feature of an unsupported command that is known to modify only that feature's own
+   * data; otherwise null. An unknown module's command could write any key.
    */
   public static @Nullable String ofSkippable(Request request) {
     if (request.command() != null || request.argc() < 2) {
@@ -95,7 +95,7 @@ public final class AbsentFeatures {
     }
     String name = publicName(request.text(0, NAME_BYTES_MAX));
     if (INDEX_DROPS.contains(name) || DROPS_WITH_KEYS.contains(name)) {
-      // A master that deletes the indexed keys propagates their DELs, and a drop that keeps them.
+      // If a drop deletes the indexed keys, the master propagates DELs plus a drop that keeps keys.
       boolean keepsKeys =
           request.argc() == 2
               ? INDEX_DROPS.contains(name)

@@ -6,12 +6,12 @@ import dev.millrace.engine.protocol.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says what a user who may not do everything is denied (ACL).
+ * ACL checks for users with restricted permissions.
  *
  * <p>Runs on: executor thread.
  */
 public interface AccessCheck {
-  /** Everybody may do everything. */
+  /** Allows every command for every user. */
   AccessCheck NONE =
       new AccessCheck() {
         @Override
@@ -40,18 +40,20 @@ public interface AccessCheck {
         }
       };
 
-  /** True while clients that have not authenticated may run commands all the same. */
+  /** Whether unauthenticated clients may run commands. */
   boolean isOpen();
 
-  /** The error for a command the client's user may not run with these arguments, or null. */
+  /**
+   * The error if the client's user may not run this command with these arguments; otherwise null.
+   */
   @Nullable String refusal(Client client, Request request, Command command);
 
-  /** As {@link #refusal}, for a command that had been queued when it was still allowed. */
+  /** Like {@link #refusal}, but rechecks at EXEC a command that was allowed when queued. */
   @Nullable String refusalInExec(Client client, Request request, Command command);
 
-  /** The error for a command of a script that was called by this client, or null. */
+  /** Like {@link #refusal}, for a command called from this client's script. */
   @Nullable String refusalInScript(Client client, Request request, Command command);
 
-  /** Whether the client's user may run a command; nothing is noted. */
+  /** Whether the client's user may run a command, without logging a denial. */
   boolean allows(Client client, Request request, Command command);
 }

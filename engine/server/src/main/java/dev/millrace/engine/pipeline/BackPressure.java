@@ -3,14 +3,14 @@ package dev.millrace.engine.pipeline;
 import dev.millrace.engine.command.Pauses.Held;
 
 /**
- * Makes writers wait while the disk cannot keep up (L7). All other commands go on.
+ * Stalls writers while the disk cannot keep up (L7). Other commands still run.
  *
  * <p>Runs on: executor thread.
  */
 public interface BackPressure {
-  /** What has to wait now, by {@code System.nanoTime()}. */
+  /** Which commands must wait at the given {@code System.nanoTime()}. */
   Held held(long nowNanos);
 
-  /** A round has ended, and its part of the stream is published. */
+  /** Called at the end of each round, after its stream bytes are published. */
   void published();
 }

@@ -5,22 +5,22 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.protocol.Request;
 
 /**
- * Told of every command that ran (SLOWLOG, LATENCY, MONITOR).
+ * Notified of every executed command (SLOWLOG, LATENCY, MONITOR).
  *
- * <p>Runs on: executor thread, within the command's time: it must be short.
+ * <p>Runs on: executor thread, as part of the command, so callbacks must be fast.
  */
 @FunctionalInterface
 public interface CallObserver {
-  /** A command ran for {@code nanos}; one that waited for keys has been answered now. */
+  /** A command finished after {@code nanos}. For a blocked command, called when it is served. */
   void ran(Client client, Request request, Command command, long nanos);
 
-  /** A command waits for keys; {@link #ran} follows when a key serves it, else nothing does. */
+  /** A command blocked on keys. {@link #ran} follows only if a key serves it. */
   default void waits(Client client, Request request, Command command) {}
 
-  /** A command that shows itself (flag SKIP_MONITOR: scripts) begins. */
+  /** A command that feeds MONITOR itself (SKIP_MONITOR, used by scripts) is starting. */
   default void begins(Client client, Request request, Command command) {}
 
-  /** A script has run a command for {@code nanos}, as the client that stands for scripts. */
+  /** A script ran a command for {@code nanos}, through the script pseudo-client. */
   default void ranInScript(Client client, Request request, Command command, long nanos) {}
 
   /** A command was refused before it ran. */

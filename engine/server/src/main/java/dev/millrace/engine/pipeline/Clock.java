@@ -16,13 +16,13 @@ public final class Clock implements LongSupplier {
   private long millis;
   private long lagMillis;
 
-  /** A clock over {@code source}, which tells milliseconds since the epoch. */
+  /** Creates a clock over the environment's wall time. */
   public Clock(Environment environment) {
     this.environment = environment;
     this.millis = environment.currentTimeMillis();
   }
 
-  /** Reads the source. */
+  /** Updates and returns the cached time. */
   public long refresh() {
     millis = environment.currentTimeMillis();
     lagMillis = lagSource.applyAsLong(millis);
@@ -30,16 +30,16 @@ public final class Clock implements LongSupplier {
   }
 
   /**
-   * Holds the dataset's time back, while timeouts and periodic jobs stay on this clock.
+   * Makes the keyspace clock lag behind. Timeouts and periodic jobs are not affected.
    *
-   * @param lagAt the lag in milliseconds at a reading of this clock
+   * @param lagAt maps the current time to the lag in milliseconds
    */
   public void keyspaceLag(LongUnaryOperator lagAt) {
     lagSource = lagAt;
     lagMillis = lagAt.applyAsLong(millis);
   }
 
-  /** The time by which keys expire. */
+  /** The clock used for key expiry. */
   public KeyspaceClock forKeyspace() {
     return new KeyspaceClock() {
       @Override

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread; {@link #isSynchronous} and {@link #limit} by any.
  */
 public final class CommitOffset {
-  /** Lies before every offset: nothing may be acknowledged. */
+  /** Lower than every offset: nothing may be acknowledged. */
   public static final long NOTHING = -1;
 
-  /** This node's part in its group. */
+  /** This node's role in its consensus group. */
   public interface Source {
     /** Whether this node is the leader, as far as it knows. */
     boolean leads();
@@ -21,7 +21,7 @@ public final class CommitOffset {
     /** A leader's commit offset; {@link #NOTHING} unless it can confirm that it leads. */
     long committed();
 
-    /** What confirms this node's reads while it does not lead. */
+    /** Confirms this node's reads while it is not the leader. */
     default Reads reads() {
       return Reads.UNCHECKED;
     }
@@ -29,28 +29,28 @@ public final class CommitOffset {
 
   /** Confirms a follower's reads, in the order of their tickets. */
   public interface Reads {
-    /** Needs no confirmation. */
+    /** The ticket of a reply that needs no confirmation. */
     long NO_TICKET = 0;
 
-    /** Lets every read leave at once, however stale it is. */
+    /** Releases every read immediately, however stale. */
     Reads UNCHECKED = _ -> NO_TICKET;
 
     /** The ticket of a reply that shows the dataset at {@code offset} or earlier. */
     long ticketFor(long offset);
 
-    /** Replies up to this ticket may leave. */
+    /** Replies up to this ticket may be sent. */
     default long confirmedTicket() {
       return NO_TICKET;
     }
 
-    /** The offset up to which that confirmation has proved the stream committed. */
+    /** The commit offset established by the latest confirmation. */
     default long confirmedOffset() {
       return 0;
     }
   }
 
   private volatile @Nullable Source source;
-  // The last that this node could confirm as the current leader; otherwise 0.
+  // The last commit offset confirmed as the current leader; otherwise 0.
   private long confirmed;
   private long announced;
   private volatile long published;
@@ -95,23 +95,25 @@ public final class CommitOffset {
     }
   }
 
-  /** How much of a stream that ends at {@code end} replicas and the change stream may be sent. */
+  /** Caps {@code end} at the offset that may be sent to replicas and the change stream. */
   public long limit(long end) {
     return isSynchronous() ? Math.min(end, published) : end;
   }
 
-  /** Whether a reply may show the dataset at this offset. A follower's have a ticket instead. */
+  /** Whether a reply may expose the dataset at this offset. Followers use tickets instead. */
   boolean allowsReply(long offset) {
     return offset <= refresh() || !leads();
   }
 
-  /** Up to where held replies and messages may leave now. Only if {@link #isSynchronous}. */
+  /**
+   * The offset up to which held replies and messages may be sent. Only if {@link #isSynchronous}.
+   */
   long releasable() {
     long committed = refresh();
     return leads() ? committed : Math.max(published, reads().confirmedOffset());
   }
 
-  /** What confirms reads here; a leader needs nothing but its commit offset. */
+  /** The read confirmation for this node's role; a leader needs only its commit offset. */
   Reads reads() {
     Source node = source;
     return node == null || node.leads() ? Reads.UNCHECKED : node.reads();

@@ -23,13 +23,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules between a decoded request and its handler, in Redis's order: does the command exist,
- * has it the right number of arguments, may this client run it now, is it queued by a transaction;
- * then it runs, and its effects go to the stream as one unit.
+ * Checks and runs a decoded request. The checks follow Redis's order: unknown command, arity,
+ * permissions and server state, then MULTI queueing. The command's effects enter the stream as one
+ * unit.
  *
- * <p>This class is the hot path. {@link ErrorReplies} answers a command that is refused or fails.
- * Commands that do not come straight from a client are run by {@link TransactionDispatch} (EXEC),
- * {@link ScriptDispatch} (scripts) and {@link WaiterDispatch} (blocked on a key).
+ * <p>This class is the hot path. {@link ErrorReplies} replies to a command that is rejected or
+ * fails. Commands that do not come directly from a client are run by {@link TransactionDispatch}
+ * (EXEC), {@link ScriptDispatch} (scripts) and {@link WaiterDispatch} (blocked on a key).
  *
  * <p>Owned by: executor thread.
  */
@@ -49,7 +49,7 @@ public final class Dispatcher implements AutoCloseable {
   private final TransactionQueues queues = new TransactionQueues();
   private @Nullable String busy;
 
-  // The client of a call of apply() that is under way, and what that call is to return.
+  // The client and the results of the apply() call in progress.
   private @Nullable Client applying;
   private @Nullable String unsupported;
   private @Nullable String failedWrite;
@@ -57,17 +57,17 @@ public final class Dispatcher implements AutoCloseable {
   private UnitEnd unitEnd = client -> {};
   private AccessCheck access = AccessCheck.NONE;
 
-  /** Null while this server has all keys. */
+  /** Null outside a cluster. */
   private @Nullable SlotCheck slots;
 
-  /** Is told that a unit is over, its effects in the stream and its reply written. */
+  /** Notified after each unit, once its effects are in the stream and its reply is written. */
   @FunctionalInterface
   public interface UnitEnd {
-    /** The unit of that client is over; a command that was refused or queued is one too. */
+    /** Called at the end of a client's unit, including for a rejected or queued command. */
     void ended(Client client);
   }
 
-  /** Dispatches to commands that see {@code call}; finished units go to {@code sink}. */
+  /** Handlers receive {@code call}; the effects of finished units go to {@code sink}. */
   public Dispatcher(
       Environment environment,
       Call call,
@@ -106,7 +106,7 @@ public final class Dispatcher implements AutoCloseable {
     try {
       endNanos = dispatchOne(client, request, nowMillis, startNanos);
     } catch (MemoryRefusedError error) {
-      // Before the command ran: it could not be judged, or not be queued.
+      // Allocation failed before the command ran, while checking or queueing it.
       client.transaction().abort();
       errors.failed(client, replyMark, error);
     }
@@ -116,10 +116,10 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Answers a command that is about to wait for a pause, if it is refused anyway. As in Redis, only
-   * a command that could run waits.
+   * Rejects a command before it is paused, if it would be rejected anyway. As in Redis, only a
+   * command that could run is paused.
    *
-   * @return false when nothing was answered; it is checked again when it is dispatched
+   * @return false if no reply was written; the command is checked again at dispatch
    */
   boolean refuses(Client client, Request request, long nowMillis) {
     call.current(client);
@@ -133,14 +133,16 @@ public final class Dispatcher implements AutoCloseable {
     if (refused) {
       unitEnd.ended(client);
     } else {
-      // The slot check has used ASKING up, and runs again.
+      // Restore ASKING: the slot check consumed it and will run again.
       client.asking(asking);
     }
     call.current(null);
     return refused;
   }
 
-  /** The command that the request calls, if it may run; otherwise null, and it is answered. */
+  /**
+   * Returns the request's command if it may run; otherwise writes an error reply and returns null.
+   */
   private @Nullable Command admit(Client client, Request request, long nowMillis) {
     Command command = resolve(client, request);
     if (command == null) {
@@ -201,31 +203,31 @@ public final class Dispatcher implements AutoCloseable {
     }
   }
 
-  /** Errors in answer to a master or a replica. */
+  /** Tracks error replies to a master or a replica. */
   public UnexpectedErrors unexpectedErrors() {
     return unexpectedErrors;
   }
 
-  /** Sets who knows what users may do. Only while the server starts. */
+  /** Sets the ACL check. Only during startup. */
   public void checkAccess(AccessCheck check) {
     this.access = check;
   }
 
-  /** Sets who knows which keys are here. Only while the server starts. */
+  /** Sets the cluster slot check. Only during startup. */
   public void checkSlots(SlotCheck check) {
     this.slots = check;
   }
 
-  /** Sets who is told of the end of each unit. Only while the server starts. */
+  /** Sets the listener for the end of each unit. Only during startup. */
   public void atUnitEnd(UnitEnd listener) {
     this.unitEnd = listener;
   }
 
   /**
-   * Dispatches in the midst of a script: commands that may not run then are refused, and the
-   * script's effects stay its own.
+   * Dispatches another client's command while a script is busy. Commands not allowed in that state
+   * are rejected, and the script's pending effects are not flushed.
    *
-   * @param refusal what to answer to a command that may not run
+   * @param refusal the error for a command that may not run
    */
   public long dispatchInScript(
       Client client, Request request, long nowMillis, long startNanos, String refusal) {
@@ -242,10 +244,10 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Applies a command of the log or of a master: no refusals, no reply kept.
+   * Applies a command from the AOF or the master, skipping admission checks and keeping no reply.
    *
-   * @return null, or the name of the command if it is {@link Unsupported}; for EXEC, of the first
-   *     such command of the transaction, whose other commands have then been applied
+   * @return null, or the command's name if it is {@link Unsupported}; for EXEC, the first such
+   *     command in the transaction, whose other commands have been applied
    */
   public @Nullable String apply(Client client, Request request, long nowMillis) {
     failedWrite = null;
@@ -264,7 +266,7 @@ public final class Dispatcher implements AutoCloseable {
     return unsupported != null ? unsupported : Unsupported.byDeclaration(request, queued);
   }
 
-  /** Names the first write of the last {@link #apply} that was supported and failed; or null. */
+  /** The name of the first supported write that failed in the last {@link #apply}; or null. */
   public @Nullable String failedWrite() {
     return failedWrite;
   }
@@ -320,7 +322,7 @@ public final class Dispatcher implements AutoCloseable {
     return command;
   }
 
-  /** Why this client may not run that command, whatever state the server is in. */
+  /** The error if this client may not run the command, regardless of server state; or null. */
   private @Nullable String forbidden(Client client, Request request, Command command) {
     if (!client.isAuthenticated() && !command.has(CommandFlag.NO_AUTH) && !access.isOpen()) {
       return "NOAUTH Authentication required.";
@@ -408,10 +410,9 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * The one place where a command does its work, whoever asked: a client, a script, or a key that a
-   * client waited for.
+   * The only place that invokes a handler, whether for a client, a script or an unblocked command.
    *
-   * @return whether it failed
+   * @return whether the command failed
    */
   boolean work(
       Client client, Request request, Command command, CommandHandler handler, long nowMillis) {
@@ -426,7 +427,7 @@ public final class Dispatcher implements AutoCloseable {
     long replyMark = client.reply().bytesPending();
     try {
       handler.run(call);
-      // What failed inside EXEC is counted where it failed.
+      // Errors inside EXEC are counted against the individual commands.
       failed = client.reply().errors() != errorsBefore && !command.has(Trait.RUNS_QUEUE);
     } catch (CommandError | MemoryRefusedError error) {
       failed = true;
@@ -447,7 +448,7 @@ public final class Dispatcher implements AutoCloseable {
     }
   }
 
-  /** Whether a key that clients wait for may have something for them. */
+  /** Whether a key that clients are blocked on may be ready. */
   public boolean hasReady() {
     return call.waiters().hasReady();
   }
@@ -512,8 +513,8 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * As {@link #flushEffects}, before a command runs; in the midst of a transaction or a script,
-   * whose effects are a whole, they are left to its end.
+   * Like {@link #flushEffects}, before a command runs. Inside a transaction or script, the effects
+   * are atomic and stay pending until its end.
    */
   public boolean flushEffectsSoFar() {
     Client client = call.current();

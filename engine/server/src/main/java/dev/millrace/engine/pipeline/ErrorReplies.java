@@ -69,7 +69,7 @@ final class ErrorReplies {
     }
     command.statistics().rejected();
     if (command.has(Trait.RUNS_QUEUE)) {
-      // Redis tells an EXEC that cannot run why, under the code that ends a transaction.
+      // As in Redis, a rejected EXEC gets EXECABORT followed by the reason.
       discardTransaction(client);
       client.reply().error("EXECABORT Transaction discarded because of: " + withoutCode(text));
     } else {
@@ -96,7 +96,9 @@ final class ErrorReplies {
     return text.startsWith("ERR ") ? text.substring(4) : text;
   }
 
-  /** Answers a command that threw; out of memory, its partial reply is dropped first. */
+  /**
+   * Replies to a command that threw. After an allocation failure, drops its partial reply first.
+   */
   void failed(Client client, long replyMark, Throwable failure) {
     String text = MEMORY_REFUSED;
     if (failure instanceof CommandError error) {
@@ -114,7 +116,7 @@ final class ErrorReplies {
     client.reply().error(text);
   }
 
-  /** Ends a transaction that will not run, and its watches. */
+  /** Discards the client's transaction and unwatches its keys. */
   void discardTransaction(Client client) {
     call.watches().unwatch(client.watcher());
     client.transaction().close();

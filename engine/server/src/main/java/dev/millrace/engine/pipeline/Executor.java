@@ -26,12 +26,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The single thread that runs every command. One round: take what the I/O threads published, run
- * it, let waiting clients go on, do a slice of the long works, then show the stream's new bytes and
- * send the replies, once per connection.
+ * The single thread that runs every command. Each round runs the batches published by the I/O
+ * threads, resumes waiting clients, runs a slice of each background task, and then publishes the
+ * new stream bytes and sends the replies, once per connection.
  *
  * <p>L6: nothing here waits for a file, a socket or a lock. When the disk is too far behind (L7),
- * clients that write wait at their next write ({@link BackPressure}), and all others go on.
+ * clients are paused at their next write ({@link BackPressure}), and all others continue.
  *
  * <p>Owned by: executor thread.
  */
@@ -39,16 +39,16 @@ public final class Executor implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Executor.class);
   private static final int BATCHES_PER_ROUND = 64;
 
-  /** A command of no more has too few keys to gain by loading them together. */
+  /** Commands with at most this many arguments do not benefit from prefetching their keys. */
   private static final int FEW_ARGUMENTS = 4;
 
   /**
-   * After so many commands a round ends and its replies go out, so that the I/O threads and the
-   * clients have something to do while the next ones run.
+   * A round ends and sends its replies after this many commands, so that I/O threads and clients
+   * can work in parallel with the next round.
    */
   private static final int COMMANDS_PER_ROUND = 256;
 
-  /** Between two slices of long works while no client wants anything: others have a turn. */
+  /** The pause between background slices on an idle server, which lets other threads run. */
   private static final long REST_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   private static final long FINE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -71,7 +71,7 @@ public final class Executor implements Runnable {
   private final KeyWaiters.Server server = this::serve;
   private final @Nullable RequestBatch[] taken = new @Nullable RequestBatch[BATCHES_PER_ROUND];
 
-  /** How long it may rest before the next pieces, in nanoseconds; -1 when there are none. */
+  /** The allowed pause before the next slices, in nanoseconds; -1 if no slice has work. */
   private long restBeforeSlices = -1;
 
   private int takenCount;
@@ -86,9 +86,9 @@ public final class Executor implements Runnable {
   private volatile boolean stopped;
 
   /**
-   * The executor.
+   * Creates the executor.
    *
-   * @param keyspace what the commands read, for the look-ahead
+   * @param keyspace used for prefetching
    */
   public Executor(
       RequestRing ring,
@@ -145,7 +145,7 @@ public final class Executor implements Runnable {
 
   /** Waits for work and does it; returns the {@link System#nanoTime} at its end. */
   private long runRound(long lastEnded) {
-    // Any command may send the journal a control event, such as the note of a resync.
+    // Any command may send the journal a control event, such as a resync record.
     boolean room = stream.takesControl();
     ring.await(moreWork ? lastEnded : nextWake(lastEnded, room), room);
     long now = environment.nanoTime();
@@ -164,7 +164,7 @@ public final class Executor implements Runnable {
     }
     runSlices();
     if (dispatcher.hasReady()) {
-      // Keys that expired, or that a control task changed.
+      // Keys may have become ready through expiry or a control task.
       serveReady();
     }
     moreWork = clients.hasRunnable();
@@ -207,7 +207,7 @@ public final class Executor implements Runnable {
     return Math.min(nextTick, now + left * FINE_TICK_NANOS);
   }
 
-  /** The writers that have waited go on before those that have just arrived. */
+  /** Updates disk backpressure. Stalled writers resume before newly arrived ones run. */
   private void followBackPressure(long nowNanos) {
     Held before = pauses.forDisk();
     Held held = backPressure.held(nowNanos);
@@ -218,7 +218,7 @@ public final class Executor implements Runnable {
 
     for (Client client = clients.pollRunnable(); client != null; client = clients.pollRunnable()) {
       resume(client);
-      // Thousands may have waited, and together they must not overshoot the bound.
+      // Recheck after each client, because thousands of resumed writers could overshoot the limit.
       Held next = backPressure.held(environment.nanoTime());
       if (next.compareTo(pauses.forDisk()) > 0) {
         pauses.forDisk(next);
@@ -263,12 +263,11 @@ public final class Executor implements Runnable {
   }
 
   /**
-   * Serves the other clients in the midst of a script that runs too long: what was taken with its
-   * batch, then what has come since, a bounded number of batches. Only commands that may run then
-   * do.
+   * Serves other clients while a script is busy: first the rest of this round's batches, then a
+   * bounded number of new ones. Only commands allowed during a busy script run.
    *
-   * @param running whose script it is: its reply is not complete and stays
-   * @param refusal what to answer to all other commands
+   * @param running the script's caller, whose incomplete reply is not sent
+   * @param refusal the error for all other commands
    */
   public void serveOthers(Client running, String refusal) {
     ring.runConnections();
@@ -297,9 +296,9 @@ public final class Executor implements Runnable {
   }
 
   /**
-   * Serves clients while whoever has this thread loads the dataset, before the first round: a
-   * bounded number of batches. Which commands may run then is the gatekeepers' to say; the dataset
-   * is between two keys, or within one, and no slice or tick touches it.
+   * Serves a bounded number of batches while this thread is loading the dataset, before the first
+   * round. The gatekeepers decide which commands may run. A key may be partly loaded, so no slice
+   * or tick runs.
    */
   public void serveBetweenKeys() {
     clock.refresh();
@@ -313,7 +312,7 @@ public final class Executor implements Runnable {
     endRound();
   }
 
-  /** Looks at the beginnings of all batches at once, for with short ones that is all there is. */
+  /** Prefetches the first group of every batch together, which covers short batches entirely. */
   private void lookAhead(int count) {
     if (count == 1 && batchTaken(0).count() == 1) {
       return;
@@ -343,8 +342,7 @@ public final class Executor implements Runnable {
   private Client clientOf(RequestBatch batch) {
     Client client = (Client) batch.connection().attachment();
     if (client == null) {
-      // It connected after this round had looked at the control tasks, but before it sent the
-      // batch.
+      // The client connected after this round ran the control tasks.
       ring.runConnections();
       client = (Client) batch.connection().attachment();
     }
@@ -381,7 +379,7 @@ public final class Executor implements Runnable {
       if (next % LookAhead.GROUP == 0 && batch.count() > LookAhead.GROUP) {
         lookAhead.advance(batch, next, client.database());
       }
-      // In the midst of a script the other one points at what called it.
+      // During a busy script, the request field still refers to the script's own command.
       Request current = busy == null ? request : busyRequest;
       batch.select(next, current);
       Command command = (Command) current.command();
@@ -436,7 +434,7 @@ public final class Executor implements Runnable {
     }
   }
 
-  /** L1: a replica that has us answer something would take the reply for a part of the stream. */
+  /** L1: disconnects a replica that triggered a reply, which it would mistake for stream data. */
   private void disconnectAnswered(Client client, Request answered, long errors) {
     Connection connection = client.connection();
     if (connection != null) {
@@ -478,13 +476,16 @@ public final class Executor implements Runnable {
     return answered;
   }
 
-  /** Answers a command that would wait, if it is refused anyway. */
+  /** Rejects a command that is about to be paused, if it would be rejected anyway. */
   private boolean refuses(Reason wait, Client client, Request request, long nowMillis) {
     // A migrating key may have expired here, and an ASK now would overtake its RESTORE.
     return busy == null && wait != Reason.MIGRATE && dispatcher.refuses(client, request, nowMillis);
   }
 
-  /** While a dataset is loaded nobody is held: there is no round in which to go on. */
+  /**
+   * Suspends the client until its command is prepared, except during loading, when no round would
+   * resume it.
+   */
   private boolean mustPrepare(Client client, Request request, Command command) {
     Preparation needed = command.preparation(request);
     if (needed == null || betweenKeys || needed.isOver()) {
@@ -509,7 +510,7 @@ public final class Executor implements Runnable {
   private void endRound() {
     dispatcher.flushEffects();
     roundEnd.run();
-    // An acknowledgement that came in this round may be what others wait for.
+    // An ACK received in this round may release other clients' replies.
     gate.release();
     List<Client> withOutput = clients.withOutput();
     if (!withOutput.isEmpty()) {
@@ -544,7 +545,7 @@ public final class Executor implements Runnable {
     gate.send(client, finished ? batch : null, offset);
   }
 
-  /** Gives back the batch of a client that is gone. Executor thread. */
+  /** Returns the batch of a disconnected client. Executor thread. */
   public static void abandon(Client client) {
     RequestBatch batch = client.batch();
     client.closeAfterReply();
@@ -554,7 +555,7 @@ public final class Executor implements Runnable {
     }
   }
 
-  /** Logs what ended the thread; the process cannot go on without it. */
+  /** Logs the fatal error of a thread that the process cannot run without. */
   public static void died(Thread thread, Throwable cause) {
     LOG.error("Thread {} terminated unexpectedly; shutting down", thread.getName(), cause);
   }

@@ -11,10 +11,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Runs work on the executor, after all that was submitted before, for a thread that waits for the
- * result. The methods differ in how long they wait and in which thread a failure reaches.
+ * Runs work on the executor, in submission order, while the calling thread waits for the result.
+ * The methods differ in their timeout and in which thread sees a failure.
  *
- * <p>Threads: any but the executor.
+ * <p>Threads: any except the executor.
  */
 public final class ExecutorCalls {
   private final Environment environment;
@@ -24,7 +24,7 @@ public final class ExecutorCalls {
     this(requests.environment(), requests::submit);
   }
 
-  /** For a plugin, which knows the executor only as something that runs tasks. */
+  /** For plugins, which see the executor only as a task runner. */
   public ExecutorCalls(Executor executor) {
     this(Environment.SYSTEM, executor);
   }

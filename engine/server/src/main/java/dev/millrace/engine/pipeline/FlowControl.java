@@ -8,8 +8,8 @@ import dev.millrace.engine.net.Connection.Wait;
 import java.util.function.LongSupplier;
 
 /**
- * Holds back the commands of a client that leaves too many replies unread (L7), and tells each
- * connection what its batch waits for, so that no such bound becomes a deadlock.
+ * Pauses a client that has too many unread replies (L7), and reports to each connection why its
+ * batch is waiting, so that the limits cannot cause a deadlock.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,7 +26,7 @@ final class FlowControl {
     this.clockMillis = clockMillis;
   }
 
-  /** Whether the rest of the client's batch waits until it has read, or is never run. */
+  /** Whether to stop running the batch, because the client must read first or is being closed. */
   boolean holdsBack(Client client) {
     Connection connection = client.connection();
     if (connection == null
@@ -42,7 +42,7 @@ final class FlowControl {
     return true;
   }
 
-  /** Applies the output limits to what is about to be sent, and reports the client's wait. */
+  /** Applies the output limits before sending, and reports the client's wait to its connection. */
   void beforeSend(Client client) {
     if (client.waitingBytes() > output.harmlessBytes()) {
       boolean _ = output.holdsBack(client);
@@ -60,7 +60,7 @@ final class FlowControl {
     }
     return switch (client.hold()) {
       case UNREAD_REPLIES -> Wait.READER;
-      // Without a pause it waits for the disk or a migration.
+      // If no pause is active, the client is waiting for the disk or a migration.
       case PAUSE -> clients.pauses().isPaused(clockMillis.getAsLong()) ? Wait.EVENT : Wait.SERVER;
       case NONE, PREPARATION, RELEASED -> Wait.SERVER;
     };

@@ -5,33 +5,33 @@ import dev.millrace.engine.command.Command;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says why a command may not run at this moment: memory, disk, replicas. Asked before every command
- * that could be refused.
+ * Rejects commands because of server state: memory, disk or replicas. Called before every command
+ * that could be rejected.
  *
  * <p>Runs on: executor thread.
  */
 @FunctionalInterface
 public interface Gatekeeper {
-  /** How a command comes to be run. */
+  /** The context in which a command is checked. */
   enum Asked {
-    /** By a client, and it runs at once. */
+    /** Sent by a client, to run immediately. */
     TO_RUN,
 
-    /** By a client, and it is to wait in a transaction. */
+    /** Sent by a client, to be queued in a transaction. */
     TO_QUEUE,
 
     /** It was blocked on keys, and one of them is ready. */
     TO_RESUME,
 
-    /** By EXEC or a script, for a client that has asked for those. */
+    /** Run by EXEC or a script on behalf of a client. */
     INDIRECTLY
   }
 
   /**
-   * The error to answer, code and text, or null when the command may run.
+   * Returns the error reply, including its code, or null if the command may run.
    *
-   * @param command what is about to run or to be queued; of those that EXEC is about to run, only
-   *     one of each kind ({@link Command#isRefusedLike})
+   * @param command the command about to run or be queued; for EXEC, only one queued command of each
+   *     kind is checked ({@link Command#isRefusedLike})
    */
   @Nullable String refusal(Command command, Asked asked);
 

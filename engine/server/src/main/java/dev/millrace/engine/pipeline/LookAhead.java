@@ -9,31 +9,31 @@ import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.struct.Dict;
 
 /**
- * Starts to load what the next commands will read, many at a time, so that the executor waits for
- * memory once per group and not several times per command: first the buckets of their keys; when
- * those have come, the entries the buckets lead to; and for commands on members of a large
- * collection the buckets of the members, then the members. In a dataset larger than the caches
- * these loads are most of what a short command costs.
+ * Prefetches the data of upcoming commands in groups, so that the executor stalls on memory once
+ * per group instead of several times per command. The stages are key buckets, key entries and, for
+ * commands on a large collection, member buckets and members. In a dataset larger than the CPU
+ * caches, these misses dominate the cost of a short command.
  *
- * <p>It only guesses: a SELECT in the batch, or a command before, may make it load in vain.
+ * <p>Prefetching is speculative: a SELECT or another earlier command in the batch may make it
+ * useless.
  *
  * <p>Owned by: executor thread.
  */
 public final class LookAhead {
-  /** Commands looked at together; a processor has about as many loads under way at once. */
+  /** Commands prefetched together; about the number of outstanding loads that a core supports. */
   public static final int GROUP = 16;
 
-  /** Keys of one command that are loaded ahead: more would not stay in the caches. */
+  /** The maximum number of keys prefetched for one command; more would not stay in the caches. */
   private static final int KEYS_MAX = 1024;
 
   private final Keyspace keyspace;
   private final long[] keyHashes = new long[KEYS_MAX];
 
-  // The entries that were found, and nothing else since.
+  // Entries found but not yet prefetched.
   private final long[] entries = new long[GROUP];
   private int found;
 
-  // The members whose buckets were asked for, and nothing else since.
+  // Members of which only the buckets have been prefetched.
   private final long[] dicts = new long[GROUP];
   private final long[] memberHashes = new long[GROUP];
   private int members;
@@ -41,15 +41,14 @@ public final class LookAhead {
   /** Keeps the loads from being optimized away. */
   private long touched;
 
-  /** Looks ahead in that keyspace. */
   public LookAhead(Keyspace keyspace) {
     this.keyspace = keyspace;
   }
 
   /**
-   * Before the group that begins at {@code from} runs: asks for its entries, whose buckets were
-   * asked for a group earlier, for its members, and for the buckets of the next group, which have
-   * the whole group's time to come. The first group's were asked for when its batch was taken.
+   * Called before the group at {@code from} runs. Prefetches its entries and members, and the next
+   * group's buckets, which load while this group runs. The first group was prefetched when the
+   * batch was taken.
    */
   public void advance(RequestBuffer batch, int from, int databaseIndex) {
     if (from > 0) {
@@ -61,7 +60,7 @@ public final class LookAhead {
     loadBuckets(batch, from + GROUP, databaseIndex);
   }
 
-  /** All that the first group of a batch will read, when there is only this batch to look at. */
+  /** Prefetches everything for the first group, when only one batch is being processed. */
   public void begin(RequestBuffer batch, int databaseIndex) {
     loadBuckets(batch, 0, databaseIndex);
     loadEntries(batch, 0, databaseIndex);
@@ -70,7 +69,7 @@ public final class LookAhead {
     endMembers();
   }
 
-  /** Starts to load the buckets of the group of commands that begins at {@code from}. */
+  /** Prefetches the buckets of the group that starts at {@code from}. */
   public void loadBuckets(RequestBuffer batch, int from, int databaseIndex) {
     Database database = keyspace.database(databaseIndex);
     int end = Math.min(batch.count(), from + GROUP);
@@ -83,8 +82,8 @@ public final class LookAhead {
   }
 
   /**
-   * Looks for the entries of the same group, in buckets that were asked for before. The last of
-   * them begin to load with {@link #endEntries}.
+   * Finds the group's entries in the prefetched buckets. Call {@link #endEntries} to prefetch the
+   * last of them.
    */
   public void loadEntries(RequestBuffer batch, int from, int databaseIndex) {
     Database database = keyspace.database(databaseIndex);
@@ -97,7 +96,7 @@ public final class LookAhead {
     }
   }
 
-  /** Before a command with a list of keys runs (MGET, MSET, DEL): loads the entries of those. */
+  /** Prefetches the entries of a multi-key command such as MGET, MSET or DEL. */
   public void loadKeys(Request request, Command command, int databaseIndex) {
     Database database = keyspace.database(databaseIndex);
     int count = 0;
@@ -124,15 +123,15 @@ public final class LookAhead {
     }
   }
 
-  /** Starts to load the entries that were found. */
+  /** Prefetches the entries found so far. */
   public void endEntries() {
     touched += Memory.loadAhead(entries, found);
     found = 0;
   }
 
   /**
-   * Starts to load the members of the same group, from entries that were asked for before. Of the
-   * last ones only the buckets: {@link #endMembers} must follow before anything is changed.
+   * Prefetches the group's members through the prefetched entries. The last ones get only their
+   * buckets, so {@link #endMembers} must follow before anything is modified.
    */
   public void loadMembers(RequestBuffer batch, int from, int databaseIndex) {
     Database database = keyspace.database(databaseIndex);
@@ -156,7 +155,7 @@ public final class LookAhead {
     }
   }
 
-  /** Starts to load the members whose buckets have been asked for. */
+  /** Prefetches the members whose buckets were prefetched. */
   public void endMembers() {
     for (int i = 0; i < members; i++) {
       touched += Dict.touchEntryStored(dicts[i], memberHashes[i]);

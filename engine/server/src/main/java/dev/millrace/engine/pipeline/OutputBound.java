@@ -3,18 +3,18 @@ package dev.millrace.engine.pipeline;
 import dev.millrace.engine.command.Client;
 
 /**
- * How much output may wait for a client that does not read it (L7).
+ * Limits the pending output of a client that does not read (L7).
  *
  * <p>Owned by: executor thread.
  */
 public interface OutputBound {
-  /** Nothing is done about a client for which no more than so many bytes wait. */
+  /** No limit is checked for a client with at most this many pending bytes. */
   long harmlessBytes();
 
   /**
-   * Looks at a client for which more waits, and closes it when that is over its limit.
+   * Checks a client above {@link #harmlessBytes}, and closes it if it exceeds its limit.
    *
-   * @return true when its further commands have to wait until it has read
+   * @return true if its remaining commands must wait until it has read
    */
   boolean holdsBack(Client client);
 }

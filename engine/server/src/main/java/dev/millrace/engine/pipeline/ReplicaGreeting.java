@@ -3,9 +3,9 @@ package dev.millrace.engine.pipeline;
 import dev.millrace.engine.command.Client;
 
 /**
- * Lets a replica attach to a master that cannot write to its disk. A replica begins with PING, as a
- * health check does, and gives up at any error but three. The health check must still get an error,
- * so a connection's first PING gets one of those three, with the cause after it.
+ * Lets a replica attach to a master that cannot write to its disk. Like a health check, a replica
+ * starts with PING, but it tolerates only three specific errors. A health check must still fail, so
+ * a connection's first PING gets one of those three errors, followed by the real cause.
  *
  * <p>Stateless; any thread.
  */
@@ -19,7 +19,7 @@ final class ReplicaGreeting {
     if (client.commands() > 0 || !reason.startsWith("MISCONF")) {
       return reason;
     }
-    // A replica reads 255 bytes of a line, and would take the rest for the next reply.
+    // A replica reads only 255 bytes of a line, and would parse the rest as the next reply.
     int firstSentence = reason.indexOf(". ");
     return TOLERATED + (firstSentence < 0 ? reason : reason.substring(0, firstSentence));
   }

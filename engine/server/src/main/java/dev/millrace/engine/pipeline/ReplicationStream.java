@@ -15,12 +15,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one writer of the replication stream: puts SELECT where the database changes, decides where a
- * segment ends, and tells journal and feeder how far the stream has come.
+ * The only writer of the replication stream: inserts SELECT when the database changes, decides
+ * where segments end, and publishes the end offset to the journal and the feeder.
  *
- * <p>L1: what is appended here is what segments hold and what replicas receive. Segments end
- * between two units, never inside MULTI/EXEC, and begin with SELECT; only on a replica they may
- * not, for there every byte is the master's (a base then says which database is selected).
+ * <p>L1: segments and replicas get exactly the bytes appended here. Segments end between units,
+ * never inside MULTI/EXEC, and begin with SELECT. A replica's segments may lack that SELECT,
+ * because it stores the master's bytes verbatim; the base then records the selected database.
  *
  * <p>Owned by: executor thread.
  */
@@ -47,17 +47,17 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   private long restartOffset;
   private boolean following;
 
-  // What is selected at the stream's end; unlike the other it is never forgotten.
+  // The database selected at the end of the stream. Unlike the selected field, it is never reset.
   private int databaseAtEnd;
 
-  // The PINGs and GETACKs that came last, with nothing between them.
+  // The offset range of the latest uninterrupted run of PINGs and GETACKs.
   private long neutralStart;
   private long neutralEnd = -1;
 
   /**
-   * A stream that goes on at {@code backlog}'s offset.
+   * Creates a stream that continues at {@code backlog}'s offset.
    *
-   * @param segmentBytes size at which a segment is ended; 0 for never
+   * @param segmentBytes the size at which a segment is rolled; 0 for never
    */
   public ReplicationStream(Backlog backlog, StreamRing ring, int databases, long segmentBytes) {
     this.backlog = backlog;
@@ -91,28 +91,25 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     return backlog.hasRoom(1) && takesControl();
   }
 
-  /** False when not even {@link #control} may be called for now. */
+  /** False while the ring is too full even for a {@link #control} event. */
   public boolean takesControl() {
     return ring.hasRoom();
   }
 
-  /**
-   * Whether the stream is a master's: then nothing of our own enters it, only {@link
-   * #appendFromMaster}.
-   */
+  /** Sets replica mode, in which only {@link #appendFromMaster} appends to the stream. */
   public void following(boolean on) {
     following = on;
   }
 
-  /** Whether the stream is a master's. */
+  /** Whether the stream is in replica mode. */
   public boolean isFollowing() {
     return following;
   }
 
   /**
-   * Appends what the master sent, byte for byte (L1): whole commands, never half of a MULTI/EXEC.
+   * Appends the master's bytes verbatim (L1): whole commands, never part of a MULTI/EXEC.
    *
-   * @param database what is selected after these bytes
+   * @param database the database selected after these bytes
    */
   public void appendFromMaster(long address, long bytes, int database) {
     assert following;
@@ -130,17 +127,16 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     return StockBarrier.beginsWithSelect(MemorySegment.ofArray(head).asSlice(0, length));
   }
 
-  /** Sets what is called before bytes are appended that a stock server would misread. */
+  /** Sets a callback that runs before appending bytes that a stock server would misread. */
   public void onMisread(LongConsumer segment) {
     onMisread = segment;
   }
 
   /**
-   * The stream goes on elsewhere, after a full sync with a master. Everything before has been
-   * consumed.
+   * Restarts the stream at a new offset after a full sync. All earlier data must be consumed.
    *
    * @param offset replication offset of the next byte
-   * @param database what is selected there
+   * @param database the database selected at that offset
    */
   public void restartAt(long offset, int database) {
     backlog.restartAt(offset);
@@ -163,17 +159,17 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     return restartOffset;
   }
 
-  /** Whether journal and feeder have taken all there is. */
+  /** Whether the journal and the feeder have consumed all events. */
   public boolean isDrained() {
     return ring.flush() && ring.isDrained();
   }
 
-  /** The database a reader of the whole stream has selected at its end. */
+  /** The database selected at the end of the stream. */
   public int databaseAtEnd() {
     return databaseAtEnd;
   }
 
-  /** Says what was selected at the end of what a restart has recovered. */
+  /** Sets the database selected at the end of the recovered stream. */
   public void databaseAtEnd(int database) {
     databaseAtEnd = database;
   }
@@ -222,7 +218,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     if (offset() != neutralEnd) {
       neutralStart = offset();
     }
-    // Even these never come first in a segment: SELECT does.
+    // A segment must start with SELECT, even before a PING or GETACK.
     select(selected == NO_DATABASE ? 0 : selected);
     long bytes = 0;
     for (byte[] part : parts) {
@@ -237,21 +233,19 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     neutralEnd = offset();
   }
 
-  /** Up to where the stream changes a dataset: PINGs and GETACKs of ours behind it do not. */
+  /** The end of the last dataset change, excluding this server's trailing PINGs and GETACKs. */
   public long changesEnd() {
     return offset() == neutralEnd ? neutralStart : offset();
   }
 
-  /**
-   * Makes the next command be preceded by SELECT, for a reader that joins here knows no database.
-   */
+  /** Forces a SELECT before the next command, for readers that start at this offset. */
   public void forgetSelected() {
     selected = NO_DATABASE;
   }
 
   /**
-   * The stream goes on inside a segment that began earlier, for a restart does not begin a new one:
-   * a roll here must end it, even when nothing was appended since.
+   * Resumes inside an existing segment, because a restart does not open a new one. The next roll
+   * must end that segment even if nothing was appended since.
    *
    * @param start replication offset of the segment's first byte
    */
@@ -283,7 +277,7 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     return here;
   }
 
-  /** Ends the round: shows its bytes to journal and feeder, and rolls when the segment is full. */
+  /** Publishes the round's bytes to the journal and the feeder, and rolls a full segment. */
   public void publish() {
     long here = backlog.appendedOffset();
     announce(here);
@@ -302,9 +296,9 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   }
 
   /**
-   * Tells journal and feeder to do something at the present offset, between two units.
+   * Sends the journal and the feeder a control event at the current offset. Call between units.
    *
-   * @throws AssertionError when more control events wait than the ring keeps; see {@link #hasRoom}
+   * @throws AssertionError if the ring has no room for another control event; see {@link #hasRoom}
    */
   public void control(StreamEvent.Kind kind, @Nullable Object payload) {
     announce(backlog.appendedOffset());

@@ -11,22 +11,22 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends replies, and holds each back until the stream that stood before it is safe: written to the
- * AOF with {@code aof-write-before-reply}, fsynced with {@code appendfsync always}, or committed by
- * several nodes. In the last two cases reads are held too, because they may have seen a write that
- * is not safe. Commands that see no data, such as PING and INFO, never wait for the disk. A
- * follower's linearizable reads wait for its leader's confirmation.
+ * Holds each reply until the stream that precedes it is safe: written to the AOF with {@code
+ * aof-write-before-reply}, fsynced with {@code appendfsync always}, or committed with voters. In
+ * the last two cases reads are held too, because they may have seen an unsafe write. Commands that
+ * read no data, such as PING and INFO, never wait for the disk. A follower's linearizable reads
+ * wait for its leader's confirmation.
  *
- * <p>One fsync covers whatever was appended while the one before was under way (group commit); the
- * journal wakes the executor after each, and the executor lets go of what it covers.
+ * <p>Each fsync covers everything appended during the previous one (group commit). The journal then
+ * wakes the executor, which releases the covered replies.
  *
- * <p>Bounded (L7): a client has at most one finished batch here, and messages within its output
- * limits, for what is held counts as outstanding.
+ * <p>Bounded (L7): a client has at most one finished batch here, and held messages count toward its
+ * output limits.
  *
  * <p>Owned by: executor thread.
  */
 public final class ReplyGate {
-  /** What a reply waits for on this server's disk. */
+  /** The local durability that a reply waits for. */
   public enum Until {
     NOW,
     WRITTEN,
@@ -42,7 +42,7 @@ public final class ReplyGate {
     @Nullable RequestBatch completes;
     boolean closeAfter;
 
-    /** Set in an entry without a reply, which only holds back those behind it. */
+    /** Set only in a barrier entry, which has no reply and blocks the entries after it. */
     @Nullable BooleanSupplier isPending;
 
     boolean mayLeave(long safeOffset, long confirmedTicket) {
@@ -60,10 +60,10 @@ public final class ReplyGate {
   private Until until = Until.NOW;
 
   /**
-   * A gate that is open.
+   * Creates an open gate.
    *
-   * @param writtenOffset replication offset up to which the stream survives a crash of the process
-   * @param durableOffset replication offset up to which the log is durable
+   * @param writtenOffset the offset up to which the stream survives a process crash
+   * @param durableOffset the offset up to which the AOF is fsynced
    */
   public ReplyGate(LongSupplier writtenOffset, LongSupplier durableOffset, CommitOffset commit) {
     this.commit = commit;
@@ -71,25 +71,26 @@ public final class ReplyGate {
     this.durableOffset = durableOffset;
   }
 
-  /** Sets what replies wait for, those that are held already included. */
+  /** Sets the durability to wait for, including for replies that are already held. */
   public void holdUntil(Until value) {
     until = value;
     release();
   }
 
   /**
-   * Holds a client's replies, from this round on, while an effect of its command that the stream
-   * does not keep is being stored. The client is not suspended, so this also works in a transaction
-   * or a script. Replies that are held later, for any reason, queue behind these.
+   * Holds a client's replies from this round on, while its command is persisted outside the stream.
+   * The client is not suspended, so this also works in a transaction or a script. All replies held
+   * later queue behind these.
    *
-   * @param isPending may replace the one of this client's previous call, so it must not end earlier
+   * @param isPending may replace the condition of this client's previous call, so it must stay true
+   *     at least as long
    */
   public void holdWhile(Client client, BooleanSupplier isPending) {
     if (client.connection() == null) {
       return;
     }
     Held entry = held.peekLast();
-    // One entry serves a script that calls this a million times (L7).
+    // Reuse the last entry, so that a script calling this in a loop cannot grow the queue (L7).
     if (entry == null || entry.isPending == null || !client.equals(entry.client)) {
       entry = spare.isEmpty() ? new Held() : spare.pop();
       entry.offset = Long.MIN_VALUE;
@@ -104,9 +105,9 @@ public final class ReplyGate {
   }
 
   /**
-   * Sends what was replied to {@code client} in this round.
+   * Sends or holds the replies written to {@code client} in this round.
    *
-   * @param completes the client's batch when it is done with
+   * @param completes the client's batch, if it is finished
    * @param offset replication offset at the end of the round
    */
   void send(Client client, @Nullable RequestBatch completes, long offset) {
@@ -114,7 +115,7 @@ public final class ReplyGate {
     boolean sawKeys = client.sawKeys();
     boolean gotMessage = client.gotMessage();
     client.gotMessage(false);
-    // A command that is still waiting may reply in a later round with what it has seen.
+    // Keep the flag for a waiting command, whose later reply may contain data it has already read.
     client.sawData(sawData && completes == null);
     Connection connection = client.connection();
     if (connection == null) {
@@ -161,7 +162,7 @@ public final class ReplyGate {
     };
   }
 
-  /** Sends what is safe by now. */
+  /** Sends the held replies that are now safe. */
   void release() {
     if (held.isEmpty()) {
       return;
@@ -191,8 +192,8 @@ public final class ReplyGate {
   }
 
   /**
-   * Answers an error in the place of all that is held, and closes those connections: what they
-   * asked for was done here, and nobody knows whether it stays.
+   * Replaces all held replies with an error and closes their connections. The commands ran locally,
+   * but whether they will be committed is unknown.
    */
   public void giveUp(String error) {
     release();

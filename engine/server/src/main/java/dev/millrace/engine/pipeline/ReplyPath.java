@@ -1,10 +1,10 @@
 package dev.millrace.engine.pipeline;
 
 /**
- * The way of replies from the executor to the event loops.
+ * The path of replies from the executor to the event loops.
  *
- * @param bound how much a client may leave unread
- * @param gate holds replies until what they show is safe
- * @param wakeLoops makes the event loops see what was sent; called once per round
+ * @param bound limits a client's unread output
+ * @param gate holds replies until the data they expose is safe
+ * @param wakeLoops wakes the event loops to send; called once per round
  */
 public record ReplyPath(OutputBound bound, ReplyGate gate, Runnable wakeLoops) {}

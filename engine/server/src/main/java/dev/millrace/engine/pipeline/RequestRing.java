@@ -15,15 +15,16 @@ import org.jctools.queues.varhandle.MpscUnboundedVarHandleArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the I/O threads hand their batches to the executor: a Disruptor ring of many producers and
- * one consumer that runs its own loop, since it has timers to keep.
+ * Carries batches from the I/O threads to the executor: a multi-producer, single-consumer Disruptor
+ * ring. The consumer runs its own loop, because it also has timers.
  *
- * <p>L7: the ring is bounded; a full one makes {@link #offer} say no, and the I/O thread stops
- * reading. Beside it goes a queue of rare control tasks (a client came or went, a snapshot is done)
- * which are never refused: each connection and each long work has a bounded number of them.
+ * <p>L7: the ring is bounded. When it is full, {@link #offer} returns false and the I/O thread
+ * stops reading. A separate queue holds infrequent control tasks (connects, disconnects, snapshot
+ * completion). It never rejects one, because each connection and background job submits a bounded
+ * number.
  */
 public final class RequestRing {
-  /** How many batches a server has room for, whoever they come from. */
+  /** The ring's capacity in batches, shared by all clients. */
   public static final int BATCHES = 4096;
 
   private static final int CONTROL_CHUNK = 256;
@@ -38,7 +39,7 @@ public final class RequestRing {
     @Nullable RequestBatch batch;
   }
 
-  /** Publishing wakes nobody: {@link #wakeForBatches} does, once for all that was published. */
+  /** Publishing does not signal; {@link #wakeForBatches} signals once for all published batches. */
   private static final class Unsignalled implements WaitStrategy {
     @Override
     public long waitFor(
@@ -65,7 +66,7 @@ public final class RequestRing {
   private volatile boolean woken;
   private volatile long pollUntilNanos;
 
-  // The executor's own: the next sequence to take.
+  // The next sequence to consume. Executor thread only.
   private long next;
 
   /**
@@ -85,20 +86,20 @@ public final class RequestRing {
   }
 
   /**
-   * Hands over a batch; false when the ring is full. An executor that sleeps sees it after {@link
+   * Publishes a batch; returns false if the ring is full. A sleeping executor sees it after {@link
    * #wakeForBatches}. Any thread.
    */
   public boolean offer(RequestBatch batch) {
     return ring.tryPublishEvent(INTO_SLOT, batch);
   }
 
-  /** Wakes the executor for what was offered, on whichever core Linux chooses. Any thread. */
+  /** Wakes the executor for the offered batches, on whichever core Linux chooses. Any thread. */
   public void wakeForBatches() {
     affinity.release();
     doorbell.ring();
   }
 
-  /** The same on the caller's core, if the executor is asleep, and lets it run. Any thread. */
+  /** Wakes a sleeping executor on the caller's core and yields to it. Any thread. */
   public void lendCore() {
     boolean isHere = affinity.bindHere();
     doorbell.ring();
@@ -112,12 +113,12 @@ public final class RequestRing {
     }
   }
 
-  /** On which cores the executor runs. */
+  /** The executor's CPU affinity. */
   CoreAffinity affinity() {
     return affinity;
   }
 
-  /** Makes the executor wait awake until this moment of {@link System#nanoTime}. Any thread. */
+  /** Makes the executor busy-poll until the given {@link System#nanoTime}. Any thread. */
   public void pollUntil(long nanos) {
     pollUntilNanos = nanos;
   }
@@ -129,15 +130,15 @@ public final class RequestRing {
   }
 
   /**
-   * As {@link #submit}, for the coming and going of clients, which the executor sees to even in the
-   * midst of a script that runs too long. Any thread.
+   * Like {@link #submit}, for connects and disconnects, which the executor handles even during a
+   * busy script. Any thread.
    */
   public void submitConnection(Runnable task) {
     comings.offer(task);
     doorbell.ring();
   }
 
-  /** Makes the executor look around. Any thread. */
+  /** Wakes the executor for another round. Any thread. */
   public void wake() {
     woken = true;
     doorbell.ring();
@@ -165,7 +166,7 @@ public final class RequestRing {
     }
     woken = false;
     if (!batchesToo || !ring.isAvailable(next)) {
-      // No event loop waits for this work, and nothing bounds how long it goes on.
+      // No event loop is waiting for this work, and it may take arbitrarily long.
       affinity.release();
     }
   }
@@ -182,8 +183,8 @@ public final class RequestRing {
   }
 
   /**
-   * Runs the control tasks that are there. What they submit is for the next round, so that long
-   * work can go on a piece at a time. Executor thread.
+   * Runs the currently queued control tasks. Tasks that they submit run in the next round, so that
+   * long work can proceed incrementally. Executor thread.
    */
   public void runControl() {
     runConnections();
@@ -195,7 +196,7 @@ public final class RequestRing {
     }
   }
 
-  /** Runs the tasks of {@link #submitConnection} that are there. Executor thread. */
+  /** Runs the tasks queued by {@link #submitConnection}. Executor thread. */
   public void runConnections() {
     for (Runnable task = comings.poll(); task != null; task = comings.poll()) {
       task.run();
@@ -214,7 +215,7 @@ public final class RequestRing {
     return batch;
   }
 
-  /** Gives the slots of the batches taken back to the producers. Executor thread. */
+  /** Releases the slots of consumed batches to the producers. Executor thread. */
   public void release() {
     consumed.set(next - 1);
   }

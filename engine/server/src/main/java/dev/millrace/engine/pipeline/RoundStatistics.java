@@ -42,7 +42,7 @@ public final class RoundStatistics {
     return nanos / 1000;
   }
 
-  /** The part of {@link #micros} that commands of clients took. */
+  /** The part of {@link #micros} spent on client commands. */
   public long commandMicros() {
     return commandNanos / 1000;
   }

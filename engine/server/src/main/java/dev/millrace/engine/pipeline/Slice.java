@@ -1,22 +1,21 @@
 package dev.millrace.engine.pipeline;
 
 /**
- * Long work over the dataset (a snapshot's walk, moving a growing table, freeing a flushed one,
- * active expiry) cut into pieces: the executor runs one piece per round, so that no command waits
- * for it.
+ * Incremental background work on the dataset, such as a snapshot walk, rehashing, lazy freeing or
+ * active expiry. The executor runs one short step per round, so that commands are not delayed.
  */
 @FunctionalInterface
 public interface Slice {
   /**
-   * Does a bounded piece of work.
+   * Does a bounded amount of work.
    *
-   * @return true when there is more that could be done at once
+   * @return true if more work is ready
    */
   boolean run(long nowMillis);
 
   /**
-   * Whether nobody waits for the whole of it: then the executor rests a little between two pieces
-   * while no client wants anything, so that other threads have a turn.
+   * Whether the work is not urgent. If so, an otherwise idle executor pauses briefly between steps
+   * to let other threads run.
    */
   default boolean mayRest() {
     return true;

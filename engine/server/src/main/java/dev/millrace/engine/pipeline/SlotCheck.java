@@ -7,18 +7,18 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says where else a command's keys are, when this server is one of many that share them by slots.
+ * Checks the hash slots of a command's keys in cluster mode and produces redirections.
  *
- * <p>Runs on: executor thread, before every command of every client.
+ * <p>Runs on: executor thread, before every client command.
  */
 public interface SlotCheck {
-  /** The error that sends the client elsewhere, or null when the command may run here. */
+  /** The redirection error, or null if the command may run on this node. */
   @Nullable String redirection(Client client, Request request, Command command);
 
-  /** Adds requests that name data that every node has for itself, and are not redirected. */
+  /** Exempts matching requests from redirection, because they access node-local data. */
   void answerLocally(BiPredicate<Request, Command> requests);
 
-  /** The error that every command on keys gets at present, or null while the cluster serves. */
+  /** The error that all key commands currently get, or null while the cluster is up. */
   @Nullable String outage(boolean isWrite);
 
   /** The slot of a command's keys; -1 when it has none. */

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counters of the whole server, as INFO STATS and ERRORSTATS tell them.
+ * Server-wide counters for INFO STATS and ERRORSTATS.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,17 +28,16 @@ public final class Statistics {
   private long unexpectedErrorReplies;
   private final Map<String, Long> errorsByCode = new TreeMap<>();
 
-  /** A command of a client or a master begins, and not in the midst of a script. */
+  /** Records the start of a client's or master's command, except during a busy script. */
   void unitBegun() {
     units.setOpaque(units.getPlain() + 1);
   }
 
-  /** Changes whenever the executor goes on to another command. Any thread. */
+  /** Changes whenever the executor starts another command. Any thread. */
   public long progress() {
     return units.getOpaque();
   }
 
-  /** A command begins. */
   public void commandStarted() {
     commands++;
   }
@@ -63,7 +62,7 @@ public final class Statistics {
     return rejectedConnections;
   }
 
-  /** A client was closed for the sake of maxmemory-clients. */
+  /** Counts a client evicted by maxmemory-clients. */
   public void clientEvicted() {
     evictedClients++;
   }
@@ -73,8 +72,8 @@ public final class Statistics {
   }
 
   /**
-   * An error was replied; its first word is its code, unless it is a long one. The number of codes
-   * kept is bounded.
+   * Counts an error reply by its code: the first word, or ERR if that is too long. The number of
+   * distinct codes is bounded.
    */
   public void errorReplied(String text) {
     errorReplies++;
@@ -89,7 +88,7 @@ public final class Statistics {
     return errorReplies;
   }
 
-  /** So many errors were the answer to a master or a replica. */
+  /** Counts error replies to a master or a replica. */
   void unexpectedErrorsReplied(long count) {
     unexpectedErrorReplies += count;
   }
@@ -98,12 +97,12 @@ public final class Statistics {
     return unexpectedErrorReplies;
   }
 
-  /** How often each code was replied. */
+  /** The number of error replies per code. */
   public Map<String, Long> errorsByCode() {
     return Collections.unmodifiableMap(errorsByCode);
   }
 
-  /** A client is disconnected because of this error. */
+  /** Records a protocol error that disconnects a client. */
   void protocolError(ProtocolError error) {
     queryBufferDisconnections += error.isBufferLimit() ? 1 : 0;
   }

@@ -6,8 +6,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * When the executor does its {@link Periodic} work: ten times a second, and once a second on an
- * idle server that has no timer which needs more.
+ * Schedules the executor's {@link Periodic} work: ten times a second, or once a second on an idle
+ * server with no pending timers.
  *
  * <p>Owned by: executor thread.
  */
@@ -15,7 +15,9 @@ public final class Ticks {
   static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   static final long IDLE_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A few ticks finish what a request has begun, and a health check costs no more than those. */
+  /**
+   * Long enough to finish a request's follow-up work, and short enough to keep health checks cheap.
+   */
   private static final long IDLE_AFTER_NANOS = 3 * PERIOD_NANOS;
 
   private final List<Periodic> periodics;
@@ -39,7 +41,7 @@ public final class Ticks {
     dueNanos = now + PERIOD_NANOS;
   }
 
-  /** The executor has had work, which may have set a timer. */
+  /** Records executor activity, which may have set a timer. */
   void active(long now) {
     activeNanos = now;
     if (dueNanos - now > PERIOD_NANOS) {

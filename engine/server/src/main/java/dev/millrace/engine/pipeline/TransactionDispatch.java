@@ -63,7 +63,7 @@ final class TransactionDispatch implements TransactionRunner {
       transaction.select(i, queued);
       at = runQueued(client, nowMillis, at);
     }
-    // Queued commands' bytes live in the queue: the unit is written before it goes.
+    // The effects reference bytes in the queue, so flush them before it is released.
     effects.flushTo(sink);
     transaction.close();
     client.executed(replyStart);

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Errors in answer to a master or a replica, where nobody reads them: a command that went well
- * there and fails here says that the two no longer hold the same. They are counted (INFO's {@code
- * unexpected_error_replies}) and logged in the words that Redis's operators look for.
+ * Reports error replies to a master or a replica, which never reads them. A command that succeeded
+ * there and fails here indicates that the datasets have diverged. The errors are counted in {@code
+ * unexpected_error_replies} and logged with Redis's wording.
  *
  * <p>Owned by: executor thread.
  */
@@ -25,9 +25,9 @@ public final class UnexpectedErrors {
   }
 
   /**
-   * A command of our master failed here.
+   * Reports a failed command from the master.
    *
-   * @param errors how many errors it ended in: more than one, where it was an EXEC
+   * @param errors the number of errors, which can exceed one for EXEC
    */
   public void toMaster(Request request, ReplyWriter reply, long errors) {
     report("This replica is sending an error to its master", request, reply, errors);
@@ -48,7 +48,7 @@ public final class UnexpectedErrors {
         nameOf(request));
   }
 
-  /** The command's whole name, as far as there is such a command. */
+  /** The command's full name, or a placeholder if it is unknown. */
   static String nameOf(Request request) {
     Command command = (Command) request.command();
     if (command != null && command.isContainer() && request.argc() > 1) {

@@ -4,7 +4,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.protocol.Request;
 import java.util.Locale;
 
-/** How a command that does not exist is refused, in Redis's words. Stateless; executor thread. */
+/** Builds Redis's error messages for unknown commands. Stateless; executor thread. */
 final class UnknownCommand {
   private static final int SHOWN_BYTES_MAX = 128;
 
@@ -13,7 +13,7 @@ final class UnknownCommand {
   static String refusal(Request request, boolean asRedis70) {
     String feature = AbsentFeatures.of(shown(request, 0));
     if (feature != null && !asRedis70) {
-      // Client libraries recognize a missing module by this beginning.
+      // Client libraries detect a missing module by this prefix.
       return "ERR unknown command '"
           + shown(request, 0)
           + "': Millrace does not support "
@@ -29,7 +29,7 @@ final class UnknownCommand {
     int from = text.length();
     for (int i = 1; i < request.argc() && text.length() - from < SHOWN_BYTES_MAX; i++) {
       String argument = shown(request, i);
-      // As C prints it: up to its first zero byte.
+      // Truncate at the first NUL byte, as C does.
       int end = argument.indexOf(0);
       argument = end < 0 ? argument : argument.substring(0, end);
       int room = SHOWN_BYTES_MAX - (text.length() - from);
@@ -38,7 +38,7 @@ final class UnknownCommand {
     return text.toString();
   }
 
-  /** As {@link #refusal(Request, boolean)}, of a subcommand. */
+  /** The error for an unknown subcommand; see {@link #refusal(Request, boolean)}. */
   static String refusal(Request request, Command container) {
     return "ERR unknown subcommand '"
         + shown(request, 1)
@@ -47,7 +47,7 @@ final class UnknownCommand {
         + " HELP.";
   }
 
-  /** The beginning of an argument, which may be as long as it likes. */
+  /** An argument, truncated for display. */
   static String shown(Request request, int argument) {
     return request.text(argument, SHOWN_BYTES_MAX);
   }

@@ -9,11 +9,11 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes a command of a master or of an AOF that this server cannot execute. The command
- * succeeded where it was written, so an error here means one of two things: the data differs, or
- * this server does not support the command in that form.
+ * Detects commands from a master or an AOF that this server cannot execute. The command succeeded
+ * at its source, so an error here means that either the data differs or this server does not
+ * support that form of the command.
  *
- * <p>An unknown option produces all kinds of errors (XADD takes it for an invalid ID), so every
+ * <p>An unknown option can cause any kind of error (XADD parses it as an invalid ID), so every
  * error counts as unsupported unless it is declared by {@link CommandError#ofData}.
  *
  * <p>Stateless.
@@ -25,9 +25,9 @@ public final class Unsupported {
   private Unsupported() {}
 
   /**
-   * Names a command that is unknown or has the wrong number of arguments; null for any other.
+   * Describes a command that is unknown or has the wrong arity; otherwise returns null.
    *
-   * @param queued whether it may be in a transaction, which even a malformed PING discards
+   * @param queued whether it may be in a transaction, where even a malformed PING aborts the EXEC
    */
   public static @Nullable String byDeclaration(Request request, boolean queued) {
     Command command = (Command) request.command();
@@ -50,19 +50,21 @@ public final class Unsupported {
     return allowed && AbsentFeatures.ofSkippable(request) != null;
   }
 
-  /** Names the directive if it would skip this command; otherwise empty. */
+  /** A hint about {@code skip-unsupported-types} if it would skip this command; otherwise empty. */
   public static String hint(Request request) {
     return isSkipped(request, true) ? "; " + SkippedData.HINT : "";
   }
 
-  /** Names a command that failed with this error, unless the data explains the error. */
+  /**
+   * Describes a failed command as unsupported; null if the error is harmless or caused by the data.
+   */
   public static @Nullable String byError(Command command, CommandError error) {
     return matters(command) && error.kind() != CommandError.Kind.DATA
         ? inThisForm(command, error.reply())
         : null;
   }
 
-  /** Counts and names a write that failed although this server supports it. */
+  /** Counts and describes a write that failed although this server supports it. */
   static String countFailed(
       SkippedData skipped, Request request, Command command, Throwable error) {
     int key = command.firstKey();
@@ -75,7 +77,10 @@ public final class Unsupported {
         command, "that succeeded on its source and fails here", String.valueOf(error.getMessage()));
   }
 
-  /** A script is also propagated when it fails, and REPLCONF or PUBLISH change no data. */
+  /**
+   * Other errors are harmless: failed scripts are propagated too, and REPLCONF and PUBLISH change
+   * no data.
+   */
   private static boolean matters(Command command) {
     return command.isWrite() || command.name().equals("select") || command.name().equals("multi");
   }
@@ -104,7 +109,7 @@ public final class Unsupported {
             + ")");
   }
 
-  /** The text goes into a line of INFO. */
+  /** Replaces control characters, because the text appears in an INFO line. */
   private static String printable(String text) {
     return text.replaceAll("\\p{Cntrl}", " ");
   }

@@ -37,7 +37,7 @@ final class WaiterDispatch {
   private final Request served = new Request();
   private final Attempted attempted = new Attempted();
 
-  /** A waiting client's turn, as the work of its command. */
+  /** Wraps an attempt to serve a blocked client as a command handler. */
   private static final class Attempted implements CommandHandler {
     private @Nullable KeyAttempt attempt;
     private int firstKey;
@@ -52,7 +52,7 @@ final class WaiterDispatch {
 
     @Override
     public void run(Call call) {
-      answered = true; // by an error, if it comes to that
+      answered = true; // stays true if the attempt throws an error reply
       for (int key = firstKey; key < firstKey + keys; key++) {
         if (Objects.requireNonNull(attempt).attempt(call, key)) {
           return;
@@ -78,10 +78,9 @@ final class WaiterDispatch {
   }
 
   /**
-   * Serves the clients that wait for keys which are ready, each as a unit of its own; between two
-   * units.
+   * Serves the clients blocked on ready keys, each as a separate unit. Call between units.
    *
-   * @param server what to do for each client: {@link #serve}, and what the caller adds to it
+   * @param server called for each client; wraps {@link #serve}
    */
   void serveReady(KeyWaiters.Server server) {
     call.waiters().serveReady(server);
@@ -89,13 +88,13 @@ final class WaiterDispatch {
   }
 
   /**
-   * Makes one attempt of a waiting client.
+   * Makes one attempt to serve a blocked client.
    *
-   * @return whether the client was answered
+   * @return whether the client got a reply
    */
   boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument, long nowMillis) {
     long startNanos = environment.nanoTime();
-    dispatcher.flushEffects(); // what expired before this one's turn is no part of its unit
+    dispatcher.flushEffects(); // earlier expirations are not part of this unit
     client.selectBlocked(served);
     Command command = wait.command();
     String refusal = call.repliesAsRedis70() ? null : refusalNow(client, command);
@@ -128,7 +127,7 @@ final class WaiterDispatch {
   private @Nullable String refusalNow(Client client, Command command) {
     String denied =
         client.user().mayDoAll() ? null : dispatcher.access().refusal(client, served, command);
-    // A reader is served even while the load that made its key ready has yet to end.
+    // A read is served even if the load that made its key ready is still in progress.
     return denied != null || !command.isWrite()
         ? denied
         : dispatcher.refusal(command, Asked.TO_RESUME);

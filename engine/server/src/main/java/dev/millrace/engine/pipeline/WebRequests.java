@@ -10,9 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends connections that speak HTTP. A web page can have the browser of whoever reads it send a form
- * to a port of that machine, and lines of the form's body would be commands; the lines {@code POST}
- * and {@code Host:} come before them.
+ * Closes connections that send HTTP, to prevent cross-protocol scripting. A web page can make a
+ * browser post a form to a local port, and the lines of the body would run as commands. The {@code
+ * POST} and {@code Host:} lines arrive before the body.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,7 +21,7 @@ final class WebRequests {
   private static final byte[] POST = "post".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] HOST = "host:".getBytes(StandardCharsets.US_ASCII);
 
-  /** Whoever tries does it many times, and the log is for others too. */
+  /** Rate-limits the warning, so that repeated attempts do not flood the server log. */
   private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final Environment environment;
@@ -33,9 +33,9 @@ final class WebRequests {
   }
 
   /**
-   * Looks at a command that does not exist.
+   * Checks whether an unknown command is a line of an HTTP request.
    *
-   * @return whether it was a line of an HTTP request, and its connection is closed
+   * @return true if it is, and the connection was closed
    */
   boolean end(Client client, Request unknown) {
     Connection connection = client.connection();

@@ -6,9 +6,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the log begins with: a drawing for people, when they look at a terminal or ask for it by
- * {@code always-show-logo}; else a line. Scripts find port and process ID in the drawing where
- * redis-server has them.
+ * The startup banner in the server log: an ASCII logo on a terminal or with {@code
+ * always-show-logo}, otherwise one line. The logo shows the port and PID as redis-server does, for
+ * scripts that parse it.
  */
 final class Banner {
   private static final Logger LOG = LoggerFactory.getLogger(Banner.class);
@@ -18,7 +18,7 @@ final class Banner {
   static void log(Config config) {
     long plain = config.network.port.value();
     long port = plain != 0 ? plain : config.tls.port.value();
-    // The launcher looks whether it is one: to ask Java costs a start more than all of this.
+    // The launcher detects a terminal, because doing so in Java would slow startup noticeably.
     boolean isSeen = Boolean.getBoolean("millrace.terminal") && !config.server.logfile.isSet();
     if (isSeen || config.server.alwaysShowLogo.value()) {
       LOG.info(

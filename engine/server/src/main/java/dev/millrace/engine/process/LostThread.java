@@ -5,16 +5,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is done when a thread ends by an error that nobody expected there: the log says so. When the
- * Java heap is full, or no thread can be started, the process ends at once: a server that goes on
- * without one of its threads accepts clients and answers none, and whoever would start it again
- * does not see that it is gone. The launcher has the JVM itself end when an object finds no room;
- * this is for the errors that are raised by Java code.
+ * Logs uncaught exceptions. If the Java heap is full or no thread can be created, it also halts the
+ * process: a server missing one of its threads would accept clients but never reply, and its
+ * supervisor would not restart it. The launcher already makes the JVM exit on a failed heap
+ * allocation; this handles the errors thrown by Java code.
  *
  * <p>Threads: any.
  */
 final class LostThread implements Thread.UncaughtExceptionHandler {
-  /** As the JVM's own {@code -XX:+ExitOnOutOfMemoryError}. */
+  /** The same exit status as {@code -XX:+ExitOnOutOfMemoryError}. */
   static final int EXIT_STATUS = 3;
 
   private static final Logger LOG = LoggerFactory.getLogger(LostThread.class);
@@ -36,7 +35,7 @@ final class LostThread implements Thread.UncaughtExceptionHandler {
     try {
       LOG.error("thread {} terminated with an unexpected error", thread.getName(), cause);
     } finally {
-      // To tell of it may take the very memory that is missing.
+      // Exit even if logging itself runs out of memory.
       if (fatal) {
         exit.run();
       }

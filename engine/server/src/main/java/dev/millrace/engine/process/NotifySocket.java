@@ -8,8 +8,8 @@ import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The socket on which systemd hears its services: a Unix one for datagrams, which Java does not
- * have. A name that begins with {@code @} is an abstract one, of no file.
+ * The systemd notification socket. It is a Unix datagram socket, which Java does not support. A
+ * name that starts with {@code @} is in the abstract namespace.
  *
  * <pre>
  *   0          2                                       110
@@ -18,7 +18,7 @@ import java.nio.charset.StandardCharsets;
  *
  * <p>Any thread.
  *
- * @param name what {@code NOTIFY_SOCKET} says
+ * @param name the value of {@code NOTIFY_SOCKET}
  */
 record NotifySocket(String name) {
   private static final int AF_UNIX = 1;
@@ -42,7 +42,7 @@ record NotifySocket(String name) {
       MemorySegment to = arena.allocate(NAME_OFFSET + NAME_BYTES_MAX + 1L, Short.BYTES);
       to.set(ValueLayout.JAVA_SHORT, 0, (short) AF_UNIX);
       MemorySegment.copy(address, 0, to, ValueLayout.JAVA_BYTE, NAME_OFFSET, address.length);
-      // The name of a file ends with a zero byte, an abstract one with its length.
+      // A path is NUL-terminated; an abstract name is not.
       long addressBytes = (long) NAME_OFFSET + address.length + (isAbstract ? 0 : 1);
       byte[] content = lines.getBytes(StandardCharsets.UTF_8);
       MemorySegment message = arena.allocateFrom(ValueLayout.JAVA_BYTE, content);
@@ -69,7 +69,7 @@ record NotifySocket(String name) {
     return result;
   }
 
-  /** Bound when somebody wants to hear of us. */
+  /** Linked lazily, on the first notification. */
   private static final class Calls {
     static final SystemCall SOCKET = SystemCall.returningInt("socket");
     static final SystemCall SENDTO = SystemCall.returningLong("sendto");

@@ -12,14 +12,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What Linux is told of whom to end first when memory runs out ({@code oom-score-adj}): one value
- * for a master, another for a replica. Turned off, the value found at first is put back. The third
- * of {@code oom-score-adj-values} is for processes that save, of which there are none here.
+ * Applies {@code oom-score-adj} for the Linux OOM killer, with one value for a master and another
+ * for a replica. Turning it off restores the original value. The third entry of {@code
+ * oom-score-adj-values} is for forked children, which Millrace does not have.
  *
  * <p>Owned by: executor thread.
  */
 public final class OomScore {
-  /** Where Linux keeps it; procfs is memory, not a disk: writing it waits for nothing. */
+  /** The procfs file. Writing it involves no disk I/O and does not block. */
   public static final Path OF_THIS_PROCESS = Path.of("/proc/self/oom_score_adj");
 
   private static final int MOST = 1000;
@@ -29,7 +29,7 @@ public final class OomScore {
   private final ServerSettings settings;
   private final BooleanSupplier isReplica;
 
-  /** What was there before it was first written; null while nothing is. */
+  /** The original value; null while it is not overridden. */
   private @Nullable Integer found;
 
   public OomScore(Path file, ServerSettings settings, BooleanSupplier isReplica) {
@@ -38,7 +38,7 @@ public final class OomScore {
     this.isReplica = isReplica;
   }
 
-  /** Sees to it that the directives have effect, now and when they change. */
+  /** Applies the directives, now and whenever they change. */
   public void watch() {
     settings.oomScoreAdj.onChange(this::apply);
     settings.oomScoreAdjValues.onChange(this::apply);
@@ -46,9 +46,9 @@ public final class OomScore {
   }
 
   /**
-   * Puts the directives into effect.
+   * Applies the directives.
    *
-   * @throws ConfigException when the system refuses
+   * @throws ConfigException if the value cannot be set
    */
   void apply() throws ConfigException {
     try {
@@ -63,7 +63,7 @@ public final class OomScore {
     }
   }
 
-  /** The server has become a replica, or a master. */
+  /** Called when the server becomes a replica or a master. */
   public void roleChanged() {
     try {
       apply();

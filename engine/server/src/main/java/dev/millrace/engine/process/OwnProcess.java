@@ -8,13 +8,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The entry of this package: a server that has the process to itself, as the operating system and a
- * service manager see it.
+ * The entry point of this package: operating system and service manager integration for a server
+ * that runs as its own process.
  *
- * <p>Threads: the main thread, and the one that runs the shutdown hook.
+ * <p>Threads: the main thread and the shutdown hook's thread.
  */
 public final class OwnProcess {
-  /** The system property that says that the process, and so its server log, is Millrace's own. */
+  /**
+   * The system property that marks a standalone Millrace process, which controls its own logging.
+   */
   public static final String OWN_PROCESS = "millrace.process";
 
   /** The system property that limits the server log to errors. */
@@ -38,9 +40,9 @@ public final class OwnProcess {
   }
 
   /**
-   * Opens the server log, writes its first lines, and tells the service manager of the start.
+   * Opens the server log, writes its first lines, and notifies the service manager of the startup.
    *
-   * @throws IOException when the file of {@code logfile} cannot be written
+   * @throws IOException if {@code logfile} cannot be written
    */
   public static OwnProcess begin(Config config) throws IOException {
     StopSignals.ignoreOthers();
@@ -52,7 +54,9 @@ public final class OwnProcess {
         config, Supervision.begin(config.server.supervised.value(), System.getenv()));
   }
 
-  /** The system ends a process that grows beyond its group's limit, without a word. */
+  /**
+   * A process that exceeds its cgroup memory limit is OOM-killed with nothing in the server log.
+   */
   private static void warnOfLimit(Config config) {
     long limit = SystemMemory.HERE.groupBytes();
     if (limit != Long.MAX_VALUE
@@ -80,7 +84,7 @@ public final class OwnProcess {
   }
 
   /**
-   * The port is open and the dataset loaded.
+   * Called when the port is open and the dataset is loaded.
    *
    * @param isLinked whether a replica has synchronized with its master; called by another thread
    */

@@ -48,8 +48,8 @@ final class PidFile {
   }
 
   /**
-   * The process that the file names, unless it started after the file was written, and so only has
-   * the same number. A wrapper script that has started this server is not an owner either.
+   * The live process that owns the PID file. Ignores a process that started after the file was
+   * written (PID reuse), and a wrapper script that started this server.
    */
   private static Optional<ProcessHandle> owner(Path file) throws IOException {
     if (!Files.isRegularFile(file)) {

@@ -5,8 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has a signal to this process do something else than end it: {@code sun.misc.Signal}, which the
- * compiler lets nobody name without a warning.
+ * Installs signal handlers through {@code sun.misc.Signal}. Uses reflection, because a direct
+ * reference causes a compiler warning.
  *
  * <p>Threads: any.
  */
@@ -16,9 +16,9 @@ final class ProcessSignal {
   private ProcessSignal() {}
 
   /**
-   * From now on a signal does this, in a thread of its own each time.
+   * Runs {@code action} on a new thread each time the signal arrives.
    *
-   * @param name without SIG, as {@code TERM}
+   * @param name without SIG, such as {@code TERM}
    */
   static void heed(String name, Runnable action) {
     handle(
@@ -33,12 +33,12 @@ final class ProcessSignal {
                 }));
   }
 
-  /** From now on a signal does nothing. */
+  /** Ignores the signal from now on. */
   static void ignore(String name) {
     handle(name, handler -> handler.getField("SIG_IGN").get(null));
   }
 
-  /** Gives what is to be called, or stands for what the system does, as the JDK's type. */
+  /** Produces a {@code sun.misc.SignalHandler}: a callback, or a constant such as SIG_IGN. */
   private interface Handling {
     Object by(Class<?> handler) throws ReflectiveOperationException;
   }
@@ -52,7 +52,7 @@ final class ProcessSignal {
           .invoke(
               null, signal.getConstructor(String.class).newInstance(name), handling.by(handler));
     } catch (ReflectiveOperationException e) {
-      // As with -Xrs, by which somebody has the JVM leave signals to the system.
+      // This happens with -Xrs, for example, which disables the JVM's signal handling.
       LOG.warn(
           "cannot install a handler for SIG{}, so its default action applies: {}",
           name,

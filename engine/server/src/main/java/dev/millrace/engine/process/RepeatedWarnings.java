@@ -23,7 +23,7 @@ final class RepeatedWarnings extends TurboFilter {
   private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int KINDS_MAX = 30;
 
-  /** Ratis's own count of repetitions, which would make each of them a new kind. */
+  /** Ratis's repetition counter, which would make every repeat look like a new warning. */
   private static final Pattern REPETITIONS = Pattern.compile(" \\(Repeated [^)]*\\)");
 
   /** Two faults that a voter logs once itself, and the line that Ratis adds to every failure. */

@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * The file that {@code logfile} names. It is opened for each line, as redis-server does it: so
- * logrotate moves it away, and nobody has to be told.
+ * Appends to {@code logfile}. As in redis-server, the file is reopened for each line, so logrotate
+ * can move it without signalling the server.
  *
  * <p>Any thread.
  */
@@ -19,9 +19,9 @@ final class ServerLogFile extends AppenderBase<ILoggingEvent> {
   private final ServerLogLayout line;
 
   /**
-   * Lines go to a file from now on.
+   * Creates the appender and checks that the file is writable.
    *
-   * @throws IOException when it cannot be written
+   * @throws IOException if it is not
    */
   ServerLogFile(Path file, ServerLogLayout line) throws IOException {
     this.file = file;

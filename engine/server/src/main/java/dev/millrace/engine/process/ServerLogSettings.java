@@ -9,26 +9,26 @@ import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 
 /**
- * Puts {@code logfile} and {@code loglevel} into effect where the log is ours: an application that
- * has the server within it, or who gives Logback a configuration, decides about it alone. Loads no
- * class of Logback before it knows, for such an application may have none.
+ * Applies {@code logfile} and {@code loglevel}, unless an embedding application or a custom Logback
+ * configuration controls logging. Loads no Logback class before checking that, because an embedding
+ * application may not have Logback.
  *
- * <p>Threads: the one that starts the server, then the executor.
+ * <p>Threads: the thread that starts the server, then the executor.
  */
 final class ServerLogSettings {
   private static volatile boolean ours;
 
   private ServerLogSettings() {}
 
-  /** The log is written by {@link StandardOutputLog}. */
+  /** Enables these settings. Called when {@link StandardOutputLog} has configured logging. */
   static void areInForce() {
     ours = true;
   }
 
   /**
-   * From now on the log is what the settings say.
+   * Applies the logging directives, now and whenever they change.
    *
-   * @throws IOException when its file cannot be written
+   * @throws IOException if the log file cannot be written
    */
   static void apply(Config config) throws IOException {
     if (!ours) {
@@ -58,7 +58,7 @@ final class ServerLogSettings {
     }
   }
 
-  /** Sets who tells whether this is a replica, which each line shows. */
+  /** Sets the source of the role shown in each log line. */
   static void role(Mode mode, BooleanSupplier isReplica) {
     if (ours) {
       ServerLogLayout.role(

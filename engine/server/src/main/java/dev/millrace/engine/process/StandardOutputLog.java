@@ -14,13 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What Logback is told in a process of Millrace's own where nobody tells it otherwise by {@code
- * -Dlogback.configurationFile}: to the standard output, as Redis does without {@code logfile}; the
- * libraries speak only of trouble. As code, for reading the same from XML takes a tenth of a second
- * of each start.
+ * The default Logback configuration of a standalone Millrace process, unless {@code
+ * -Dlogback.configurationFile} is set. It logs to standard output, as Redis does without {@code
+ * logfile}, and limits libraries to warnings. It is code because parsing XML would add 100 ms to
+ * each startup.
  *
- * <p>Logback finds it in every application that has this module on its class path, and is told
- * there to look further.
+ * <p>Logback discovers it in any application with this module on the class path; there it defers to
+ * the next configurator.
  */
 public final class StandardOutputLog extends ContextAwareBase implements Configurator {
   @Override
@@ -43,7 +43,7 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
     out.start();
     boolean quiet = Boolean.getBoolean(OwnProcess.QUIET);
     context.getLogger("dev.millrace").setLevel(quiet ? Level.ERROR : Level.INFO);
-    // It would tell of each client that does not wait for our farewell.
+    // Netty would warn about every client that disconnects before our close_notify.
     context.getLogger("io.netty.handler.ssl").setLevel(Level.ERROR);
     // The S3 client logs to standard output otherwise, and can quote lines of a credentials file.
     context.getLogger("software.amazon").setLevel(Level.OFF);
@@ -61,7 +61,7 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
-  /** {@code loglevel}. */
+  /** Applies {@code loglevel}. */
   static void setLevel(LogLevel level) {
     context()
         .getLogger("dev.millrace")
@@ -75,9 +75,9 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
   }
 
   /**
-   * {@code logfile}: from now on the log is there.
+   * Redirects the server log to {@code logfile}.
    *
-   * @throws IOException when the file cannot be written
+   * @throws IOException if the file cannot be written
    */
   static void moveTo(Path file) throws IOException {
     ServerLogFile appender = new ServerLogFile(file, new ServerLogLayout());

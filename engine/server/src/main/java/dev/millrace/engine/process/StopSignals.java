@@ -12,11 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What SIGTERM and SIGINT do to a running server: they ask for the end as SHUTDOWN does, by {@code
- * shutdown-on-sigterm} and {@code shutdown-on-sigint}. So SHUTDOWN ABORT can take it back, and a
- * server whose dataset cannot be saved goes on. Who insists by a second SIGINT has it end at once.
+ * Handles SIGTERM and SIGINT like SHUTDOWN, with the options of {@code shutdown-on-sigterm} and
+ * {@code shutdown-on-sigint}. SHUTDOWN ABORT can therefore cancel the shutdown, and a server that
+ * cannot save its dataset keeps running. A second SIGINT exits immediately.
  *
- * <p>Threads: the JVM's, one for each signal that arrives.
+ * <p>Threads: one JVM thread per signal.
  */
 public final class StopSignals {
   private static final Logger LOG = LoggerFactory.getLogger(StopSignals.class);
@@ -25,7 +25,7 @@ public final class StopSignals {
   /** Hands a cluster master's slots to a replica, and waits for the outcome. */
   @FunctionalInterface
   public interface Failover {
-    /** Does nothing on any other server. */
+    /** Does nothing unless this server is a cluster master. */
     void run() throws InterruptedException;
   }
 
@@ -36,14 +36,14 @@ public final class StopSignals {
   private final Consumer<Runnable> executor;
   private final Consumer<Boolean> ending;
 
-  /** From a signal until what it asked for has failed or was taken back. */
+  /** True from a signal until its shutdown fails or is aborted. */
   private final AtomicBoolean asked = new AtomicBoolean();
 
   /**
-   * For the server of these.
+   * Creates the handlers.
    *
-   * @param executor runs something on the executor's thread, even during a slow script
-   * @param ending tells the next server whether it may wait for our directories; does file I/O
+   * @param executor runs a task on the executor thread, even during a slow script
+   * @param ending marks our directory locks as worth waiting for by the next server; does file I/O
    */
   public StopSignals(
       Environment environment,
@@ -61,16 +61,15 @@ public final class StopSignals {
   }
 
   /**
-   * A closed terminal ends no server, as little as an alarm that somebody has set: Redis ignores
-   * both. The other signals are the JVM's (SIGQUIT has it print its threads), or end the process as
-   * they end Redis.
+   * Ignores SIGHUP and SIGALRM, as Redis does. Other signals are handled by the JVM (SIGQUIT prints
+   * a thread dump) or terminate the process, as in Redis.
    */
   static void ignoreOthers() {
     ProcessSignal.ignore("HUP");
     ProcessSignal.ignore("ALRM");
   }
 
-  /** From now on the signals are heeded so; until then they end the process. */
+  /** Installs the handlers. Until then the signals terminate the process. */
   public void heed() {
     ProcessSignal.heed("TERM", () -> end("SIGTERM", settings.shutdownOnSigterm.value()));
     ProcessSignal.heed(
@@ -86,7 +85,7 @@ public final class StopSignals {
         });
   }
 
-  /** What a signal asks for. */
+  /** Handles a stop signal: logs it, fails over if configured, and requests a shutdown. */
   public void end(String signal, Set<ShutdownMode> modes) {
     asked.set(true);
     announce("Received " + signal + " scheduling shutdown...");
@@ -113,10 +112,10 @@ public final class StopSignals {
   }
 
   /**
-   * Requests a shutdown. As in Redis, a signal does not change the options of one that is under
-   * way.
+   * Requests a shutdown. As in Redis, a signal does not change the options of a shutdown in
+   * progress.
    *
-   * @param goesOn told on the executor's thread when it does not end, after all
+   * @param goesOn called on the executor thread if the shutdown fails or is aborted
    */
   public void end(Set<ShutdownMode> modes, Runnable goesOn) {
     Boolean save = modes.contains(ShutdownMode.SAVE) ? Boolean.TRUE : null;
@@ -134,7 +133,7 @@ public final class StopSignals {
             lifecycle.isShuttingDown() ? Lifecycle.Shutdown.DEFAULT : how,
             reason -> {
               goesOn.run();
-              // The executor must not wait for a file.
+              // The executor must not block on file I/O.
               environment.newThread("goes-on", () -> ending.accept(false)).start();
             }));
   }

@@ -13,14 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whoever has started the process and waits to hear how it gets on ({@code supervised}). systemd is
- * told by datagrams, and as long as a start or an end takes it is asked for more time, for a large
- * dataset takes longer than its patience. upstart waits for the process to stop itself.
+ * Reports status to the service manager ({@code supervised}). systemd is notified by datagrams, and
+ * its timeout is extended throughout startup and shutdown, which can be slow with a large dataset.
+ * upstart waits for the process to send itself SIGSTOP.
  *
- * <p>Any thread; what is sent leaves by a thread of its own.
+ * <p>Any thread; a dedicated thread sends the notifications.
  */
 public final class Supervision {
-  /** Nobody waits. */
+  /** No service manager. */
   public static final Supervision NONE = new Supervision(Supervised.NO, null);
 
   private static final Logger LOG = LoggerFactory.getLogger(Supervision.class);
@@ -34,7 +34,7 @@ public final class Supervision {
   private final @Nullable NotifySocket systemd;
   private final @Nullable ScheduledThreadPoolExecutor thread;
 
-  /** Whether something is under way that may take longer than systemd waits. */
+  /** Whether an operation is in progress that may exceed systemd's timeout. */
   private volatile boolean busy;
 
   private volatile boolean saveAnnounced;
@@ -58,7 +58,7 @@ public final class Supervision {
     }
   }
 
-  /** Finds out who waits, as the setting and the environment say, and tells of the start. */
+  /** Detects the service manager from the setting and the environment, and reports the startup. */
   static Supervision begin(Supervised wanted, Map<String, String> environment) {
     String socket = environment.get("NOTIFY_SOCKET");
     boolean hasUpstart = environment.containsKey("UPSTART_JOB");
@@ -93,16 +93,16 @@ public final class Supervision {
     return supervision;
   }
 
-  /** Who it is, as INFO says it. */
+  /** The service manager's name, as shown in INFO. */
   public String name() {
     return by.name().toLowerCase(Locale.ROOT);
   }
 
   /**
-   * The port is open and the dataset loaded.
+   * Reports readiness, once the port is open and the dataset is loaded.
    *
    * @param isReplica whether there is a master
-   * @param isLinked whether its dataset has come; asked by the thread of this
+   * @param isLinked whether the sync with the master has finished; polled by the supervision thread
    */
   void ready(boolean isReplica, BooleanSupplier isLinked) {
     busy = false;
@@ -135,13 +135,13 @@ public final class Supervision {
     }
   }
 
-  /** The end has begun with a snapshot. */
+  /** Reports that a shutdown has started saving a snapshot. */
   public void saving() {
     saveAnnounced = true;
     takesTime("STATUS=Saving the final RDB snapshot");
   }
 
-  /** There is no end after all. */
+  /** Reports that the shutdown was aborted. */
   public void staysOn() {
     if (saveAnnounced) {
       saveAnnounced = false;
@@ -150,7 +150,7 @@ public final class Supervision {
     }
   }
 
-  /** The process ends. */
+  /** Reports that the process is exiting. */
   void ending() {
     takesTime("STOPPING=1");
   }
@@ -179,7 +179,7 @@ public final class Supervision {
         socket.send(lines);
       }
     } catch (IOException e) {
-      busy = false; // It is told of the next step, but not every few seconds.
+      busy = false; // Stop periodic extensions, but still try the next status.
       LOG.warn("systemd supervision error: {}", e.getMessage());
     }
   }

@@ -1,6 +1,6 @@
 /**
- * The server as a process: signals, systemd, the pid file, the OOM score and the server log. Begin
- * with {@code OwnProcess}, the entry. An embedded server uses only {@code StopSignals} and {@code
+ * Process-level integration: signals, systemd, the PID file, the OOM score and the server log. The
+ * entry point is {@code OwnProcess}. An embedded server uses only {@code StopSignals} and {@code
  * OomScore}.
  */
 @NullMarked

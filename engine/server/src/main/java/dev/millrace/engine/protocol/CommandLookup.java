@@ -3,15 +3,15 @@ package dev.millrace.engine.protocol;
 import dev.millrace.engine.memory.KeyHashing;
 import org.jspecify.annotations.Nullable;
 
-/** Finds a command by the name a client sent. Called on every I/O thread at once. */
+/** Finds a command by the name that a client sent. Called concurrently by all I/O threads. */
 @FunctionalInterface
 public interface CommandLookup {
   /**
-   * The command of that name in any case.
+   * Looks up a command, ignoring case.
    *
    * @param nameAddress first byte of the name
    * @param nameLength its length in bytes
-   * @return null when there is none
+   * @return null if the command is unknown
    */
   @Nullable KnownCommand find(long nameAddress, int nameLength);
 

@@ -2,7 +2,7 @@ package dev.millrace.engine.protocol;
 
 import org.jspecify.annotations.Nullable;
 
-/** Where the replies to the server's own clients go: back to their pool. */
+/** The reply sink of internal clients: discards replies and returns their buffers to the pool. */
 public final class DroppedReplies implements ReplySink {
   @Override
   public void send(

@@ -3,13 +3,13 @@ package dev.millrace.engine.protocol;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Splits an inline command, a line as a person types it, into arguments by the rules of Redis:
- * blanks separate; "..." takes \n \r \t \b \a \xHH and \ before any other byte; '...' takes \'
- * only; a closing quote must be followed by a blank or the end; a quote may open inside a word.
+ * Splits an inline command into arguments by Redis's rules: whitespace separates arguments; "..."
+ * supports \n \r \t \b \a \xHH and \ before any other byte; '...' supports only \'; a closing quote
+ * must be followed by whitespace or the end of the line; a quote may open inside a word.
  *
- * <p>An argument never grows by being unquoted, so it is written over the line it came from.
+ * <p>Unquoting never lengthens an argument, so it is done in place.
  *
- * <p>Owned by: the thread that decodes; holds its place in one line.
+ * <p>Owned by: the decoding thread; holds the parse position within one line.
  */
 final class InlineCommand {
   private long base;

@@ -1,13 +1,13 @@
 package dev.millrace.engine.protocol;
 
-/** What must be known of a command before it runs, to hash its key and to look ahead. */
+/** The command metadata needed before execution, for key hashing and prefetching. */
 public interface KnownCommand {
-  /** Position of the command's first key among its arguments, the name being 0; 0 when none. */
+  /** The index of the first key argument, where the command name is 0; 0 if there is no key. */
   int firstKey();
 
   /**
-   * Position of the argument that is looked up in the collection under the first key: a field of a
-   * hash, a member of a set; 0 when there is none.
+   * The index of the argument that is looked up within the first key's collection, such as a hash
+   * field or a set member; 0 if there is none.
    */
   default int member() {
     return 0;

@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client did wrong on the wire. It ends the connection: the commands before it are answered,
- * then the error, then the connection closes. The texts are those of Redis 7.0.
+ * A RESP protocol violation by a client. The preceding commands get their replies, then the error
+ * is sent and the connection is closed. The messages match Redis 7.0.
  */
 public final class ProtocolError {
   static final ProtocolError BIG_INLINE = says("too big inline request");
@@ -18,7 +18,7 @@ public final class ProtocolError {
   static final ProtocolError UNAUTHENTICATED_COUNT = says("unauthenticated multibulk length");
   static final ProtocolError UNAUTHENTICATED_LENGTH = says("unauthenticated bulk length");
 
-  /** The query buffer limit was passed: the connection closes without a word, as in Redis. */
+  /** The query buffer limit was exceeded. As in Redis, the connection closes without a reply. */
   static final ProtocolError BUFFER_LIMIT =
       new ProtocolError("query buffer limit reached", new byte[0]);
 
@@ -35,9 +35,9 @@ public final class ProtocolError {
         reason, ("-ERR Protocol error: " + reason + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
   }
 
-  /** The length line of an argument begins with another byte than {@code $}. */
+  /** An argument's length line does not start with {@code $}. */
   static ProtocolError expectedDollar(byte got) {
-    // An error reply is one line, so a line break shows as a blank.
+    // An error reply is one line, so show a line break as a space.
     char shown = got == '\r' || got == '\n' ? ' ' : (char) (got & 0xff);
     return says("expected '$', got '" + shown + "'");
   }
@@ -47,7 +47,7 @@ public final class ProtocolError {
     return this == BUFFER_LIMIT;
   }
 
-  /** For the log. */
+  /** The description for the server log. */
   public String reason() {
     return reason;
   }

@@ -5,12 +5,11 @@ import dev.millrace.engine.memory.Memory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the commands looked up last by the bytes of their names, for clients send few different
- * ones, each time in the same spelling. Only names of up to eight bytes; the rest goes to the table
- * behind.
+ * A cache of recent command lookups, keyed by the exact bytes of the name, because clients use few
+ * commands and spell them consistently. Names longer than eight bytes bypass the cache.
  *
- * <p>A name becomes a number by two loads that may overlap, so nothing beyond it is read; together
- * with the length it tells names apart.
+ * <p>A name is packed into a long with two possibly overlapping loads, so nothing past its end is
+ * read. That value and the length identify the name.
  *
  * <p>Owned by: one thread.
  */
@@ -25,7 +24,7 @@ public final class RecentCommands implements CommandLookup {
   private final byte[] lengths = new byte[SLOTS];
   private final @Nullable KnownCommand[] commands = new @Nullable KnownCommand[SLOTS];
 
-  /** Remembers what {@code table} finds. */
+  /** Caches the lookups of {@code table}. */
   public RecentCommands(CommandLookup table) {
     this.table = table;
   }

@@ -9,9 +9,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A piece of reply on its way from the executor to a socket, and the message that carries it there.
- * Its bytes lie off-heap. When the network discards it, sent or not, it returns to where it came
- * from.
+ * An off-heap chunk of reply data, which also serves as the message from the executor to the event
+ * loop. Once sent or dropped, it is returned to its pool or owner.
  *
  * <p>Owned by: the executor while it is filled; the event loop from {@link ReplySink#send} on.
  */
@@ -39,7 +38,7 @@ public abstract sealed class ReplyBuffer {
     return new Foreign(MemorySegment.ofBuffer(bytes).address(), bytes.remaining(), released);
   }
 
-  /** A buffer without bytes, which runs an action when all before it was sent or dropped. */
+  /** An empty marker that runs an action once all earlier buffers are sent or dropped. */
   public static ReplyBuffer mark(Runnable reached) {
     return new Foreign(0, 0, reached);
   }
@@ -49,34 +48,34 @@ public abstract sealed class ReplyBuffer {
     return address;
   }
 
-  /** Bytes it can hold. */
+  /** The capacity in bytes. */
   public int capacity() {
     return capacity;
   }
 
-  /** Bytes it holds. */
+  /** The number of bytes written. */
   public int length() {
     return length;
   }
 
-  /** The next of the chain, null after the last. */
+  /** The next buffer in the chain, or null. */
   public @Nullable ReplyBuffer next() {
     return next;
   }
 
-  /** Ends the chain here and gives what followed; null after the last. */
+  /** Unlinks and returns the rest of the chain; null if this is the last buffer. */
   public @Nullable ReplyBuffer detach() {
     ReplyBuffer following = next;
     next = null;
     return following;
   }
 
-  /** Continues the chain, which ends here, with another buffer. */
+  /** Appends a buffer. This buffer must be the last of its chain. */
   public void link(ReplyBuffer following) {
     next = following;
   }
 
-  /** Makes this, the first of a chain, the message that carries the rest. */
+  /** Sets the chain's destination and the actions that follow it. Call on the head of the chain. */
   public void addressTo(
       ReplySink target, @Nullable RequestBuffer completesBatch, boolean closeAfterwards) {
     for (ReplyBuffer b = this; b != null; b = b.next) {
@@ -86,12 +85,12 @@ public abstract sealed class ReplyBuffer {
     closeAfter = closeAfterwards;
   }
 
-  /** Whom it goes to; it must have been addressed. */
+  /** The destination set by {@link #addressTo}. */
   public ReplySink sink() {
     return Objects.requireNonNull(sink, "a reply without an address");
   }
 
-  /** The batch this message gives back, if any. */
+  /** The batch that this message returns to its connection, if any. */
   public @Nullable RequestBuffer completes() {
     return completes;
   }
@@ -101,7 +100,7 @@ public abstract sealed class ReplyBuffer {
     return closeAfter;
   }
 
-  /** Bytes of this and all that follow in the chain. */
+  /** The total length of the chain from this buffer on. */
   public long chainBytes() {
     long bytes = 0;
     for (ReplyBuffer b = this; b != null; b = b.next) {
@@ -110,7 +109,7 @@ public abstract sealed class ReplyBuffer {
     return bytes;
   }
 
-  /** Bytes of memory of this and all that follow in the chain. */
+  /** The total capacity of the chain from this buffer on. */
   public long chainMemoryBytes() {
     long bytes = 0;
     for (ReplyBuffer b = this; b != null; b = b.next) {
@@ -119,10 +118,7 @@ public abstract sealed class ReplyBuffer {
     return bytes;
   }
 
-  /**
-   * Takes over the bytes of another buffer, which is given back, when there is room for them. The
-   * bytes that this one holds stay in place.
-   */
+  /** Appends another buffer's bytes and releases it, if they fit. Existing bytes do not move. */
   public boolean absorb(ReplyBuffer other) {
     if (!(this instanceof Pooled && other instanceof Pooled)
         || length + other.length > capacity()) {
@@ -134,7 +130,7 @@ public abstract sealed class ReplyBuffer {
     return true;
   }
 
-  /** Gives back this buffer and all that follow it. */
+  /** Releases this buffer and the rest of the chain. */
   public void discardChain() {
     ReplyBuffer b = this;
     while (b != null) {
@@ -173,7 +169,7 @@ public abstract sealed class ReplyBuffer {
 
   abstract void goHome();
 
-  /** One with memory of its own, which is used again. */
+  /** A reusable buffer that owns its memory. */
   static final class Pooled extends ReplyBuffer {
     private final ReplyPool pool;
     private final Region region;
@@ -194,7 +190,7 @@ public abstract sealed class ReplyBuffer {
     }
   }
 
-  /** A large value, where the dataset has it. Nothing is ever written to it. */
+  /** A read-only, zero-copy view of a large value in the dataset. */
   static final class Lent extends ReplyBuffer {
     private final Loan loan;
 

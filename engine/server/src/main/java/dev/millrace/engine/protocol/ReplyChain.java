@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of one client's replies until they are sent: a chain of buffers that grows, is cut
- * back, and is bounded. What the bytes mean is {@link ReplyWriter}'s business.
+ * One client's unsent reply bytes: a bounded chain of buffers that can grow and be truncated.
+ * {@link ReplyWriter} adds the RESP encoding.
  *
  * <p>Owned by: executor thread.
  */
@@ -16,10 +16,10 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   /** Room for the longest header: a type byte, 20 digits, CRLF. */
   static final int HEADER_BYTES = 24;
 
-  /** Says how much may be written before it is sent. */
+  /** Limits how much output may be buffered before a flush. */
   @FunctionalInterface
   public interface Bound {
-    /** Whether so many bytes may wait here; asked once per buffer. */
+    /** Whether this many pending bytes are allowed; checked once per buffer. */
     boolean admits(long bytesPending);
   }
 
@@ -31,13 +31,13 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   private @Nullable ReplyBuffer head;
   private @Nullable ReplyBuffer tail;
 
-  /** Where the next byte goes; {@link #room} or {@link #spaceFor} come first. */
+  /** The write address. Call {@link #room} or {@link #spaceFor} before writing. */
   long at;
 
   private long limit;
   private long sealedBytes;
 
-  // Collections whose length is not known yet: where the header will go, innermost last.
+  // A stack of header positions for open collections whose length is not yet known.
   private @Nullable ReplyBuffer[] openBuffer = new @Nullable ReplyBuffer[4];
   private int[] openPosition = new int[4];
   private int openCount;
@@ -47,15 +47,14 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     this.sink = sink;
   }
 
-  /** Sets how much may be written between two flushes (L7); without it, any amount. */
+  /** Sets the output limit between two flushes (L7); unlimited by default. */
   public void bound(Bound value) {
     bound = value;
   }
 
   /**
-   * True when more was written than the bound admits. What was written is gone by then, what is
-   * written from now on is dropped: the client cannot be told anything any more. A command that
-   * writes without an end looks here.
+   * Whether the limit was exceeded. All pending and future output is then discarded, so the client
+   * gets no more replies. Commands with unbounded output check this to stop early.
    */
   public boolean isOverflowed() {
     return overflowed;
@@ -67,8 +66,8 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Unwrites everything after a mark taken at a command boundary, collections left open included:
-   * {@code CLIENT REPLY OFF}, a command that must stay silent or fails halfway.
+   * Discards everything after a mark taken at a command boundary, including open collections. Used
+   * for {@code CLIENT REPLY OFF} and for commands that must not reply or fail midway.
    */
   public void truncate(long mark) {
     assert overflowed || mark <= bytesPending();
@@ -112,8 +111,8 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Takes what was written, unsent: to be sent later (the reply gate) or read by the server itself.
-   * Null when there is nothing.
+   * Detaches the pending output without sending it, for the reply gate or for the server's own use.
+   * Returns null if there is none.
    */
   public @Nullable ReplyBuffer take() {
     assert openCount == 0 : "a collection is still open";
@@ -132,10 +131,10 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Sends what was written. With nothing written and nothing else to say this does nothing.
+   * Sends the pending output. Does nothing if there is no output, batch or close to deliver.
    *
-   * @param completes the batch that is done with; null when the executor keeps it or there is none
-   * @param closeAfter whether the connection closes once this was sent
+   * @param completes the finished batch; null if the executor keeps it or there is none
+   * @param closeAfter whether to close the connection after sending
    */
   public void flush(@Nullable RequestBuffer completes, boolean closeAfter) {
     ReplyBuffer first = take();
@@ -144,7 +143,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     }
   }
 
-  /** Drops what is written and not sent, and all that is to come: the client is being closed. */
+  /** Discards all pending and future output, because the client is being closed. */
   public void drop() {
     overflowed = true;
     if (tail != null) {
@@ -152,7 +151,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     }
   }
 
-  /** Bytes that are RESP already. */
+  /** Appends bytes that are already RESP-encoded. */
   public void raw(byte[] bytes) {
     int from = 0;
     while (from < bytes.length) {
@@ -163,7 +162,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     }
   }
 
-  /** Bytes that are RESP already, from memory. */
+  /** Appends off-heap bytes that are already RESP-encoded. */
   public void raw(long address, long length) {
     if (length > 0 && length <= limit - at) {
       Memory.copy(address, at, length);
@@ -186,11 +185,11 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Takes over bytes that stay where they are, unless the system refuses a buffer to follow them.
+   * Appends a lent value without copying. Takes ownership unless allocating the next buffer fails.
    */
   final void append(Loan value, int length) {
     ReplyBuffer before = Objects.requireNonNull(tail);
-    // Never the last of the chain, for that one is written to.
+    // A lent buffer must never be the tail, because the tail is written to.
     next(1);
     if (overflowed) {
       value.giveBack();
@@ -220,15 +219,15 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     at += HEADER_BYTES;
   }
 
-  /** Address of the innermost gap; it has none once the chain {@link #isOverflowed}. */
+  /** The address of the innermost gap; invalid once the chain {@link #isOverflowed}. */
   final long gap() {
     return Objects.requireNonNull(openBuffer[openCount - 1]).address()
         + openPosition[openCount - 1];
   }
 
   /**
-   * Moves what follows the innermost gap in the same buffer down to where its header ends. Later
-   * buffers stay as they are.
+   * Closes the innermost gap by moving the rest of its buffer down to {@code headerEnd}. Later
+   * buffers are unchanged.
    */
   final void closeGap(long headerEnd) {
     long content = gap() + HEADER_BYTES;
@@ -255,8 +254,8 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Announces that many bytes. If they are the first, they get a buffer that holds them all: a
-   * reply in one piece is sent together with those of other clients, in one system call.
+   * A size hint. An empty chain gets a buffer that fits all {@code bytes}, because a contiguous
+   * reply can share one system call with other clients' replies.
    */
   final void expect(long bytes) {
     if (tail == null) {
@@ -264,14 +263,17 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     }
   }
 
-  /** Makes sure that so few bytes lie in one piece. */
+  /** Ensures contiguous space for a small number of bytes. */
   final void room(int bytes) {
     if (limit - at < bytes) {
       next(bytes);
     }
   }
 
-  /** Free bytes at the current place, a new buffer for {@code wanted} bytes when there are none. */
+  /**
+   * Returns the current buffer's free space, first adding a buffer for {@code wanted} if it is
+   * full.
+   */
   final long spaceFor(long wanted) {
     if (at == limit) {
       next(wanted);
@@ -299,7 +301,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     limit = at + fresh.capacity();
   }
 
-  /** Gives back all buffers but one, over which is written again and again. */
+  /** Releases all buffers but one, which absorbs and discards all further writes. */
   private void overflow(ReplyBuffer last) {
     overflowed = true;
     ReplyBuffer b = Objects.requireNonNull(head);

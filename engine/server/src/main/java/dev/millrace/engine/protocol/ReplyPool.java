@@ -7,16 +7,16 @@ import org.jctools.queues.varhandle.MpscVarHandleArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reply buffers of one executor, in three sizes. They come back from any thread; of those that
- * are free it keeps a bounded number and unmaps the others.
+ * One executor's pool of reply buffers, in three sizes. Any thread may return a buffer. A bounded
+ * number of free buffers is kept, and the rest are unmapped.
  *
  * <p>Owned by: executor thread; {@link #give} any thread.
  */
 public final class ReplyPool implements AutoCloseable {
-  /** Size of a usual buffer. */
+  /** The default buffer size. */
   public static final int SMALL_BYTES = 16 * 1024;
 
-  /** Holds any string that is too short to be lent, with its header. */
+  /** Fits any string below the zero-copy threshold, including its header. */
   static final int MEDIUM_BYTES = 36 * 1024;
 
   /** Size of the buffers a big value is spread over. */
@@ -47,12 +47,12 @@ public final class ReplyPool implements AutoCloseable {
     return doubles;
   }
 
-  /** Buffers that exist, in use or free. Any thread. */
+  /** The number of allocated buffers, in use or free. Any thread. */
   public int mapped() {
     return mapped.get();
   }
 
-  /** The smallest buffer that holds so many bytes, or else a large one. */
+  /** Returns the smallest buffer that fits {@code bytes}, or a large one if none does. */
   ReplyBuffer take(long bytes) {
     Shelf shelf = shelfFor(bytes);
     Pooled free = shelf.take();
@@ -75,13 +75,13 @@ public final class ReplyPool implements AutoCloseable {
     if (closed || !shelf.returned.offer(buffer)) {
       unmap(buffer);
     } else if (closed) {
-      close(); // it closed between the two looks, and may have missed this one
+      close(); // closed between the two checks, so this buffer may have been missed
     }
   }
 
   /**
-   * Unmaps what is free; what is still under way unmaps itself when it comes back. The executor no
-   * longer writes.
+   * Unmaps the free buffers; those in use are unmapped when returned. The executor must have
+   * stopped writing.
    */
   @Override
   public synchronized void close() {
@@ -97,7 +97,7 @@ public final class ReplyPool implements AutoCloseable {
   }
 
   /**
-   * The free buffers of one size: the last one back is the first out, for its bytes are in cache.
+   * The free buffers of one size. LIFO, because recently used buffers are still in the CPU cache.
    */
   private final class Shelf {
     final int bufferBytes;

@@ -2,19 +2,19 @@ package dev.millrace.engine.protocol;
 
 import org.jspecify.annotations.Nullable;
 
-/** Where replies go: a connection, or something that looks at them. */
+/** The destination of replies: a connection or an internal consumer. */
 public interface ReplySink {
   /**
-   * Takes a chain of buffers, to be sent in this order after all that came before.
+   * Queues a chain of buffers after all earlier output.
    *
-   * @param first the first of the chain; null when there is nothing to send
-   * @param completes the batch that is done with, back to its connection; null when none
-   * @param closeAfter whether the connection closes once all of this was sent
+   * @param first the head of the chain; null if there is nothing to send
+   * @param completes a finished batch to return to its connection, or null
+   * @param closeAfter whether to close the connection after sending
    */
   void send(@Nullable ReplyBuffer first, @Nullable RequestBuffer completes, boolean closeAfter);
 
   /**
-   * Says that a buffer was sent or dropped. Any thread.
+   * Called when a buffer was sent or dropped. Any thread.
    *
    * @param bytes its capacity
    */

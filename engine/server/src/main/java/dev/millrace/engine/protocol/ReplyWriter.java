@@ -27,7 +27,7 @@ public final class ReplyWriter extends ReplyChain {
   private static final int OK_BYTES = 5;
   private static final int BULK_FRAME_BYTES = HEADER_BYTES + 2;
 
-  /** Room for a number of 64 bits with a sign and a point. */
+  /** Room for a 64-bit number with a sign and a decimal point. */
   private static final int FIXED_BYTES = 48;
 
   private final DoubleFormat doubles;
@@ -95,7 +95,7 @@ public final class ReplyWriter extends ReplyChain {
     return lastError;
   }
 
-  /** Error lines written so far: whether a command failed shows in the difference. */
+  /** The number of errors written. Compare it before and after a command to detect a failure. */
   public long errors() {
     return errors;
   }
@@ -112,7 +112,7 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** A bulk string that is sent from where it lies, and given back once it is sent or dropped. */
+  /** A bulk string sent without copying. The loan is returned once it is sent or dropped. */
   public void bulk(Loan value, int length) {
     try {
       header((byte) '$', length);
@@ -144,7 +144,7 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** The ID of a stream's entry as a bulk string: two unsigned numbers with a hyphen between. */
+  /** A stream entry ID as a bulk string: two unsigned numbers separated by a hyphen. */
   public void bulkId(long millis, long sequence) {
     header((byte) '$', Decimal.unsignedLength(millis) + 1L + Decimal.unsignedLength(sequence));
     room(2 * HEADER_BYTES);
@@ -154,12 +154,12 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** The null that stands for a missing string. */
+  /** A null bulk string. */
   public void nullBulk() {
     raw(protocol == 2 ? NULL_BULK : NULL_RESP3);
   }
 
-  /** The null that stands for a missing array. */
+  /** A null array. */
   public void nullArray() {
     raw(protocol == 2 ? NULL_ARRAY : NULL_RESP3);
   }
@@ -179,12 +179,12 @@ public final class ReplyWriter extends ReplyChain {
     header(protocol == 2 ? (byte) '*' : (byte) '~', elements);
   }
 
-  /** Header of a message the client did not ask for. In RESP2 an array. */
+  /** Header of a push message. In RESP2 an array. */
   public void push(long elements) {
     header(protocol == 2 ? (byte) '*' : (byte) '>', elements);
   }
 
-  /** Header of attributes, twice as many elements follow, then the reply itself. RESP3 only. */
+  /** Header of an attribute map, followed by its key-value pairs and then the reply. RESP3 only. */
   public void attribute(long entries) {
     assert protocol == 3 : "RESP2 has no attributes";
     header((byte) '|', entries);
@@ -208,7 +208,7 @@ public final class ReplyWriter extends ReplyChain {
     bulkWritten(doubles.write(value, at + 5));
   }
 
-  /** A double with so many digits behind the point, at most 19, as a bulk string. */
+  /** A double with a fixed number of decimal places, at most 19, as a bulk string. */
   public void bulkFixed(double value, int decimals) {
     room(HEADER_BYTES + FIXED_BYTES);
     int length = RealText.writeFixed(value, decimals, false, at + 5);
@@ -216,8 +216,8 @@ public final class ReplyWriter extends ReplyChain {
   }
 
   /**
-   * A double with up to so many digits behind the point, zeros at the end left out; in RESP2 a bulk
-   * string. Where doubles have their shortest text, that is written instead.
+   * A double with up to {@code decimals} decimal places and no trailing zeros; in RESP2 a bulk
+   * string. With {@link DoubleFormat#SHORTEST}, that format is used instead.
    */
   public void shortDouble(double value, int decimals) {
     if (doubles == DoubleFormat.SHORTEST) {
@@ -235,8 +235,8 @@ public final class ReplyWriter extends ReplyChain {
   }
 
   /**
-   * Puts the header before the text of a bulk string that was written behind the room for the
-   * longer of two headers: its length has one digit or two.
+   * Completes a bulk string whose text was already written at {@code at + 5}, which leaves room for
+   * a two-digit length. Moves the text down if the length has one digit.
    */
   private void bulkWritten(int length) {
     long text = writeHeader(at, (byte) '$', length);
@@ -272,7 +272,7 @@ public final class ReplyWriter extends ReplyChain {
     }
   }
 
-  /** Text for people, with a format of three letters ({@code txt}); in RESP2 a bulk string. */
+  /** A verbatim string with a three-letter format such as {@code txt}; in RESP2 a bulk string. */
   public void verbatim(String format, byte[] text) {
     assert format.length() == 3;
     if (protocol == 2) {
@@ -285,7 +285,7 @@ public final class ReplyWriter extends ReplyChain {
     crlf();
   }
 
-  /** Begins text for people of any length: {@link #part}s follow, then {@link #endVerbatim}. */
+  /** Starts a verbatim string of unknown length: call {@link #part}, then {@link #endVerbatim}. */
   public void beginVerbatim(String format) {
     begin();
     partsFrom = bytesPending();
@@ -294,12 +294,12 @@ public final class ReplyWriter extends ReplyChain {
     }
   }
 
-  /** More of the text that was begun. */
+  /** Appends to the open verbatim string. */
   public void part(String text) {
     chars(text, false);
   }
 
-  /** Ends the text that was begun. */
+  /** Ends the open verbatim string. */
   public void endVerbatim() {
     end(protocol == 2 ? (byte) '$' : (byte) '=', bytesPending() - partsFrom);
     crlf();
@@ -363,7 +363,7 @@ public final class ReplyWriter extends ReplyChain {
     return end + 2;
   }
 
-  /** Line breaks inside a line would end it, so there they become blanks, as in Redis. */
+  /** With {@code oneLine}, replaces CR and LF with spaces, as Redis does. */
   private void chars(String text, boolean oneLine) {
     int n = text.length();
     int i = 0;

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A cursor over one decoded command. It points into its {@link RequestBuffer} and is valid until
- * that is changed or given back. Moving it allocates nothing.
+ * that buffer is modified or released. Moving it does not allocate.
  *
- * <p>Owned by: whoever reads the buffer, the executor as a rule.
+ * <p>Owned by: the thread that reads the buffer, normally the executor.
  */
 public final class Request {
   private long base;
@@ -56,14 +56,16 @@ public final class Request {
   }
 
   /**
-   * Address of the command as it arrived, 0 when those bytes cannot be passed on as they are: it
-   * came inline, or with other bytes where a CRLF belongs (which Redis lets pass).
+   * The address of the command's raw bytes; 0 if they cannot be propagated verbatim, because the
+   * command was inline or had other bytes in place of a CRLF (which Redis tolerates).
    */
   public long wireAddress() {
     return wireAddress;
   }
 
-  /** Length of the command as it arrived, from {@code *} to the last CRLF; 0 with no address. */
+  /**
+   * The length of the raw command, from {@code *} to the last CRLF; 0 if it has no wire address.
+   */
   public int wireLength() {
     return wireLength;
   }
@@ -80,7 +82,7 @@ public final class Request {
     return bytes;
   }
 
-  /** The command of that name, null when unknown. */
+  /** The resolved command; null if unknown. */
   public @Nullable KnownCommand command() {
     return command;
   }
@@ -99,7 +101,7 @@ public final class Request {
     return new String(bytes(i), StandardCharsets.ISO_8859_1);
   }
 
-  /** The beginning of argument i, as {@link #text(int)}. */
+  /** Like {@link #text(int)}, truncated to {@code bytesMax}. */
   public String text(int i, int bytesMax) {
     return new String(
         Memory.bytes(address(i), Math.min(bytesMax, length(i))), StandardCharsets.ISO_8859_1);
@@ -108,7 +110,7 @@ public final class Request {
   /**
    * A copy of argument i. Allocates.
    *
-   * @throws MemoryRefusedError when it is so long that the heap could be full of its copies
+   * @throws MemoryRefusedError if it is so large that copies could exhaust the heap
    */
   public byte[] bytes(int i) {
     int length = length(i);
@@ -116,7 +118,7 @@ public final class Request {
     return Memory.bytes(address(i), length);
   }
 
-  /** Whether argument i spells that keyword, given in lower case, in any mixture of cases. */
+  /** Whether argument i equals the given lower-case keyword, ignoring case. */
   public boolean is(int i, byte[] lowerCaseAscii) {
     return Memory.equalIgnoreCase(address(i), length(i), lowerCaseAscii);
   }

@@ -10,8 +10,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes a client sent, and the index of the commands found in them. The bytes stay where they
- * arrived; the index holds positions relative to the buffer, so that both may grow.
+ * A client's input bytes and an index of the commands decoded from them. Commands are decoded in
+ * place, and the index stores relative positions so that the buffer can grow.
  *
  * <pre>
  *   bytes   [ command 0 | command 1 | ... | beginning of the next command | free ]
@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
  *   command i owns the words [firstArgument[i], firstArgument[i + 1])
  * </pre>
  *
- * It also serves to keep commands for later (a MULTI queue): see {@link #add(Request)}.
+ * It is also used to store commands for later (a MULTI queue): see {@link #add(Request)}.
  *
- * <p>Owned by: one thread at a time; handing it over publishes it.
+ * <p>Owned by: one thread at a time; the hand-over provides safe publication.
  */
 public class RequestBuffer implements AutoCloseable {
-  /** Bytes a buffer begins with; the pages behind it are touched only as bytes arrive. */
+  /** The initial capacity. Its pages are touched only as bytes arrive. */
   public static final int INITIAL_BYTES = 128 * 1024;
 
   private static final int GROWS_AT_ONCE_BYTES = 4 * INITIAL_BYTES;
@@ -33,12 +33,12 @@ public class RequestBuffer implements AutoCloseable {
   private static final int INITIAL_ARGUMENTS = 2048;
   private static final int INITIAL_COMMANDS = 64;
 
-  /** Where it begins, and returns to when it is cleared. */
+  /** The initial region, which {@link #clear} reverts to. */
   private Region initial;
 
   private ByteBuffer initialView;
 
-  /** Where grown regions come from and go to; null when they are mapped and unmapped. */
+  /** The pool of larger regions; null to map and unmap them directly. */
   private final @Nullable SpareRegions spares;
 
   private Region region;
@@ -49,7 +49,7 @@ public class RequestBuffer implements AutoCloseable {
   private int expected;
   private boolean borrowed;
 
-  /** Most bytes and arguments that it held before it was cleared. */
+  /** High-water marks of bytes and arguments, updated by {@link #clear}. */
   private int filledMost;
 
   private int argumentsMost;
@@ -67,17 +67,17 @@ public class RequestBuffer implements AutoCloseable {
   private long[] keyHashes = new long[INITIAL_COMMANDS];
   private @Nullable ProtocolError error;
 
-  /** A buffer of the usual size. */
+  /** Creates a buffer with the default capacity. */
   public RequestBuffer() {
     this(INITIAL_BYTES);
   }
 
-  /** A buffer that begins with that many bytes. */
+  /** Creates a buffer with the given initial capacity. */
   public RequestBuffer(int initialBytes) {
     this(initialBytes, null);
   }
 
-  /** A buffer of the usual size that shares what it grows by with others of its thread. */
+  /** Creates a default-sized buffer that grows using its thread's pool of spare regions. */
   protected RequestBuffer(SpareRegions spares) {
     this(INITIAL_BYTES, spares);
   }
@@ -92,7 +92,7 @@ public class RequestBuffer implements AutoCloseable {
     capacity = initialBytes;
   }
 
-  /** Number of whole commands. */
+  /** The number of complete commands. */
   public final int count() {
     return count;
   }
@@ -129,17 +129,17 @@ public class RequestBuffer implements AutoCloseable {
     return Memory.hash(base + (word >>> 32), word & 0xffffffffL);
   }
 
-  /** The mistake that follows the last command; null when there is none. */
+  /** The protocol error after the last command; null if there is none. */
   public final @Nullable ProtocolError error() {
     return error;
   }
 
-  /** Bytes held, those of the command that is not whole yet included. */
+  /** The number of bytes held, including any incomplete command. */
   public final int filled() {
     return filled;
   }
 
-  /** Bytes there is room for without growing. */
+  /** The current capacity in bytes. */
   public final int capacity() {
     return capacity;
   }
@@ -150,28 +150,29 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   /**
-   * Off-heap bytes that count as its owner's: those filled, and the whole once it has grown. What a
-   * buffer begins with is shared, for it goes round among all owners.
+   * The off-heap bytes charged to the client: the used bytes, or the full capacity once the buffer
+   * has grown. Unused initial capacity is not charged, because pooled buffers are shared by all
+   * clients.
    */
   public final long heldBytes() {
     long index = argumentCapacity > INITIAL_ARGUMENTS ? argumentCapacity : argumentCount;
     return (capacity > INITIAL_BYTES ? capacity : filled) + 8L * index;
   }
 
-  /** Memory that it takes while it is empty: the pages it has ever touched. */
+  /** The resident memory of the empty buffer: all pages it has ever touched. */
   public final long restingBytes() {
     return Pages.roundUp(Math.min(filledMost, initial.bytes()))
         + Pages.roundUp(8L * Math.min(argumentsMost, argumentCapacity));
   }
 
-  /** Off-heap bytes of the index of arguments in use. */
+  /** The off-heap bytes used by the argument index. */
   public final long indexBytes() {
     return 8L * argumentCount;
   }
 
   /**
-   * A view of exactly the next {@code bytes} bytes to be filled; follow by {@link #filled(int)}.
-   * The same object every time.
+   * A view of the next {@code bytes} bytes to fill; call {@link #filled(int)} afterwards. Every
+   * call reuses the same ByteBuffer.
    */
   public final ByteBuffer space(int bytes) {
     growEarly();
@@ -187,12 +188,12 @@ public class RequestBuffer implements AutoCloseable {
 
   private void growEarly() {
     if (expected > capacity && expected <= GROWS_AT_ONCE_BYTES && filled >= INITIAL_BYTES / 4) {
-      // It will have to grow, and now there is less to move.
+      // Growth is inevitable, and there is less to copy now.
       ensureRoom(expected - filled);
     }
   }
 
-  /** Says that {@code bytes} more bytes were filled in. */
+  /** Records that {@code bytes} more bytes were written. */
   public final void filled(int bytes) {
     assert bytes >= 0 && filled + bytes <= capacity;
     filled += bytes;
@@ -213,8 +214,8 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   /**
-   * Holds bytes that lie elsewhere and stay as they are, in place of its own, until {@link #clear}.
-   * Nothing may be appended to them.
+   * Wraps external read-only memory instead of this buffer's own, until {@link #clear}. Nothing may
+   * be appended meanwhile.
    */
   public final void borrow(long address, int bytes) {
     assert filled == 0 && count == 0 : "the buffer holds bytes of its own";
@@ -230,7 +231,7 @@ public class RequestBuffer implements AutoCloseable {
     for (int i = 0; request.wireLength() == 0 && i < request.argc(); i++) {
       needed += request.length(i);
     }
-    // Growing doubles the capacity, which is less than what is needed.
+    // Growth doubles a capacity that is below needed, so the result still fits in an int.
     return needed <= capacity || needed <= DOUBLING_BYTES_MAX || fitsByOneStep(request, needed);
   }
 
@@ -238,7 +239,7 @@ public class RequestBuffer implements AutoCloseable {
     return request.wireLength() > 0 && capacity < DOUBLING_BYTES_MAX && needed <= Integer.MAX_VALUE;
   }
 
-  /** Keeps a copy of a command of another buffer, as the last of this one. */
+  /** Appends a copy of a command from another buffer. */
   public final void add(Request request) {
     int start = filled;
     int wire = request.wireLength();
@@ -258,7 +259,7 @@ public class RequestBuffer implements AutoCloseable {
     endCommand(start, wire, request.command(), request.keyHash());
   }
 
-  /** Appends a command made here, not by a client. It has no wire bytes. */
+  /** Appends a server-generated command. It has no wire bytes. */
   public final void add(CommandLookup lookup, byte[]... command) {
     int start = filled;
     for (byte[] argument : command) {
@@ -269,7 +270,7 @@ public class RequestBuffer implements AutoCloseable {
     endCommand(start, 0, lookup, lookup.hashing());
   }
 
-  /** Appends an argument of a command that is made here, piece by piece; see {@link #endMade}. */
+  /** Appends one argument of a server-generated command; finish with {@link #endMade}. */
   public final void argument(long address, int bytes) {
     int position = filled;
     append(address, bytes);
@@ -288,7 +289,7 @@ public class RequestBuffer implements AutoCloseable {
     endCommand(filled, 0, lookup, lookup.hashing());
   }
 
-  /** Forgets everything. Memory that was grown is given back. */
+  /** Empties the buffer and releases any memory beyond the initial capacity. */
   public void clear() {
     filledMost = Math.max(filledMost, filled);
     argumentsMost = Math.max(argumentsMost, argumentCount);
@@ -321,7 +322,7 @@ public class RequestBuffer implements AutoCloseable {
     argumentRegion.close();
   }
 
-  // What the decoder does.
+  // Methods for the decoder.
 
   final long base() {
     return base;
@@ -343,12 +344,14 @@ public class RequestBuffer implements AutoCloseable {
     this.error = error;
   }
 
-  /** The command being received will reach up to that position: growing stops there at first. */
+  /**
+   * Hints that the incoming command extends to {@code end}, so that growth does not overshoot it.
+   */
   final void expect(long end) {
     expected = (int) Math.min(end, RequestLimits.COMMAND_BYTES_MAX);
   }
 
-  /** Drops what follows the last whole command, because it was carried to another buffer. */
+  /** Truncates after the last complete command, once the rest has moved to another buffer. */
   final void cut(int filledBytes) {
     filled = filledBytes;
     argumentCount = firstArgument[count];
@@ -362,9 +365,7 @@ public class RequestBuffer implements AutoCloseable {
     argumentCount++;
   }
 
-  /**
-   * Ends a command whose arguments were added since the last: looks it up, hashes its first key.
-   */
+  /** Completes the current command: looks it up and hashes its first key. */
   final void endCommand(int start, int wire, CommandLookup lookup, KeyHashing hashing) {
     int first = firstArgument[count];
     long name = argumentWord(first);
@@ -399,8 +400,8 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   /**
-   * Makes room for {@code bytes} more: doubles, but not beyond the end that is known, so that
-   * memory follows the bytes that arrived and not the length a client announced.
+   * Makes room for {@code bytes} more by doubling, capped at the expected end. Memory thus grows
+   * with the bytes received, not with the length that a client declares.
    */
   final void ensureRoom(int bytes) {
     if (bytes <= capacity - filled) {

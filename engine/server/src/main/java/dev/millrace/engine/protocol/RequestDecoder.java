@@ -4,24 +4,24 @@ import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Finds the commands in the bytes of one client, in place, and resumes at any byte.
+ * An incremental, in-place decoder of one client's commands. It can resume at any byte.
  *
  * <pre>
- *   *2\r\n$3\r\nGET\r\n$1\r\nk\r\n      a command: a count, then so many arguments, each with its length
- *   GET k\r\n                           the same inline
- *   *0\r\n, *-1\r\n, an empty line      nothing
+ *   *2\r\n$3\r\nGET\r\n$1\r\nk\r\n      a count, followed by length-prefixed arguments
+ *   GET k\r\n                           the same command inline
+ *   *0\r\n, *-1\r\n, an empty line      ignored
  * </pre>
  *
- * As lenient and as strict as Redis 7.0: numbers are canonical; the byte after a header's CR and
- * the two bytes after an argument may be anything (such a command has no wire bytes to pass on); a
- * NUL in a line hides the rest of it. The result does not depend on how the bytes were split on the
- * way.
+ * It accepts exactly what Redis 7.0 accepts: numbers must be canonical; the byte after a header's
+ * CR and the two bytes after an argument may be anything (such a command cannot be propagated
+ * verbatim); a NUL hides the rest of its line. The result does not depend on how the input was
+ * fragmented.
  *
- * <p>Bounds: lines by {@link RequestLimits#LINE_BYTES}, arguments by {@code proto-max-bulk-len}, a
- * whole command by {@code client-query-buffer-limit} (Redis holds arguments that are whole outside
- * of that buffer, here they count).
+ * <p>Limits: {@link RequestLimits#LINE_BYTES} per line, {@code proto-max-bulk-len} per argument,
+ * and {@code client-query-buffer-limit} per command (unlike in Redis, complete arguments count
+ * toward it).
  *
- * <p>Owned by: one thread, with the buffer it fills.
+ * <p>Owned by: one thread, together with the buffer it fills.
  */
 public final class RequestDecoder {
   private static final long NOT_A_NUMBER = Long.MAX_VALUE;
@@ -41,7 +41,7 @@ public final class RequestDecoder {
   private boolean unlimitedBulk;
 
   /**
-   * Set for what lies in a file, which must stay as it is: inline commands are unquoted in place.
+   * Set for AOF data. It must not be modified, so inline commands (unquoted in place) are rejected.
    */
   private boolean readsLog;
 
@@ -52,7 +52,7 @@ public final class RequestDecoder {
   private long bulkLength = NONE;
   private boolean canonical;
 
-  // What readShortHeader found.
+  // The results of readShortHeader.
   private int headerCr;
   private int headerValue;
 
@@ -62,19 +62,19 @@ public final class RequestDecoder {
     this.limits = limits;
   }
 
-  /** Whether the client has yet to authenticate: smaller limits hold from the next byte on. */
+  /** Sets whether the lower limits for unauthenticated clients apply, from the next byte on. */
   public void restricted(boolean restricted) {
     this.restricted = restricted;
   }
 
-  /** Lifts {@code proto-max-bulk-len}: for the stream of a master or of our own log. */
+  /** Disables {@code proto-max-bulk-len}, for a master's stream or the AOF. */
   public void unlimitedBulk(boolean unlimited) {
     this.unlimitedBulk = unlimited;
   }
 
   /**
-   * Reads a log, whose bytes it does not change: a line that begins with {@code #} is an annotation
-   * of a redis-server's, and passed over; any other that is no array is a mistake.
+   * Enables AOF mode, which never modifies the input. Lines starting with {@code #} are
+   * redis-server annotations and are skipped; any other non-array line is a protocol error.
    */
   public void readsLog(boolean reads) {
     readsLog = reads;
@@ -85,7 +85,7 @@ public final class RequestDecoder {
     return argumentsLeft > 0 ? commandStart : position;
   }
 
-  /** Forgets where it stood: the next buffer begins at 0 with a new command. */
+  /** Resets the state, so that decoding starts a new command at position 0 of the next buffer. */
   public void reset() {
     position = 0;
     commandStart = 0;
@@ -95,8 +95,8 @@ public final class RequestDecoder {
   }
 
   /**
-   * Decodes what has arrived in the buffer since the last call, until it holds {@code maxCommands}
-   * commands, a mistake, or no more whole command.
+   * Decodes new input until the buffer has {@code maxCommands} commands, a protocol error occurs,
+   * or no complete command remains.
    */
   public void decode(RequestBuffer in, int maxCommands) {
     while (in.error() == null && in.count() < maxCommands && position < in.filled()) {
@@ -121,8 +121,8 @@ public final class RequestDecoder {
   }
 
   /**
-   * Moves what follows the last whole command of {@code from} to the beginning of the empty buffer
-   * {@code to}, where decoding goes on.
+   * Moves the bytes after the last complete command of {@code from} into the empty buffer {@code
+   * to}, where decoding continues.
    */
   public void carry(RequestBuffer from, RequestBuffer to) {
     assert to.filled() == 0 && to.count() == 0;
@@ -176,8 +176,8 @@ public final class RequestDecoder {
   }
 
   /**
-   * Takes arguments for as long as they are whole, canonical and shorter than a hundred bytes, as
-   * most are: the header of such a one is a single load, and no limit is that low.
+   * Fast path for complete, canonical arguments shorter than 100 bytes. Their header is read with a
+   * single load, and they are below every limit.
    */
   private void readShortArguments(RequestBuffer in) {
     long base = in.base();
@@ -302,13 +302,13 @@ public final class RequestDecoder {
   }
 
   /**
-   * Reads the number of a header line that is whole and has up to nine digits, as nearly all have,
-   * in one pass; false: it must be looked at the long way.
+   * Fast path for a complete header line with up to nine digits. Returns false if the general
+   * parser is needed.
    */
   private boolean readShortHeader(RequestBuffer in) {
     long base = in.base();
     int first = position + 1;
-    // The byte after the CR must be there too.
+    // The byte after the CR must have arrived too.
     int end = Math.min(in.filled() - 1, first + SHORT_DIGITS + 1);
     int value = 0;
     int at = first;
@@ -333,19 +333,21 @@ public final class RequestDecoder {
     return true;
   }
 
-  /** Position of the CR that ends the header line, once the byte after it is there too; or -1. */
+  /**
+   * The position of the header line's CR, once the following byte has also arrived; otherwise -1.
+   */
   private int headerEnd(RequestBuffer in, ProtocolError tooLong) {
     int cr = find(in, (byte) '\r', tooLong);
     return cr + 1 < in.filled() ? cr : -1;
   }
 
   /**
-   * Position of the byte that ends the line, or -1 while it is not there. Remembers how far it
-   * looked, so that a line that comes byte by byte is read once.
+   * The position of the line terminator, or -1 if it has not arrived. Resumes the previous scan, so
+   * a line that arrives byte by byte is scanned only once.
    */
   private int find(RequestBuffer in, byte wanted, ProtocolError tooLong) {
     long base = in.base();
-    // One byte more than the limit is what Redis has to see before it complains.
+    // Redis reports an error only after seeing one byte more than the limit.
     int end = (int) Math.min(in.filled(), (long) position + RequestLimits.LINE_BYTES + 1);
     int i = Math.max(scanned, position);
     while (i < end) {
@@ -377,9 +379,7 @@ public final class RequestDecoder {
     }
   }
 
-  /**
-   * A number without sign, blank or zero before it, but for a minus; else {@link #NOT_A_NUMBER}.
-   */
+  /** Parses a canonical integer (no plus, spaces or leading zeros); else {@link #NOT_A_NUMBER}. */
   private static long number(long from, long to) {
     long digits = to - from;
     if (digits <= 0 || digits > 20) {
@@ -402,7 +402,7 @@ public final class RequestDecoder {
       }
       value = value * 10 + digit;
     }
-    // Nineteen digits fit 64 bits without a sign, so one too many shows as a negative value.
+    // Nineteen digits fit in an unsigned long, so overflow shows as a negative value.
     if (negative) {
       return value < 0 && value != Long.MIN_VALUE ? NOT_A_NUMBER : -value;
     }

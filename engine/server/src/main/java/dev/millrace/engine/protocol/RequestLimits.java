@@ -9,15 +9,15 @@ public final class RequestLimits {
   /** Longest line: an inline command, a count or a length. */
   public static final int LINE_BYTES = 64 * 1024;
 
-  /** Most arguments of a command from a client that must authenticate first. */
+  /** The maximum argument count for an unauthenticated client. */
   public static final int UNAUTHENTICATED_ARGUMENTS = 10;
 
-  /** Longest argument from a client that must authenticate first. */
+  /** The maximum argument length for an unauthenticated client. */
   public static final int UNAUTHENTICATED_BULK_BYTES = 16 * 1024;
 
   /**
-   * Longest command there can be, for positions inside a buffer are ints. A higher {@code
-   * client-query-buffer-limit} is taken as this.
+   * The hard limit on command size, because buffer positions are ints. A higher {@code
+   * client-query-buffer-limit} is capped to this.
    */
   public static final int COMMAND_BYTES_MAX = Integer.MAX_VALUE - (1 << 20);
 
@@ -34,7 +34,7 @@ public final class RequestLimits {
     maxBulkBytes = bytes;
   }
 
-  /** Most bytes of one command, held until it is whole ({@code client-query-buffer-limit}). */
+  /** The maximum buffered size of an incomplete command ({@code client-query-buffer-limit}). */
   public long queryBufferBytes() {
     return Math.min(queryBufferBytes, COMMAND_BYTES_MAX);
   }

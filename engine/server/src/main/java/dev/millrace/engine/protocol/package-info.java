@@ -1,6 +1,6 @@
 /**
- * The Redis protocol: requests decoded in place in off-heap buffers, replies written straight into
- * off-heap buffers. Knows bytes and no command: what a command is comes in through {@link
+ * RESP: requests are decoded in place in off-heap buffers, and replies are written directly into
+ * off-heap buffers. This package has no command definitions; it resolves names through {@link
  * dev.millrace.engine.protocol.CommandLookup}.
  */
 @NullMarked

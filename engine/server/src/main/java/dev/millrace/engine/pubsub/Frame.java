@@ -29,13 +29,13 @@ public final class Frame implements AutoCloseable {
     return this;
   }
 
-  /** Begins bytes that stand for themselves, not a whole message. */
+  /** Starts a raw fragment without a message header. */
   public Frame beginPart() {
     used = 0;
     return this;
   }
 
-  /** Makes the message one of RESP2 or RESP3. */
+  /** Switches the message to RESP2 or RESP3. */
   public Frame protocol(int version) {
     Memory.putByte(region.address(), version == 2 ? (byte) '*' : (byte) '>');
     return this;
@@ -73,7 +73,7 @@ public final class Frame implements AutoCloseable {
     return raw(value).lineEnd();
   }
 
-  /** A missing string, as a client of that protocol reads it. */
+  /** Appends a null bulk string in the given protocol version. */
   public Frame nullBulk(int version) {
     raw(version == 2 ? "$-1" : "_");
     return lineEnd();
@@ -84,7 +84,7 @@ public final class Frame implements AutoCloseable {
     return this;
   }
 
-  /** Bytes as they are. */
+  /** Appends raw off-heap bytes. */
   public Frame raw(long from, long length) {
     reserve(length);
     Memory.copy(from, region.address() + used, length);
@@ -92,7 +92,7 @@ public final class Frame implements AutoCloseable {
     return this;
   }
 
-  /** Bytes as they are. */
+  /** Appends raw bytes. */
   public Frame raw(byte[] value) {
     reserve(value.length);
     Memory.put(region.address() + used, value, 0, value.length);
@@ -100,7 +100,7 @@ public final class Frame implements AutoCloseable {
     return this;
   }
 
-  /** Characters as they are, one byte each. */
+  /** Appends raw characters, one byte each. */
   public Frame raw(String text) {
     reserve(text.length());
     for (int i = 0; i < text.length(); i++) {
@@ -110,7 +110,7 @@ public final class Frame implements AutoCloseable {
     return this;
   }
 
-  /** One byte as it is. */
+  /** Appends one raw byte. */
   public Frame raw(int value) {
     reserve(1);
     Memory.putByte(region.address() + used, (byte) value);
@@ -118,14 +118,14 @@ public final class Frame implements AutoCloseable {
     return this;
   }
 
-  /** A number's digits as they are. */
+  /** Appends a number's decimal digits, without RESP framing. */
   public Frame digits(long value) {
     reserve(HEADER_BYTES);
     used += Decimal.format(value, region.address() + used);
     return this;
   }
 
-  /** The end of a line. */
+  /** Appends CRLF. */
   public Frame lineEnd() {
     return raw('\r').raw('\n');
   }

@@ -8,9 +8,9 @@ import dev.millrace.engine.memory.Memory;
 import java.util.function.IntSupplier;
 
 /**
- * Publishes what happens to keys, as far as {@code notify-keyspace-events} asks for it: the event
- * to the channel of the key, the key to the channel of the event, and a hash's fields to the subkey
- * channels. Allocates nothing.
+ * Publishes the notifications enabled by {@code notify-keyspace-events}: the event name on the
+ * keyspace channel, the key on the keyevent channel, and hash fields on the subkey channels. Does
+ * not allocate.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,9 +21,9 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
   private final Frame message = new Frame();
 
   /**
-   * Publishes there.
+   * Publishes through {@code pubSub}.
    *
-   * @param wanted bits of {@link KeyspaceEvents}
+   * @param wanted the enabled {@link KeyspaceEvents} flags
    */
   public KeyspaceNotifications(PubSub pubSub, IntSupplier wanted) {
     this.pubSub = pubSub;

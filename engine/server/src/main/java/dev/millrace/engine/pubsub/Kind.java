@@ -1,6 +1,6 @@
 package dev.millrace.engine.pubsub;
 
-/** What can be listened to, and the words Redis uses when it is. */
+/** The kinds of subscription, with their names in Redis's replies. */
 enum Kind {
   CHANNEL("subscribe", "unsubscribe"),
   PATTERN("psubscribe", "punsubscribe"),
@@ -14,12 +14,12 @@ enum Kind {
     this.unsubscribed = unsubscribed;
   }
 
-  /** First element of the answer to a subscription. */
+  /** The first element of the subscribe reply. */
   String subscribed() {
     return subscribed;
   }
 
-  /** First element of the answer to its end. */
+  /** The first element of the unsubscribe reply. */
   String unsubscribed() {
     return unsubscribed;
   }

@@ -3,16 +3,16 @@ package dev.millrace.engine.pubsub;
 import dev.millrace.engine.command.Call;
 
 /**
- * The way of a message to those who listen at other servers.
+ * Forwards messages to subscribers on other servers.
  *
  * <p>Runs on: executor thread.
  */
 @FunctionalInterface
 public interface MessageRoute {
   /**
-   * Passes the message of a PUBLISH or SPUBLISH on.
+   * Forwards the message of a PUBLISH or SPUBLISH.
    *
-   * @param toShard whether it is to a shard channel
+   * @param toShard whether the channel is a shard channel
    */
   void passOn(Call call, boolean toShard);
 }

@@ -10,7 +10,7 @@ import dev.millrace.engine.memory.SlabAllocator;
 import java.util.function.LongSupplier;
 
 /**
- * Everything that reaches clients without their asking for it each time, wired together.
+ * Wires together the push features: Pub/Sub, keyspace notifications and MONITOR.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,7 +20,7 @@ public final class Messaging implements AutoCloseable {
   private final KeyspaceNotifications keyEvents;
   private final Monitors monitors;
 
-  /** The parts, for these clients; what they keep off-heap lies in {@code memory}. */
+  /** Creates the components, which allocate their off-heap state from {@code memory}. */
   public Messaging(SlabAllocator memory, Clients clients, Config config, LongSupplier clockMicros) {
     outbox = new Outbox(clients, config.network.clientOutputBufferLimit::value);
     pubSub = new PubSub(memory, outbox);
@@ -40,7 +40,7 @@ public final class Messaging implements AutoCloseable {
     return monitors;
   }
 
-  /** Makes commands and the keyspace tell what happens to keys. */
+  /** Registers for key events from commands and the keyspace. */
   public void listenTo(Call call, Keyspace keyspace) {
     call.onKeyEvent(keyEvents);
     if (!call.repliesAsRedis70()) {
@@ -52,7 +52,7 @@ public final class Messaging implements AutoCloseable {
         keyEvents.happened(KeyspaceEvents.KEY_MISS, "keymiss", database, key, length));
   }
 
-  /** Forgets a client that is gone or begins anew (RESET). */
+  /** Removes a client's subscriptions and MONITOR state on disconnect or RESET. */
   public void forget(Client client) {
     pubSub.forget(client);
     monitors.forget(client);

@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * MONITOR: clients that are shown every command once it has run, as a status line with its time,
- * database, sender and quoted arguments. Administrative commands are left out, passwords struck
- * out. Without such a client a command pays for one comparison.
+ * Implements MONITOR. Each executed command is sent as a status line with its time, database,
+ * client address and quoted arguments. Admin commands are omitted and passwords are redacted. With
+ * no monitors, the cost per command is one comparison.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,7 +36,6 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
   private final List<Client> watching = new ArrayList<>();
   private final Frame line = new Frame();
 
-  /** Nobody watches yet. */
   public Monitors(Outbox outbox, LongSupplier clockMicros) {
     this.outbox = outbox;
     this.clockMicros = clockMicros;
@@ -60,7 +59,7 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
     call.reply().ok();
   }
 
-  /** Forgets a client that is gone or begins anew. */
+  /** Removes a monitor on disconnect or RESET. */
   public void forget(Client client) {
     if (client.isMonitor()) {
       client.monitor(false);
@@ -68,14 +67,14 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
     }
   }
 
-  /** Clients that watch. */
+  /** The number of MONITOR clients. */
   public int count() {
     return watching.size();
   }
 
   @Override
   public void ran(Client client, Request request, Command command, long nanos) {
-    // One that waited for keys was shown when it began to.
+    // A blocked command was already shown when it blocked.
     if (!watching.isEmpty() && !(client.blocker() instanceof KeyWait)) {
       showUnlessHidden(client, request, command);
     }
@@ -112,14 +111,14 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
     }
   }
 
-  /** What is replayed from the log happened long ago. */
+  /** Commands replayed from the AOF are not shown. */
   private static boolean mayBeShown(Client client) {
     return client.connection() != null || client.master() != null;
   }
 
   @Override
   public void refused(Client client, Request request, Command command) {
-    // An EXEC is shown even when it cannot run, for it has ended a transaction.
+    // A rejected EXEC is still shown, because it ends the transaction.
     if (!watching.isEmpty() && command.has(Trait.RUNS_QUEUE)) {
       show(client, request, command, false);
     }

@@ -13,28 +13,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives clients messages they did not ask for just now, and closes those that do not read: what
- * waits for a client, messages and replies alike, is bounded by {@code client-output-buffer-limit}
- * (L7).
+ * Delivers push messages and closes clients that do not read. A client's pending output, both
+ * messages and replies, is bounded by {@code client-output-buffer-limit} (L7).
  *
- * <p>The class normal has no limit as a rule, where Redis lets the output grow. Here further
- * commands of such a client wait while it has {@link #UNREAD_BYTES_MAX} to read; one whose messages
- * (MONITOR, invalidations) reach {@link #NORMAL_BYTES_MAX}, for they cannot wait, and one whose
- * single reply reaches {@link #REPLY_BYTES_MAX}, are closed.
+ * <p>By default the {@code normal} class has no limit, and Redis lets its output grow. Here such a
+ * client is paused at {@link #UNREAD_BYTES_MAX}. It is closed if messages (MONITOR, invalidations),
+ * which cannot be paused, reach {@link #NORMAL_BYTES_MAX}, or if a single reply reaches {@link
+ * #REPLY_BYTES_MAX}.
  *
  * <p>Owned by: executor thread.
  */
 public final class Outbox implements OutputBound {
-  /** Bound for what waits for a client whose class has no limit. */
+  /** The output limit for messages to a client whose class has no configured limit. */
   public static final long NORMAL_BYTES_MAX = 64L << 20;
 
-  /** From here on commands wait, unless a limit is set: then the limit decides. */
+  /**
+   * The unread output at which a client's commands are paused, unless a hard limit is configured.
+   */
   public static final long UNREAD_BYTES_MAX = 64L << 20;
 
   /** Bound for one reply where no limit is set: a quarter of the machine's memory. */
   public static final long REPLY_BYTES_MAX = Math.max(1L << 30, MachineMemory.totalBytes() / 4);
 
-  /** Bound for what waits for a client that has yet to authenticate: a few buffers of refusals. */
+  /** The output limit for an unauthenticated client: a few buffers of error replies. */
   public static final long UNAUTHENTICATED_BYTES_MAX = 64 << 10;
 
   private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
@@ -45,14 +46,13 @@ public final class Outbox implements OutputBound {
   private long closed;
   private long harmlessBytes = UNREAD_BYTES_MAX;
 
-  /** Sends to these clients within these limits. */
   public Outbox(Clients clients, Supplier<OutputBufferLimits> limits) {
     this.clients = clients;
     this.limits = limits;
     limitsChanged();
   }
 
-  /** Looks at the limits anew. */
+  /** Reloads the limits after a configuration change. */
   public void limitsChanged() {
     OutputBufferLimits all = limits.get();
     harmlessBytes = Math.min(UNREAD_BYTES_MAX, Math.min(orMax(all.normal()), orMax(all.pubsub())));
@@ -76,7 +76,7 @@ public final class Outbox implements OutputBound {
     return !client.isReplica() && !admits(client, limit.hardBytes());
   }
 
-  /** Whether a reply may go on growing; when not, its client is closed. */
+  /** Whether a reply may keep growing. If not, the client is closed. */
   public boolean admitsReply(Client client) {
     long hard = limitFor(client).hardBytes();
     return client.isReplica() || admits(client, hard == 0 ? REPLY_BYTES_MAX : hard);
@@ -91,18 +91,18 @@ public final class Outbox implements OutputBound {
     return false;
   }
 
-  /** Sends bytes that are RESP already. */
+  /** Sends bytes that are already RESP-encoded. */
   public void send(Client client, long address, long bytes) {
     send(client, address, bytes, address, 0);
   }
 
-  /** Sends bytes that are RESP already, in two parts. */
+  /** Sends RESP-encoded bytes given in two parts. */
   public void send(Client client, long head, long headBytes, long tail, long tailBytes) {
-    // What is written while replies are dropped would be cut off with the current command's reply.
+    // Defer while replies are suppressed, or the message would be truncated with the current reply.
     write(client, head, headBytes, tail, tailBytes, client.dropsReplies());
   }
 
-  /** Makes published messages for the client whose command runs wait for {@link #unitEnded}. */
+  /** Defers published messages to the currently running client until {@link #unitEnded}. */
   void deferMessagesTo(Supplier<@Nullable Client> runningClient) {
     running = runningClient;
   }
@@ -115,7 +115,7 @@ public final class Outbox implements OutputBound {
     write(client, head, headBytes, tail, tailBytes, deferred || client.dropsReplies());
   }
 
-  /** A client's command, transaction or script has replied: its deferred messages follow. */
+  /** Sends a client's deferred messages after its command, transaction or script has replied. */
   public void unitEnded(Client client) {
     if (!client.dropsReplies()) {
       client.releaseAside();
@@ -125,7 +125,7 @@ public final class Outbox implements OutputBound {
   private void write(
       Client client, long head, long headBytes, long tail, long tailBytes, boolean deferred) {
     if (client.isClosing() || client.isReplica()) {
-      // What a replica receives is the stream and nothing else (L1).
+      // A replica must receive only the replication stream (L1).
       return;
     }
     if (deferred) {
@@ -140,7 +140,7 @@ public final class Outbox implements OutputBound {
     check(client);
   }
 
-  /** Closes a client for which too much waits. */
+  /** Closes the client if its pending output exceeds its limit. */
   public void check(Client client) {
     Connection connection = client.connection();
     if (connection == null || client.isClosing()) {
@@ -176,7 +176,7 @@ public final class Outbox implements OutputBound {
     }
   }
 
-  /** Clients closed because of what waited for them. */
+  /** The number of clients closed for exceeding output limits. */
   public long closedCount() {
     return closed;
   }

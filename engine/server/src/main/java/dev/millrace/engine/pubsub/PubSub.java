@@ -13,9 +13,9 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Who listens to what, and the way of a message to them. A message is encoded once; each receiver
- * gets a copy in its reply buffers, behind the replies it has been given before. Publishing costs
- * one look-up, one comparison per pattern and one copy per receiver, and allocates nothing.
+ * Tracks subscriptions and delivers messages. A message is encoded once and copied into each
+ * subscriber's reply buffers, after its earlier replies. Publishing costs one lookup, one match per
+ * pattern and one copy per subscriber, and does not allocate.
  *
  * <p>Owned by: executor thread.
  */
@@ -25,13 +25,13 @@ public final class PubSub implements AutoCloseable {
   private final Frame head = new Frame();
   private final Frame tail = new Frame();
 
-  // The message that is being published; fields, so that visiting the patterns captures nothing.
+  // The message being published. Kept in fields so that the pattern visitor need not be allocated.
   private final Consumer<Topic> patternVisitor = this::publishToPattern;
   private long channel;
   private int channelBytes;
   private long receivers;
 
-  /** Nobody listens yet; the names of channels are to lie in {@code memory}. */
+  /** Starts with no subscriptions. Channel names are allocated from {@code memory}. */
   public PubSub(SlabAllocator memory, Outbox outbox) {
     this.outbox = outbox;
     for (Kind kind : Kind.values()) {
@@ -43,27 +43,27 @@ public final class PubSub implements AutoCloseable {
     return Objects.requireNonNull(topics.get(kind));
   }
 
-  /** Channels that have listeners. */
+  /** The number of channels with subscribers. */
   public int channels() {
     return table(Kind.CHANNEL).size();
   }
 
-  /** Patterns that have listeners. */
+  /** The number of patterns with subscribers. */
   public int patterns() {
     return table(Kind.PATTERN).size();
   }
 
-  /** Shard channels that have listeners. */
+  /** The number of shard channels with subscribers. */
   public int shardChannels() {
     return table(Kind.SHARD_CHANNEL).size();
   }
 
-  /** Whether anybody could hear a message. */
+  /** Whether any channel or pattern has a subscriber. */
   public boolean hasListeners() {
     return channels() + patterns() > 0;
   }
 
-  /** Makes a client listen, and tells it so. */
+  /** Subscribes a client and sends the confirmation. */
   void subscribe(Client client, Kind kind, long name, int length) {
     Subscriber subscriber = (Subscriber) client.subscriptions();
     if (subscriber == null) {
@@ -79,7 +79,9 @@ public final class PubSub implements AutoCloseable {
     tell(client, kind, kind.subscribed(), name, length);
   }
 
-  /** Ends a client's listening to one channel, and tells it so even if it did not listen. */
+  /**
+   * Unsubscribes a client from one channel. The confirmation is sent even if it was not subscribed.
+   */
   void unsubscribe(Client client, Kind kind, long name, int length) {
     Topic topic = table(kind).find(name, length, Memory.hash(name, length));
     Subscriber subscriber = (Subscriber) client.subscriptions();
@@ -94,7 +96,7 @@ public final class PubSub implements AutoCloseable {
     }
   }
 
-  /** Ends a client's listening to everything of a kind, and tells it so for each. */
+  /** Removes all of a client's subscriptions of one kind, with a confirmation for each. */
   void unsubscribeAll(Client client, Kind kind) {
     Subscriber subscriber = (Subscriber) client.subscriptions();
     if (subscriber == null || subscriber.of(kind).isEmpty()) {
@@ -110,14 +112,14 @@ public final class PubSub implements AutoCloseable {
     }
   }
 
-  /** Judges a channel, or a pattern of channels. */
+  /** A predicate on a channel or pattern. */
   @FunctionalInterface
   public interface ChannelTest {
-    /** Whether it is allowed. */
+    /** Whether the channel or pattern is allowed. */
     boolean allows(long name, int length, boolean isPattern);
   }
 
-  /** Whether everything that a client listens to passes a test. */
+  /** Whether all of a client's subscriptions pass the test. */
   public boolean listensOnlyTo(Client client, ChannelTest test) {
     Subscriber subscriber = (Subscriber) client.subscriptions();
     if (subscriber == null) {
@@ -133,7 +135,7 @@ public final class PubSub implements AutoCloseable {
     return true;
   }
 
-  /** Ends all listening to the shard channels that fail a test, and tells who listened. */
+  /** Unsubscribes all clients from the shard channels that fail the test, and notifies them. */
   public void endShardChannels(ChannelTest stay) {
     List<Topic> gone = new ArrayList<>();
     table(Kind.SHARD_CHANNEL)
@@ -159,7 +161,7 @@ public final class PubSub implements AutoCloseable {
     }
   }
 
-  /** Forgets a client that is gone or begins anew. */
+  /** Removes a client's subscriptions on disconnect or RESET. */
   public void forget(Client client) {
     Subscriber subscriber = (Subscriber) client.subscriptions();
     if (subscriber == null) {
@@ -180,7 +182,7 @@ public final class PubSub implements AutoCloseable {
     }
   }
 
-  /** Answers a subscription or its end; a negative length stands for no channel at all. */
+  /** Sends a subscribe or unsubscribe confirmation; a negative length means a null channel. */
   private void tell(Client client, Kind kind, String what, long name, int length) {
     int protocol = client.reply().protocol();
     head.begin(3).protocol(protocol).bulk(what);
@@ -193,7 +195,7 @@ public final class PubSub implements AutoCloseable {
     outbox.send(client, head.address(), head.bytes());
   }
 
-  /** Channels and patterns count together, shard channels for themselves. */
+  /** Channels and patterns are counted together, and shard channels separately. */
   private static int listensTo(Client client, Kind kind) {
     Subscriptions all = client.subscriptions();
     if (all == null) {
@@ -203,9 +205,9 @@ public final class PubSub implements AutoCloseable {
   }
 
   /**
-   * Sends a message to all who listen to a channel, by its name or by a pattern.
+   * Sends a message to the subscribers of a channel and of all matching patterns.
    *
-   * @return how many copies were sent
+   * @return the number of deliveries
    */
   public long publish(long name, int length, long message, long messageBytes) {
     if (!hasListeners()) {
@@ -259,7 +261,9 @@ public final class PubSub implements AutoCloseable {
     }
   }
 
-  /** Visits the topics of a kind whose names fit a pattern. The visitor changes nothing. */
+  /**
+   * Visits the topics of a kind that match a pattern. The visitor must not modify subscriptions.
+   */
   void visit(Kind kind, long pattern, int patternBytes, Consumer<Topic> visitor) {
     boolean everything = GlobPattern.isEverything(pattern, patternBytes);
     table(kind)
@@ -270,12 +274,12 @@ public final class PubSub implements AutoCloseable {
         });
   }
 
-  /** Visits all topics of a kind. The visitor changes nothing. */
+  /** Visits all topics of a kind. The visitor must not modify subscriptions. */
   void visit(Kind kind, Consumer<Topic> visitor) {
     table(kind).forEach(visitor);
   }
 
-  /** How many listen to exactly this. */
+  /** The number of subscribers to exactly this name. */
   int listeners(Kind kind, long name, int length) {
     Topic topic = table(kind).find(name, length, Memory.hash(name, length));
     return topic == null ? 0 : topic.listeners();

@@ -10,7 +10,7 @@ import dev.millrace.engine.memory.HeapShare;
 import java.util.function.Consumer;
 
 /**
- * SUBSCRIBE, PUBLISH and their kin.
+ * SUBSCRIBE, PUBLISH and related commands.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,9 +19,9 @@ public final class PubSubCommands implements CommandGroup {
   private final MessageRoute others;
 
   /**
-   * The commands over these channels.
+   * Creates the commands.
    *
-   * @param others how messages reach those who listen elsewhere
+   * @param others forwards messages to subscribers on other servers
    */
   public PubSubCommands(PubSub pubSub, MessageRoute others) {
     this.pubSub = pubSub;

@@ -12,7 +12,7 @@ import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
 
-/** What COMMAND says of publish/subscribe and MONITOR. */
+/** COMMAND metadata for the Pub/Sub commands and MONITOR. */
 final class PubSubDeclarations {
   private PubSubDeclarations() {}
 

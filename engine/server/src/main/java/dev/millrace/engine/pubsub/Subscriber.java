@@ -9,18 +9,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one client listens to.
+ * One client's subscriptions.
  *
  * <p>Owned by: executor thread.
  */
 final class Subscriber implements Subscriptions {
-  /** The objects that stand for one client's listening to one topic. */
+  /** The heap overhead of one subscription. */
   private static final int SUBSCRIPTION_BYTES = 160;
 
   final Client client;
   private long bytes;
 
-  /** By kind; the oldest first. Topics are equal by identity. */
+  /** Subscriptions by kind, oldest first. Topics are compared by identity. */
   private final Map<Kind, Map<Topic, Subscription>> byKind = new EnumMap<>(Kind.class);
 
   Subscriber(Client client) {
@@ -30,18 +30,17 @@ final class Subscriber implements Subscriptions {
     }
   }
 
-  /** Its subscriptions of one kind. */
+  /** The client's subscriptions of one kind. */
   Map<Topic, Subscription> of(Kind kind) {
     return Objects.requireNonNull(byKind.get(kind));
   }
 
-  /** Listens to one topic more. */
   void add(Kind kind, Subscription subscription) {
     of(kind).put(subscription.topic, subscription);
     bytes += SUBSCRIPTION_BYTES + subscription.topic.length;
   }
 
-  /** Listens to a topic no longer; null when it did not. */
+  /** Removes and returns the subscription to a topic; null if there is none. */
   @Nullable Subscription remove(Kind kind, Topic topic) {
     Subscription ended = of(kind).remove(topic);
     if (ended != null) {

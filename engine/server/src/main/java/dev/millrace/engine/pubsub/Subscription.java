@@ -2,7 +2,7 @@ package dev.millrace.engine.pubsub;
 
 import org.jspecify.annotations.Nullable;
 
-/** One client listening to one topic: a link of the topic's list. Owned by: executor thread. */
+/** One client's subscription, as a node in its topic's linked list. Owned by: executor thread. */
 final class Subscription {
   final Topic topic;
   final Subscriber subscriber;

@@ -3,8 +3,8 @@ package dev.millrace.engine.pubsub;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One channel, shard channel or pattern that somebody listens to, with its listeners in the order
- * in which they came. It exists while it has a listener. Its name lies off-heap.
+ * A channel, shard channel or pattern, with its subscribers in subscription order. It exists only
+ * while it has subscribers. Its name is stored off-heap.
  *
  * <p>Owned by: executor thread.
  */
@@ -30,7 +30,7 @@ final class Topic {
     return first;
   }
 
-  /** How many clients listen. */
+  /** The number of subscribers. */
   int listeners() {
     return listeners;
   }

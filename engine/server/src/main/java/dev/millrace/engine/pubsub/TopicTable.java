@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topics of one kind by name. A table by linear hashing (Litwin, 1980): it grows and shrinks by
- * one bucket with each topic, so that no subscription pays for moving all others (L6).
+ * The topics of one kind, by name. Uses linear hashing (Litwin, 1980): the table grows and shrinks
+ * one bucket at a time, so that no subscription triggers a full rehash (L6).
  *
  * <p>Owned by: executor thread.
  */
@@ -18,7 +18,7 @@ final class TopicTable {
 
   private final SlabAllocator memory;
 
-  // Buckets 0 to buckets-1 exist; those from split on have not been divided in this round.
+  // There are roundSize + split buckets; those from split to roundSize are not yet split.
   private @Nullable Topic[][] pages = {new @Nullable Topic[PAGE]};
   private int roundSize = 1;
   private int split;
@@ -41,7 +41,7 @@ final class TopicTable {
     return null;
   }
 
-  /** The topic of that name, made when there is none. */
+  /** Returns the topic with this name, creating it if necessary. */
   Topic findOrAdd(long name, int length, long hash) {
     Topic found = find(name, length, hash);
     if (found != null) {

@@ -1,5 +1,6 @@
 /**
- * Channels, patterns and who listens to them; key events and MONITOR, which reach clients alike.
+ * Pub/Sub channels, patterns and subscribers, plus keyspace notifications and MONITOR, which use
+ * the same delivery path.
  */
 @NullMarked
 package dev.millrace.engine.pubsub;

@@ -4,9 +4,9 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
 /**
- * Finds the ends of commands and transactions in a replication stream, which holds only RESP arrays
- * of bulk strings. It knows no other command than MULTI and EXEC, so it passes those of any server
- * version. The bytes may come in pieces of any length; nothing is buffered.
+ * Finds command and transaction boundaries in a replication stream, which contains only RESP arrays
+ * of bulk strings. It interprets only MULTI and EXEC, so it accepts commands of any server version.
+ * Input may arrive in pieces of any length; nothing is buffered.
  *
  * <p>Owned by: one thread.
  */
@@ -14,13 +14,13 @@ public final class CommandScanner {
   /** Why {@link #scan} returned. */
   public enum Found {
     COMMAND,
-    /** The bytes ended first. The next call goes on with the same command. */
+    /** The input ended mid-command. The next call continues the same command. */
     CUT_SHORT,
-    /** The bytes are not a command. The scanner is of no further use. */
+    /** The input is malformed. The scanner cannot be used further. */
     NO_COMMAND
   }
 
-  /** Is told where each argument's bytes begin, in the piece that holds the end of its header. */
+  /** Receives each argument's start position, relative to the piece in which its header ends. */
   public interface Arguments {
     void found(int index, long position, int length);
   }
@@ -99,7 +99,7 @@ public final class CommandScanner {
     return name == wanted;
   }
 
-  /** Whether a MULTI has passed, and its EXEC has not. */
+  /** Whether the scan is between a MULTI and its EXEC. */
   public boolean isInTransaction() {
     return inTransaction;
   }
@@ -114,7 +114,7 @@ public final class CommandScanner {
     expected = number == 0 ? Expected.PAYLOAD_CR : Expected.PAYLOAD;
   }
 
-  /** Takes one byte outside a payload; false if it cannot be there. */
+  /** Consumes one framing byte; returns false if it is invalid here. */
   private boolean accept(byte octet) {
     return switch (expected) {
       case TYPE -> next(Expected.FIRST_DIGIT, octet == (index == ARRAY_HEADER ? '*' : '$'));

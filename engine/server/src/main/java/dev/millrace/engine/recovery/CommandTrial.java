@@ -45,7 +45,7 @@ public final class CommandTrial implements AutoCloseable {
   private @Nullable PastDataset empty;
   private Supplier<JsonDialect> jsonDialect = () -> JsonDialect.MILLRACE;
 
-  /** Takes no memory for a dataset until a command has to be tried. */
+  /** Allocates its dataset lazily, when the first command has to be run. */
   public CommandTrial(Environment environment, Config config, PluginCommands plugins) {
     this.environment = environment;
     this.config = config;
@@ -57,7 +57,7 @@ public final class CommandTrial implements AutoCloseable {
     jsonDialect = dialect;
   }
 
-  /** Names the command if it is unsupported; null if nothing speaks against it. */
+  /** Describes the command if it is unsupported; null if it appears to be supported. */
   public @Nullable String unsupported(Request request) {
     if (Unsupported.isSkipped(request, config.persistence.skipUnsupportedTypes.value())) {
       return null;
@@ -110,7 +110,7 @@ public final class CommandTrial implements AutoCloseable {
       Objects.requireNonNull(command.handler()).run(dataset.call);
       return null;
     } catch (CommandError e) {
-      // A tool does not know how many databases its server has.
+      // Ignore configuration errors: a tool does not know its server's database count.
       boolean ofConfiguration = e.kind() == CommandError.Kind.CONFIGURATION;
       return ofConfiguration ? null : Unsupported.byError(command, e);
     } finally {

@@ -43,7 +43,7 @@ public final class DatasetLoader {
   private final CommandTable commands;
   private final LoadProgress progress;
 
-  /** Gives a replay its input. */
+  /** Supplies the input of a replay. */
   @FunctionalInterface
   interface Replayed {
     /** Loads the base, if there is one, and passes the commands after it. */
@@ -57,7 +57,7 @@ public final class DatasetLoader {
    */
   record LoadedRdb(KeyspaceLoader loader, long bytes) {}
 
-  /** Loads into {@code dataset}, on which {@code commands} work. */
+  /** Loads into {@code dataset}, to which {@code commands} must be bound. */
   public DatasetLoader(
       Config config, Dataset dataset, CommandTable commands, LoadProgress progress) {
     this.environment = dataset.environment;
@@ -68,11 +68,11 @@ public final class DatasetLoader {
   }
 
   /**
-   * Loads the newest base of {@code log} and applies the stream after it, up to {@code to}. This is
-   * the server's own AOF, which must open: earlier releases stored a master's command even if they
-   * did not support its arguments, so such a command is skipped with a warning.
+   * Loads the newest base of {@code log} and replays the stream up to {@code to}. The server's own
+   * AOF must always load, so a command with unsupported arguments, which earlier releases stored
+   * from their master, is skipped with a warning.
    *
-   * @return the database that is selected there
+   * @return the database selected at {@code to}
    */
   public int rebuild(SegmentedLog log, long to) throws IOException {
     List<BaseInfo> bases = log.bases();
@@ -80,9 +80,9 @@ public final class DatasetLoader {
   }
 
   /**
-   * The same from any base of the AOF, or from the start of the stream if {@code from} is null.
+   * Rebuilds from the given base, or from the start of the stream if {@code from} is null.
    *
-   * @throws UnsupportedCommandException rather than build a dataset that lacks a write
+   * @throws UnsupportedCommandException if a write cannot be applied
    */
   int rebuild(SegmentedLog log, @Nullable BaseInfo from, long to) throws IOException {
     return rebuild(log, from, to, false);
@@ -126,11 +126,11 @@ public final class DatasetLoader {
   /**
    * Replays an AOF.
    *
-   * @param lookup the names of the commands in that AOF
-   * @return the database that is selected at its end
+   * @param lookup resolves the command names used in that AOF
+   * @return the database selected at its end
    */
   int replay(CommandLookup lookup, Replayed replayed) throws IOException {
-    // The AOF says when a key was deleted; until then the key exists, whatever the clock says.
+    // Do not expire keys by the clock during replay; the AOF contains their deletions.
     dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
     Dispatcher dispatcher =
         new Dispatcher(
@@ -190,7 +190,7 @@ public final class DatasetLoader {
     return true;
   }
 
-  /** Loads the RDB that a file begins with, expired keys included: commands follow it. */
+  /** Loads a file's RDB preamble. Expired keys are kept, because later commands may use them. */
   LoadedRdb loadBase(Path file, LoadProgress ofFile) throws IOException {
     return load(file, KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary, ofFile);
   }

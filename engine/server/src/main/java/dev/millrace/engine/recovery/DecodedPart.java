@@ -3,21 +3,21 @@ package dev.millrace.engine.recovery;
 import dev.millrace.engine.protocol.RequestBuffer;
 
 /**
- * Some commands of a piece of stream, decoded where they lie.
+ * A batch of commands decoded in place from a range of the stream.
  *
- * <p>Owned by: one thread at a time; handing it over publishes it.
+ * <p>Owned by: one thread at a time; the hand-over provides safe publication.
  */
 final class DecodedPart implements AutoCloseable {
-  /** The index of the commands; their bytes are the stream's. */
+  /** The command index, which points into the stream's bytes. */
   final RequestBuffer commands = new RequestBuffer();
 
-  /** Where in the piece of stream the first command begins. */
+  /** The start of the first command, relative to the stream range. */
   long from;
 
-  /** Where the last one ends. */
+  /** The end of the last command. */
   long end;
 
-  /** No whole command is found here, although the piece of stream goes on. */
+  /** Whether the remaining bytes are an incomplete command. */
   boolean torn;
 
   @Override

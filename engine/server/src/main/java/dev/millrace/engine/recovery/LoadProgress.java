@@ -1,8 +1,8 @@
 package dev.millrace.engine.recovery;
 
-/** Is notified while a dataset loads. An exception that it throws ends the load. */
+/** A listener for loading progress. Throwing an exception aborts the load. */
 public interface LoadProgress {
-  /** For a load that is not watched. */
+  /** A no-op listener. */
   LoadProgress NONE =
       new LoadProgress() {
         @Override
@@ -12,9 +12,9 @@ public interface LoadProgress {
         public void afterEach() {}
       };
 
-  /** This many bytes have been read in total. */
+  /** Reports the total number of bytes read. */
   void read(long bytes);
 
-  /** A key was loaded, or a command replayed. */
+  /** Called after each key is loaded or command is replayed. */
   void afterEach();
 }

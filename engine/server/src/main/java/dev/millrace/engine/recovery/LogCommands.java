@@ -13,19 +13,19 @@ import dev.millrace.engine.core.Scripting;
 import java.util.List;
 
 /**
- * The commands that a stream holds, over a dataset that no client sees: those that change it, and
- * what there is between them, which says nothing here.
+ * The command table for replaying a stream into a private dataset: the write commands, plus no-op
+ * handlers for the other commands that a stream can contain.
  */
 final class LogCommands {
-  /** What was meant for those who listened then. */
+  /** Commands that matter only to live replicas and subscribers. */
   private static final List<String> UNHEARD = List.of("ping", "replconf", "publish", "spublish");
 
   private LogCommands() {}
 
   /**
-   * Declares them.
+   * Adds the commands to {@code table}.
    *
-   * @param scripts over the same dataset
+   * @param scripts bound to the same dataset
    */
   static void declare(
       CommandTable table,

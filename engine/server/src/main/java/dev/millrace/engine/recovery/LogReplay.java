@@ -27,25 +27,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the stream of the log to the keyspace, command by command, as a replica would. Another
- * thread decodes it ahead.
+ * Replays the AOF into the keyspace, command by command, as a replica would. Another thread decodes
+ * ahead.
  *
  * <p>Owned by: executor thread, before its first round.
  */
 public final class LogReplay implements ReplayTarget, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogReplay.class);
 
-  /** Parts decoded ahead: enough that neither thread waits for the other's pauses. */
+  /** The number of parts decoded ahead: enough to absorb pauses in either thread. */
   private static final int PARTS = 8;
 
   private static final long REPORT_EVERY_BYTES = 256L << 20;
   private static final int WARNINGS_MAX = 10;
 
-  /** Whose AOF it is, which decides what becomes of a write that fails. */
+  /** The origin of the AOF, which determines how a failed write is handled. */
   enum Source {
-    /** It must open, so every such write is skipped with a warning. */
+    /** This server's own AOF. It must load, so failed writes are skipped with a warning. */
     OWN,
-    /** Another server's. Only a dataset that may lack keys goes on when the data differs. */
+    /** Another server's AOF. A failed write aborts the load, unless data may have been skipped. */
     IMPORTED,
     /** An earlier state, perhaps of only some keys, so errors about the data are expected. */
     PAST
@@ -72,11 +72,11 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   private long misread = Manifest.NOT_MISREAD;
 
   /**
-   * A replay.
+   * Creates a replay.
    *
-   * @param dispatcher one whose effects go nowhere, for they are in the log already
-   * @param client the server's own, whose replies are dropped
-   * @param afterEach what is done after each command
+   * @param dispatcher must discard its effects, because they are already in the AOF
+   * @param client the internal client, whose replies are dropped
+   * @param afterEach called after each command
    */
   public LogReplay(
       Dispatcher dispatcher,
@@ -98,7 +98,7 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
     }
   }
 
-  /** Sets who is told after each piece how many bytes of the log have been read. */
+  /** Sets a listener that receives the total AOF bytes read after each part. */
   public void tells(LongConsumer listener) {
     readListener = listener;
   }
@@ -128,14 +128,14 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   }
 
   /**
-   * An offset not far before where the last call of {@link #replay} ended, also when it failed,
-   * where no transaction was under way.
+   * An offset outside any transaction, shortly before the point where the last {@link #replay}
+   * ended or failed.
    */
   long betweenUnits() {
     return betweenUnits;
   }
 
-  /** Forgets a transaction whose EXEC did not come; false when there is none. */
+  /** Discards a transaction that has no EXEC; returns false if there is none. */
   boolean dropTransaction() {
     boolean open = client.transaction().isOpen();
     client.transaction().close();
@@ -145,8 +145,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   /**
    * {@inheritDoc}
    *
-   * @throws NoCommandException when the stream holds something that is no command
-   * @throws UnsupportedCommandException when it holds one that cannot be executed
+   * @throws NoCommandException if the stream is malformed
+   * @throws UnsupportedCommandException if it contains a command that cannot be executed
    */
   @Override
   public void replay(long offset, MemorySegment stream) throws IOException {

@@ -2,14 +2,14 @@ package dev.millrace.engine.recovery;
 
 import java.io.IOException;
 
-/** A log holds something that is no command, or ends within one. */
+/** An AOF contains malformed data, or ends in the middle of a command. */
 final class NoCommandException extends IOException {
   private static final long serialVersionUID = 1L;
 
   /**
-   * What was found.
+   * Creates the exception.
    *
-   * @param offset where the last good command ends, or not far before
+   * @param offset at or shortly before the end of the last valid command
    */
   NoCommandException(long offset, String mistake) {
     super("the AOF contains no valid command after offset " + offset + ": " + mistake);

@@ -24,10 +24,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An earlier state of our dataset, made again from a base and the log after it beside the one that
- * is served. Its commands are its own, and so are their scripts: nobody hears of what they do.
+ * An earlier state of the dataset, rebuilt from a base and the AOF alongside the live dataset. It
+ * has its own commands and scripts, which propagate nothing and notify no clients.
  *
- * <p>Owned by: the thread that makes it.
+ * <p>Owned by: the thread that creates it.
  */
 public final class PastDataset implements AutoCloseable {
   private final Config config;
@@ -36,9 +36,9 @@ public final class PastDataset implements AutoCloseable {
   private final Scripting scripts;
 
   /**
-   * None yet.
+   * Creates an empty dataset.
    *
-   * @param policy how entries note their use, as the served ones do
+   * @param policy the live dataset's eviction policy, so that entries track access the same way
    */
   public PastDataset(Config config, PluginCommands plugins, EvictionPolicy policy) {
     this(Environment.SYSTEM, config, plugins, policy);
@@ -59,15 +59,14 @@ public final class PastDataset implements AutoCloseable {
   }
 
   /**
-   * Loads the base, or nothing where the log has its stream from the beginning, and applies the log
-   * after it.
+   * Loads the base, unless the AOF holds the whole stream, and replays the AOF after it.
    *
-   * @return the database that is selected at {@code to}
+   * @return the database selected at {@code to}
    */
   public int load(SegmentedLog log, @Nullable BaseInfo base, long to, LoadProgress progress)
       throws IOException {
     int database = new DatasetLoader(config, dataset, commands, progress).rebuild(log, base, to);
-    // What was deleted on the way is freed in slices, for which there is nobody where it goes.
+    // Finish lazy freeing now, because no executor runs slices for this dataset.
     LazyFree deleted = dataset.keyspace.lazyFree();
     while (!deleted.isIdle()) {
       deleted.slice(Long.MAX_VALUE);
@@ -75,10 +74,10 @@ public final class PastDataset implements AutoCloseable {
     return database;
   }
 
-  /** Passes a replication stream on. */
+  /** Supplies a replication stream. */
   @FunctionalInterface
   public interface Commands {
-    /** Passes all of it, in order. */
+    /** Passes the whole stream to {@code target}, in order. */
     void giveTo(ReplayTarget target) throws IOException;
   }
 
@@ -105,22 +104,21 @@ public final class PastDataset implements AutoCloseable {
     dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
   }
 
-  /** The commands that a log can hold. */
+  /** The commands that an AOF can contain. */
   public CommandTable commands() {
     return commands;
   }
 
-  /** What was loaded. */
   public Dataset dataset() {
     return dataset;
   }
 
-  /** The function libraries there are now. */
+  /** The source code of the loaded function libraries. */
   public List<byte[]> libraries() {
     return scripts.libraries().sources();
   }
 
-  /** Hands all keys over; none is left. */
+  /** Moves all keys to {@code next}. */
   public void moveTo(Keyspace next) {
     dataset.memory.handOver();
     next.exchange(dataset.keyspace);

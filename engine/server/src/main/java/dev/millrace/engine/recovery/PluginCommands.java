@@ -6,6 +6,6 @@ import dev.millrace.engine.core.Dataset;
 /** The commands that plugins add and that an AOF can therefore hold. */
 @FunctionalInterface
 public interface PluginCommands {
-  /** Those that change values, working on {@code dataset}. */
+  /** The plugins' write commands, bound to {@code dataset}. */
   CommandGroup commandsOn(Dataset dataset);
 }

@@ -15,7 +15,7 @@ import java.util.Map;
 public final class RdbAux {
   private RdbAux() {}
 
-  /** Reads them without loading a key; empty when the file does not exist. */
+  /** Reads the fields without loading any key; empty if the file does not exist. */
   public static Map<String, String> of(Path file, Config config) throws IOException {
     if (!Files.exists(file)) {
       return Map.of();

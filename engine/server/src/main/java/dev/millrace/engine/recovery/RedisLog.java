@@ -29,23 +29,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The append-only log that a redis-server has left: of version 7 in the log's directory, or of one
- * before in the directory above. It is only ever read; what to do with it afterwards is up to
- * {@code RedisLogImport}.
+ * An AOF written by redis-server: version 7's multi-part AOF in the AOF directory, or an older
+ * single file in {@code dir}. It is only read; {@code RedisLogImport} decides what happens to it
+ * afterwards.
  *
  * @param place the directory, or the single file
- * @param check what redis-check-aof is to be given
- * @param files the base, if there is one, and what came after it, in order
- * @param bytes length of all of them
+ * @param check the path to pass to redis-check-aof
+ * @param files the base, if any, and the incremental files, in order
+ * @param bytes their total size
  */
 public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
   private static final Logger LOG = LoggerFactory.getLogger(RedisLog.class);
 
   /**
-   * Finds the log that a redis-server would start on.
+   * Finds the AOF that redis-server would load.
    *
-   * @return null when there is none, or our own
-   * @throws IOException when there is one that a redis-server would refuse: what and where
+   * @return null if there is none, or it is Millrace's own
+   * @throws IOException if redis-server would reject it; the message gives the reason and location
    */
   public static @Nullable RedisLog find(Config config) throws IOException {
     Path single = singleFile(config);
@@ -70,10 +70,9 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
   }
 
   /**
-   * The one file that is the log of a redis-server before version 7; null when there is none, or
-   * another log in the log's directory. A version 7 that was interrupted while it took the file
-   * over may have left there a temporary file, or a manifest that lists it, and the file where it
-   * was.
+   * The single-file AOF of a redis-server before version 7; null if there is none, or the AOF
+   * directory holds another AOF. An interrupted upgrade to version 7 may have left a temporary file
+   * in that directory, or a manifest that lists the file before it was moved.
    */
   public static @Nullable Path singleFile(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();
@@ -95,7 +94,9 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     return isListed || !isOther ? single : null;
   }
 
-  /** The log of the log's directory, whoever wrote it, to be read as a redis-server does. */
+  /**
+   * The files listed in the AOF manifest, whichever server wrote them, to be loaded as Redis does.
+   */
   public static RedisLog listed(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();
     Path manifest = manifest(directory, config.persistence.appendfilename.value());
@@ -103,7 +104,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     return of(directory, manifest, files.stream().map(directory::resolve).toList());
   }
 
-  /** Whether a redis-server wrote what a log's directory holds. */
+  /** Whether the AOF in a directory was written by redis-server. */
   public static boolean isIn(Path directory, String logName) throws IOException {
     List<String> names = namesIn(directory);
     Path manifest = manifest(directory, logName);
@@ -123,7 +124,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     return directory.resolve(logName + ".manifest");
   }
 
-  /** Whether a directory holds nothing, or is not there. */
+  /** Whether a directory is empty or missing. */
   public static boolean isEmpty(Path directory) throws IOException {
     return namesIn(directory).isEmpty();
   }
@@ -154,9 +155,9 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
   }
 
   /**
-   * Loads it into an empty dataset, as a redis-server does.
+   * Loads this AOF into an empty dataset, as redis-server does.
    *
-   * @throws IOException when it is damaged: which file, where, and what to do
+   * @throws IOException if it is corrupt; the message gives the file, position and remedy
    */
   public void load(Config config, Dataset dataset, CommandTable commands, LoadProgress progress)
       throws IOException {
@@ -171,7 +172,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
           for (Path file : files) {
             loading.load(file, file.equals(files.getLast()));
           }
-          // The stream that follows is ours.
+          // From here on, Millrace writes the stream.
           dataset.keyspace.jsonDialect(JsonDialect.MILLRACE);
           LOG.info(
               "loaded {} keys from the base and {} commands from the AOF in {} ms",
@@ -181,7 +182,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
         });
   }
 
-  /** A redis-server logs a renamed command as it was typed. */
+  /** redis-server writes a renamed command to its AOF under the new name. */
   private static CommandLookup lookup(CommandTable commands) {
     TypedNames typed = commands.typed();
     if (!typed.any()) {
@@ -201,7 +202,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     };
   }
 
-  /** One loading of all files. */
+  /** The state of one load across all files. */
   private final class Loading implements LoadProgress {
     private final Config config;
     private final Dataset dataset;
@@ -226,7 +227,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
 
     public void load(Path file, boolean last) throws IOException {
       long size = Files.size(file);
-      // Each file says itself which database it means.
+      // Each file starts in database 0 and has its own SELECTs.
       dataset.internal.select(0);
       long end;
       try {

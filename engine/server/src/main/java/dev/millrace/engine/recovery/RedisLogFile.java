@@ -6,11 +6,11 @@ import java.lang.foreign.ValueLayout;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of one append-only file of a redis-server. Nobody has checked it, and it need not
- * end with a whole unit: only what does is applied. Between the commands there may be annotations,
- * lines that begin with {@code #}.
+ * Replays one AOF file written by redis-server. The file is unverified and may be truncated, so
+ * only complete commands and transactions are applied. Annotation lines, which begin with {@code
+ * #}, may appear between commands.
  *
- * <p>Stateless; the thread that replays.
+ * <p>Stateless; runs on the replaying thread.
  */
 public final class RedisLogFile {
   private RedisLogFile() {}
@@ -19,10 +19,9 @@ public final class RedisLogFile {
    * Applies the commands of a file.
    *
    * @param file the whole file, mapped
-   * @param from where its commands begin: 0, or where an RDB ends that it begins with
-   * @return where the last whole command or transaction ends; what follows, if anything does, is
-   *     one that was cut short
-   * @throws IOException when it holds anything else than known commands: what and at which offset
+   * @param from where its commands begin: 0, or the end of the RDB preamble
+   * @return the end of the last complete command or transaction; anything after it is truncated
+   * @throws IOException if it contains malformed data or an unknown command, with the offset
    */
   public static long replay(LogReplay by, MemorySegment file, long from) throws IOException {
     if (from == file.byteSize()) {
@@ -44,7 +43,7 @@ public final class RedisLogFile {
     CommandScanner commands = new CommandScanner();
     while (at < file.byteSize()) {
       if (file.get(ValueLayout.JAVA_BYTE, at) == '#') {
-        // Half an annotation is no loss.
+        // A truncated annotation is harmless.
         at = lineEnd(file, at);
       } else {
         switch (commands.scan(file, at)) {

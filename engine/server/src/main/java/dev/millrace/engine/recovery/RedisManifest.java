@@ -12,17 +12,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The manifest of a log's directory as redis-server 7 reads it: one line for each file, {@code file
- * <name> seq <number> type <b, i or h>}. Ours is of the same form; the names of the files tell
- * whose it is.
+ * An AOF manifest, parsed as redis-server 7 does: one line per file, {@code file <name> seq
+ * <number> type <b, i or h>}. Millrace uses the same format; the file names show which server wrote
+ * it.
  *
- * @param files the base, if there is one, and the files after it, in order
+ * @param files the base, if any, and the incremental files, in order
  */
 public record RedisManifest(List<String> files) {
   private static final int LINE_CHARS_MAX = 1024;
   private static final String WRONG_FORMAT = "Invalid AOF manifest file format";
 
-  /** Whether a file of this name is a part of our own log. */
+  /** Whether this is the name of a Millrace base or segment. */
   public static boolean isOurs(String file) {
     return BaseName.parse(file).isPresent() || SegmentName.parse(file).isPresent();
   }
@@ -30,10 +30,10 @@ public record RedisManifest(List<String> files) {
   /**
    * Reads a manifest.
    *
-   * @throws IOException when redis-server would not start on it: with the line
+   * @throws IOException if redis-server would reject it; the message quotes the line
    */
   static RedisManifest read(Path manifest) throws IOException {
-    // A name may have any bytes.
+    // File names may contain arbitrary bytes.
     String text = Files.readString(manifest, StandardCharsets.ISO_8859_1);
     if (text.isEmpty()) {
       throw damaged(manifest, "Found an empty AOF manifest");
@@ -58,13 +58,13 @@ public record RedisManifest(List<String> files) {
         "Reading the manifest file " + manifest + ": " + how + ". Restore it from a backup");
   }
 
-  /** What the lines so far have said. */
+  /** The parser state. */
   private static final class Reading {
     private final List<String> later = new ArrayList<>();
     private @Nullable String base;
     private long lastSequence;
 
-    /** Takes a line; returns what is wrong with it, in the words of redis-server. */
+    /** Parses a line; returns redis-server's error message, or null if the line is valid. */
     @Nullable String add(String line) {
       List<String> words = Words.split(line);
       if (line.length() > LINE_CHARS_MAX) {
@@ -102,7 +102,7 @@ public record RedisManifest(List<String> files) {
       return null;
     }
 
-    /** Later versions may have more than these three in a line. */
+    /** Looks up a field by name, because later versions may add fields. */
     private static String valueOf(String name, List<String> words) {
       for (int i = 0; i + 1 < words.size(); i += 2) {
         if (words.get(i).equalsIgnoreCase(name)) {

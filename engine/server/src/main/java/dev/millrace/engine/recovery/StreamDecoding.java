@@ -7,14 +7,14 @@ import dev.millrace.engine.protocol.RequestLimits;
 import dev.millrace.engine.snapshot.WorkAhead;
 
 /**
- * Finds the commands in a piece of stream, some hundred at a time, looks them up and hashes their
- * keys. Their bytes stay where they are: a log is mapped, and each copy of it would cost as much as
- * what is done with it then.
+ * Decodes a range of the stream a few hundred commands at a time, looks them up and hashes their
+ * keys. The mapped AOF is decoded in place, because a copy would cost as much as the rest of the
+ * processing.
  *
- * <p>Owned by: the thread that decodes ahead.
+ * <p>Owned by: the decoder thread.
  */
 final class StreamDecoding implements WorkAhead.Work<DecodedPart> {
-  /** Few enough that their index fits what a buffer begins with, for commands of few arguments. */
+  /** Small enough that short commands fit in a buffer's initial argument index. */
   private static final int COMMANDS = 512;
 
   private static final long PIECE_BYTES = 1 << 20;
@@ -26,7 +26,7 @@ final class StreamDecoding implements WorkAhead.Work<DecodedPart> {
   private boolean over;
 
   /**
-   * @param start address of the stream's bytes, which begin with a command and stay until the end
+   * @param start address of the first command; the memory must stay valid until decoding ends
    */
   StreamDecoding(CommandLookup commands, long start, long bytes) {
     this.decoder = new RequestDecoder(new RecentCommands(commands), new RequestLimits());

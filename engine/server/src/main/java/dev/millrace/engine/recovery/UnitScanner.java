@@ -4,8 +4,8 @@ import dev.millrace.aof.format.StreamScanner;
 import java.lang.foreign.MemorySegment;
 
 /**
- * Tells the AOF where the last whole unit of a piece of stream ends: a command, or a transaction
- * from its MULTI to its EXEC.
+ * Finds the end of the last complete unit in a range of the stream. A unit is a command, or a
+ * transaction from MULTI to EXEC.
  *
  * <p>Stateless; any thread.
  */

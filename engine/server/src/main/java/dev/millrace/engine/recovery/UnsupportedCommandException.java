@@ -10,7 +10,7 @@ public final class UnsupportedCommandException extends IOException {
 
   private final boolean partlyApplied;
 
-  /** The command has changed nothing. */
+  /** For a command that has changed nothing. */
   public UnsupportedCommandException(String message) {
     this(message, false);
   }
@@ -21,10 +21,10 @@ public final class UnsupportedCommandException extends IOException {
   }
 
   /**
-   * For a command of a master.
+   * For a command received from the master.
    *
-   * @param command as {@code Unsupported} names it
-   * @param partlyApplied whether a part of it or of its transaction has been applied
+   * @param command the description from {@code Unsupported}
+   * @param partlyApplied whether part of it or of its transaction has been applied
    */
   public static UnsupportedCommandException ofMaster(String command, boolean partlyApplied) {
     return new UnsupportedCommandException("the master sent " + command, partlyApplied);

@@ -15,17 +15,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the {@link AbsentReplicas}: reports them in INFO, warns in the server log before and when
- * one can no longer resume, and has them saved for the next start.
+ * Monitors the {@link AbsentReplicas}: reports them in INFO, logs warnings before and when one can
+ * no longer resume, and persists them across restarts.
  *
  * <p>Owned by: executor thread; {@link #restore} before it starts, {@link #close} after it has
- * ended.
+ * stopped.
  */
 final class AbsenceWatch {
   private static final Logger LOG = LoggerFactory.getLogger(AbsenceWatch.class);
   private static final long SECOND_MILLIS = 1000;
 
-  // A write peak may use up an allowance within a second, so growth brings the next check forward.
+  // A write burst can exhaust the headroom within a second, so this much growth also triggers a
+  // check.
   private static final long CHECK_BYTES = 256 << 10;
 
   private final Replication replication;
@@ -35,7 +36,7 @@ final class AbsenceWatch {
   private final LongSupplier backlogBytes;
   private final WriteRate rate = new WriteRate();
 
-  // Whether the known replicas followed this server as a master.
+  // Whether this server was a master when the known replicas followed it.
   private boolean ofMaster;
   private @Nullable ReplicationId rateId;
   private long checkedMillis;
@@ -60,8 +61,8 @@ final class AbsenceWatch {
   }
 
   /**
-   * Takes up the replicas of the last start, which are all absent now, and claims the AOF for them.
-   * Before the journal starts, so that nothing has been written or deleted yet. Does I/O.
+   * Restores the previous run's replicas as absent, and retains the AOF for them. Call before the
+   * journal starts, so that nothing has been written or deleted yet. Does I/O.
    */
   void restore(long nowMillis) {
     if (!isLogKept.getAsBoolean()) {
@@ -80,12 +81,14 @@ final class AbsenceWatch {
     replication.claims().update(nowMillis);
   }
 
-  /** The dataset is loaded. No replica could return before, so their graces count from now. */
+  /**
+   * Restarts the grace periods once the dataset is loaded, because no replica could resume earlier.
+   */
   void loaded(long nowMillis) {
     replication.claims().restartGraces(nowMillis);
   }
 
-  /** Does what is due; ten times a second. */
+  /** Runs the periodic checks, ten times a second. */
   void tick(Role role, long nowMillis) {
     if (!replication.history().id().equals(rateId)) {
       // After a full sync the offset has jumped.
@@ -93,13 +96,15 @@ final class AbsenceWatch {
       rate.restart();
     }
     rate.sample(replication.offset(), nowMillis);
-    // Not by the link, which a replica that is shutting down has ended already.
+    // Use the configured master, because a replica that is shutting down has already closed its
+    // link.
     boolean isMaster = !role.master().isSet();
     LinkStatus link = role.link();
     if (isMaster) {
       ofMaster = true;
     } else if (ofMaster && link != null && link.isConnected()) {
-      // A failover: its replicas follow the new master now, and any that stay here reconnect.
+      // After a failover the replicas follow the new master; any that stay with this server
+      // reconnect.
       absent.forgetAll();
       ofMaster = false;
     }
@@ -169,7 +174,7 @@ final class AbsenceWatch {
     return isOutOfReach(lost) ? " To keep more in future, " + remedy(lost) + "." : "";
   }
 
-  /** Whether it is lost by a limit, and not because its history is not this server's. */
+  /** Whether a retention limit prevents the resume, rather than a different history. */
   private static boolean isOutOfReach(Outlook outlook) {
     return outlook.rule() == ResyncDecision.Rule.BEFORE_LOG || !outlook.setting().isEmpty();
   }
@@ -208,9 +213,9 @@ final class AbsenceWatch {
   }
 
   /**
-   * Saves the list now; only if it {@link #isSaved}.
+   * Saves the list now. Requires {@link #isSaved}.
    *
-   * @param then called later, with null once it is on disk, or with what failed
+   * @param then called later, with null once it is on disk, or with the error
    */
   void save(Consumer<@Nullable String> then) {
     disk.update(ofMaster, absent.all(), replication.replicas().positions());

@@ -4,14 +4,14 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicaOf;
 
 /**
- * Where a replica stood when its link ended.
+ * A replica's position when its link closed.
  *
- * @param address where it serves its clients, as it announced
- * @param id the history that it followed
- * @param offset what it acknowledged last
- * @param sentOffset what it was sent, and so may have; {@link Long#MAX_VALUE} when that is unknown
- * @param sinceMillis when it was last heard of, in milliseconds since the epoch
- * @param reported what the server log has last reported of it
+ * @param address its announced client address
+ * @param id the replication ID that it followed
+ * @param offset its last acknowledged offset
+ * @param sentOffset the offset sent to it; {@link Long#MAX_VALUE} if unknown
+ * @param sinceMillis the time of last contact, in Unix milliseconds
+ * @param reported its last state reported in the server log
  */
 record AbsentReplica(
     ReplicaOf address,
@@ -22,12 +22,11 @@ record AbsentReplica(
     Outlook.State reported) {
 
   /**
-   * More than sockets and a replica's buffer hold: a client that acknowledges wrongly keeps no
-   * more.
+   * Limits what a client with wrong ACKs can retain. Larger than the socket and replica buffers.
    */
   private static final long UNACKNOWLEDGED_BYTES_MAX = 512L << 20;
 
-  /** The least offset that it may ask for. */
+  /** The lowest offset that the replica may request. */
   long neededOffset() {
     return sentOffset == Long.MAX_VALUE
         ? offset
@@ -48,7 +47,7 @@ record AbsentReplica(
     return new AbsentReplica(address, id, offset, sentOffset, sinceMillis, state);
   }
 
-  /** As it is known after a crash at {@code nowMillis}, before which it may be sent any amount. */
+  /** The entry to restore after a crash at {@code nowMillis}, when the sent offset is unknown. */
   AbsentReplica afterCrash(long nowMillis) {
     return new AbsentReplica(address, id, offset, Long.MAX_VALUE, nowMillis, reported);
   }

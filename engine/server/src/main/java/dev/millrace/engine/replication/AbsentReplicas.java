@@ -9,13 +9,13 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 
 /**
- * The replicas that went away and have not returned, at most one per address. Unlike a replication
- * slot of PostgreSQL, an entry keeps nothing on disk once its {@link Grace} is over.
+ * The disconnected replicas, at most one per address. Unlike a PostgreSQL replication slot, an
+ * entry retains nothing on disk once its {@link Grace} is over.
  *
  * <p>Owned by: executor thread.
  */
 final class AbsentReplicas {
-  /** L7: replicas in containers may never use an address twice. */
+  /** L7: replicas in containers may get a new address every time. */
   static final int ENTRIES_MAX = 64;
 
   private static final Comparator<AbsentReplica> LEAST_USEFUL_FIRST =
@@ -23,15 +23,15 @@ final class AbsentReplicas {
           .thenComparingLong(AbsentReplica::sinceMillis);
 
   private final List<AbsentReplica> entries = new ArrayList<>();
-  // Also of clients that are not listed. The oldest comes first.
+  // Oldest first. Includes clients that are not in the entries list.
   private final List<Grace> graces = new ArrayList<>();
 
-  /** In the order in which they left. */
+  /** All entries, in order of disconnection. */
   List<AbsentReplica> all() {
     return Collections.unmodifiableList(entries);
   }
 
-  /** Adds one. In a full list it replaces the oldest that cannot resume, or else the oldest. */
+  /** Adds a replica. A full list evicts the oldest entry that cannot resume, or else the oldest. */
   void left(AbsentReplica replica) {
     forget(replica.address());
     if (entries.size() == ENTRIES_MAX) {
@@ -40,7 +40,7 @@ final class AbsentReplicas {
     entries.add(replica);
   }
 
-  /** Begins the grace of one that has just left. */
+  /** Starts the grace period of a replica that has just disconnected. */
   void grant(Grace grace) {
     if (graces.size() == ENTRIES_MAX) {
       graces.removeFirst();
@@ -52,17 +52,19 @@ final class AbsentReplicas {
     return Collections.unmodifiableList(graces);
   }
 
-  /** Makes the periods of all graces begin now. What they keep stays the same. */
+  /** Restarts all grace periods. The retained offsets do not change. */
   void restartGraces(long nowMillis) {
     graces.replaceAll(grace -> new Grace(grace.replica(), grace.claim(), nowMillis));
   }
 
-  /** Ends the graces that have lasted for {@code periodMillis}. */
+  /** Removes the grace periods older than {@code periodMillis}. */
   void endGraces(long nowMillis, long periodMillis) {
     graces.removeIf(grace -> grace.isOver(nowMillis, periodMillis));
   }
 
-  /** Ends the grace of an unlisted client that has returned, recognized by what it asks for. */
+  /**
+   * Ends the grace period of an unlisted client that reconnected, matched by its PSYNC position.
+   */
   void unlistedReturns(ReplicationId askedId, long askedOffset) {
     graces.stream()
         .filter(
@@ -71,17 +73,16 @@ final class AbsentReplicas {
         .ifPresent(graces::remove);
   }
 
-  /** Removes the one at that address; false when there is none. */
+  /** Removes the replica with this address; returns false if there is none. */
   boolean forget(ReplicaOf address) {
     graces.removeIf(grace -> grace.replica().address().equals(address));
     return entries.removeIf(each -> each.address().equals(address));
   }
 
   /**
-   * Removes one that has returned under a new address, recognized by the position it asks for;
-   * false when there is none. Of several at that position it is one with the same port if possible.
-   * A wrong choice is corrected when the other returns, because that one then takes this one's
-   * entry.
+   * Removes a replica that reconnected from a new address, matched by its PSYNC position; returns
+   * false if none matches. Among several matches, the same port is preferred. A wrong choice
+   * corrects itself when the other replica reconnects and removes the remaining entry.
    */
   boolean forgetMoved(ReplicaOf newAddress, ReplicationId askedId, long askedOffset) {
     return entries.stream()

@@ -4,8 +4,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be said to a replica that journals its master's stream at once and applies it later
- * ({@code repl-apply-delay}).
+ * Controls a delayed replica ({@code repl-apply-delay}), which writes its master's stream to the
+ * AOF immediately and applies it later.
  *
  * <p>Runs on: executor thread.
  */
@@ -13,26 +13,26 @@ public interface ApplyControl {
   /** Replication offset of the dataset: the end of the last unit applied. */
   long appliedOffset();
 
-  /** Applies nothing that ends after {@code offset}, until told otherwise. */
+  /** Sets a limit: no unit that ends after {@code offset} is applied. */
   void until(long offset);
 
   /**
-   * Applies nothing that came after {@code millis}, since the epoch, until told otherwise.
+   * Sets a limit: nothing received after the Unix time {@code millis} is applied.
    *
-   * @return false when something that came later has been applied already
+   * @return false if later data has already been applied
    */
   boolean untilTime(long millis);
 
-  /** Applies at once what may be applied, until told to {@link #resume}. */
+  /** Applies the stream up to the limit without delay, until {@link #resume}. */
   void catchUp();
 
-  /** Forgets what was said: everything is applied, each at its time. */
+  /** Clears the limit and catch-up mode, and returns to the configured delay. */
   void resume();
 
   /**
-   * Makes the limit survive a restart.
+   * Persists the limit across restarts.
    *
-   * @param then called later, with null once it is on disk, or with what failed
+   * @param then called later, with null once it is on disk, or with the error
    */
   void saveLimit(Consumer<@Nullable String> then);
 }

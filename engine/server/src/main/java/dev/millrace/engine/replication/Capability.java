@@ -2,9 +2,9 @@ package dev.millrace.engine.replication;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a replica announces with {@code REPLCONF capa}. */
+/** The capabilities that a replica announces with {@code REPLCONF capa}. */
 enum Capability {
-  /** It reads a dataset that is ended by a mark, in place of a length. */
+  /** Accepts an RDB delimited by an EOF mark instead of a length. */
   EOF,
   /** It understands {@code +CONTINUE <replication id>}. */
   PSYNC2,
@@ -16,10 +16,10 @@ enum Capability {
   ZSTD,
   /** It is Millrace, whatever Valkey version it announces. */
   MILLRACE,
-  /** It reads {@code +BASE}, and may return for the rest of that base. */
+  /** Understands {@code +BASE}, and can resume an interrupted base transfer. */
   RESUME_BASE;
 
-  /** Null for one that Millrace does not know. */
+  /** Returns null for an unknown capability. */
   static @Nullable Capability named(String word) {
     for (Capability capability : values()) {
       if (capability.name().replace('_', '-').equalsIgnoreCase(word)) {

@@ -15,11 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a command begins where a replica asks to go on. Replicas since Redis 4.0 stand between
- * two commands of their master: one that asks from within one of ours has another stream, whatever
- * its ID says (L5).
+ * Checks that a PSYNC offset is on a command boundary. Since Redis 4.0 a replica's offset always
+ * is, so an offset inside a command means that the replica has a different stream, regardless of
+ * its replication ID (L5).
  *
- * <p>Owned by: executor thread; the log is read by a thread of its own.
+ * <p>Owned by: executor thread; the AOF is read on another thread.
  */
 final class CommandPlaces {
   private static final Logger LOG = LoggerFactory.getLogger(CommandPlaces.class);
@@ -36,10 +36,10 @@ final class CommandPlaces {
   }
 
   /**
-   * Checks the offset from which a replica asks to continue. One that is not held passes: the
-   * resync policy refuses it.
+   * Checks a PSYNC offset. An offset that is not retained passes, because the resync policy rejects
+   * it.
    *
-   * @param isBetween called on the executor; at once, unless only the AOF has the offset
+   * @param isBetween called on the executor; synchronously unless the AOF has to be read
    */
   void check(long offset, DiskLog log, Consumer<Boolean> isBetween) {
     SegmentedLog open = log.isRunning() ? log.require() : null;
@@ -56,8 +56,8 @@ final class CommandPlaces {
   }
 
   /**
-   * Looks at the bytes around the offset: a line ends, and a command begins. A place within a
-   * transaction passes; to tell it, all of the stream before would have to be read here.
+   * Checks for CRLF before the offset and {@code *} at it. An offset inside a transaction passes,
+   * because detecting that would require reading the whole preceding stream.
    */
   private boolean isInMemory(long offset) {
     long from = Math.max(backlog.held().start(), offset - LINE_END_BYTES);
@@ -79,11 +79,11 @@ final class CommandPlaces {
 
   private static boolean isInLog(SegmentedLog log, long offset) {
     try {
-      // So that the decision promises no segment that is missing.
+      // Detect missing segments before the resync decision relies on them.
       log.checks().checkFrom(offset);
       return offset < log.held().start() || UnitPlaces.isBetween(log, new UnitScanner(), offset);
     } catch (IOException | RuntimeException e) {
-      // Whoever sends from there meets the same, and says so.
+      // The transfer will hit the same error and report it.
       LOG.debug("cannot read the AOF up to offset {}", offset, e);
       return true;
     }

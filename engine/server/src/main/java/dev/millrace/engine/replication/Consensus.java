@@ -3,10 +3,10 @@ package dev.millrace.engine.replication;
 import dev.millrace.engine.command.CommandError;
 
 /**
- * What the core asks of the consensus plugin, which replicates synchronously and lets voters elect
- * the master. The defaults are those of a server without voters.
+ * The core's interface to the consensus plugin, which provides synchronous replication and leader
+ * election by voters. The defaults describe a server without voters.
  *
- * <p>Owned by: executor thread, except where a method says otherwise.
+ * <p>Owned by: executor thread, unless a method states otherwise.
  */
 public interface Consensus {
   /** Asynchronous replication: everything counts as committed. */

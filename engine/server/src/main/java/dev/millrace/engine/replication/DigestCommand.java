@@ -10,8 +10,8 @@ import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.Map;
 
 /**
- * {@code MILLRACE DIGEST [AT offset] [PARTS | KEYS part]}: answers when the stream has reached the
- * offset, and until then the client waits.
+ * {@code MILLRACE DIGEST [AT offset] [PARTS | KEYS part]}: blocks the client until the dataset
+ * reaches the offset, then replies with the digest.
  *
  * <p>Runs on: executor thread.
  */

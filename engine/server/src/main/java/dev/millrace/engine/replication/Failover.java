@@ -11,24 +11,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The master's part handed over to a replica, without a write lost (FAILOVER).
+ * FAILOVER: hands the master role to a replica without losing writes.
  *
  * <pre>
- *   NONE ── request ──► WAITING: writes are held until the target has acknowledged everything
- *    ▲                     │  caught up, or the time is over and force was asked for
+ *   NONE ── request ──► WAITING: writes are paused until the target has acknowledged everything
+ *    ▲                     │  caught up, or timed out with FORCE
  *    │                     ▼
- *    └── answered ── IN_PROGRESS: we follow the target, asking by PSYNC … FAILOVER
+ *    └─── reply ──── IN_PROGRESS: this server follows the target with PSYNC … FAILOVER
  * </pre>
  *
- * <p>Aborted while WAITING, or refused by the target, this server is a master again and the held
- * writes run; taken, they are answered as a replica answers.
+ * <p>If the failover is aborted while WAITING or rejected by the target, this server stays master
+ * and the paused writes run. If it succeeds, they are handled as on any replica.
  *
  * <p>Owned by: executor thread.
  */
 public final class Failover {
   private static final Logger LOG = LoggerFactory.getLogger(Failover.class);
 
-  /** How far it has come, by the words of INFO. */
+  /** The failover state, as reported by INFO. */
   public enum State {
     NONE("no-failover"),
     WAITING("waiting-for-sync"),
@@ -40,7 +40,7 @@ public final class Failover {
       this.word = word;
     }
 
-    /** As INFO names it. */
+    /** The name shown in INFO. */
     public String word() {
       return word;
     }
@@ -79,11 +79,11 @@ public final class Failover {
   }
 
   /**
-   * Begins.
+   * Starts a failover.
    *
-   * @param wanted the replica to hand over to; null for the first that has everything
-   * @param timeoutMillis how long it may take to catch up; 0 for ever
-   * @param force whether to hand over when that time is over, else to give up
+   * @param wanted the target replica; null for the first one that catches up
+   * @param timeoutMillis how long to wait for it to catch up; 0 for no limit
+   * @param force whether to fail over anyway at the timeout, instead of aborting
    */
   void request(@Nullable ReplicaOf wanted, long timeoutMillis, boolean force) {
     if (isUnderWay()) {
@@ -123,7 +123,7 @@ public final class Failover {
     return more > Long.MAX_VALUE - now ? Long.MAX_VALUE : now + more;
   }
 
-  /** FAILOVER ABORT: a master as before, under a new ID when the target had been asked. */
+  /** FAILOVER ABORT: resumes as master, with a new replication ID if the handover had started. */
   void abort() {
     if (!isUnderWay()) {
       throw new CommandError("ERR No failover in progress.");
@@ -161,7 +161,7 @@ public final class Failover {
     }
   }
 
-  /** Between two units: hands over when the target has caught up or the time is over. */
+  /** Hands over once the target has caught up, and handles the timeout. Call between units. */
   public void endOfRound() {
     if (state != State.WAITING) {
       return;
@@ -186,7 +186,7 @@ public final class Failover {
     }
   }
 
-  /** Whether there are replicas that could be the target, and none of them could accept writes. */
+  /** Whether there are candidate replicas but none of them can accept writes. */
   private boolean isHopeless() {
     List<Replica> candidates =
         replication.replicas().attached().stream()

@@ -10,12 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells each replica that is fed from memory that the stream has grown. The bytes go from the
- * backlog's blocks to the socket on the replica's own event loop; nothing is copied or queued here.
+ * Notifies the sender of each replica fed from the backlog that the stream has grown. The replica's
+ * event loop writes the backlog's blocks to the socket; nothing is copied or queued here.
  *
- * <p>A replica that is ahead of a crashed master needs a full sync. So where a restart reads the
- * AOF, replicas are sent only what the journal has written, and the journal thread does the
- * feeding.
+ * <p>A replica that is ahead of a crashed master needs a full sync. So if a restart would load the
+ * AOF, replicas get only what the journal has written, and the journal thread does the notifying.
  *
  * <p>Threads: {@link #feed} runs on the feeder thread, a consumer of the stream ring, or on the
  * journal thread. The executor changes the senders and the order.
@@ -23,7 +22,7 @@ import org.slf4j.LoggerFactory;
 public final class Feeder implements EventHandler<StreamEvent> {
   private static final Logger LOG = LoggerFactory.getLogger(Feeder.class);
 
-  /** When replicas are sent a part of the stream. */
+  /** Whether replicas get stream data immediately or only after the journal has written it. */
   enum Order {
     AT_ONCE,
     AFTER_JOURNAL
@@ -36,9 +35,10 @@ public final class Feeder implements EventHandler<StreamEvent> {
   private @Nullable Pace pace;
 
   /**
-   * A feeder without replicas.
+   * Creates a feeder without replicas.
    *
-   * @param writtenOffset how far the journal is; {@link Long#MAX_VALUE} if it is not to be awaited
+   * @param writtenOffset the journal's offset; {@link Long#MAX_VALUE} if replicas need not wait for
+   *     it
    */
   Feeder(LongSupplier writtenOffset, Runnable hurryJournal) {
     this.writtenOffset = writtenOffset;
@@ -54,12 +54,12 @@ public final class Feeder implements EventHandler<StreamEvent> {
     order = next;
   }
 
-  /** The offset from which nothing may be sent yet. Any thread. */
+  /** The offset up to which the stream may be sent. Any thread. */
   long limit() {
     return order == Order.AT_ONCE ? Long.MAX_VALUE : writtenOffset.getAsLong();
   }
 
-  /** A client waits for the replicas to have what is published about now. Any thread. */
+  /** Wakes the feeding thread, because a client is waiting for replication. Any thread. */
   void hurry() {
     if (limit() != Long.MAX_VALUE) {
       hurryJournal.run();

@@ -7,27 +7,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Decides whether replicas wait for the journal, and how promptly the thread that feeds them takes
- * what is published.
+ * Decides whether replicas wait for the journal, and how long the feeding thread may batch the
+ * stream before sending it.
  *
  * <p>Owned by: executor thread.
  */
 final class FeederPacing implements Periodic {
-  /** How late a thread may take the stream when no replica waits for that thread. */
+  /** The allowed delay for a thread that is not feeding any replica. */
   private static final long IDLE_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * How late replicas may get the stream under heavy writes: no longer than an event loop iteration
-   * of Redis takes under such a load. Each write to a socket then carries more.
+   * The batching delay under heavy writes, which makes socket writes larger. It is no longer than a
+   * Redis event loop iteration under the same load.
    */
   private static final long BUSY_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  /** Writes are heavy from this rate on: about 25 commands per millisecond. */
+  /** The threshold for heavy writes: about 25 commands per millisecond. */
   private static final long BUSY_BYTES_PER_MILLI = 1024;
 
   /**
-   * After so long without a write by the journal, replicas no longer wait for it: behind a hanging
-   * disk they would lack acknowledged writes, and time out for lack of PINGs.
+   * Replicas stop waiting for a journal that has stalled this long. Otherwise a hung disk would
+   * withhold acknowledged writes and PINGs from them, and they would time out.
    */
   private static final long STALL_MILLIS = 1000;
 
@@ -44,8 +44,9 @@ final class FeederPacing implements Periodic {
   /**
    * Paces the feeder and the journal.
    *
-   * @param pace that of the feeder thread
-   * @param writtenOffset how far the journal is; {@link Long#MAX_VALUE} if it is not to be awaited
+   * @param pace the feeder thread's pacer
+   * @param writtenOffset the journal's offset; {@link Long#MAX_VALUE} if replicas need not wait for
+   *     it
    */
   FeederPacing(
       Feeder feeder,
@@ -72,8 +73,8 @@ final class FeederPacing implements Periodic {
     lastMillis = nowMillis;
     lastWritten = written;
 
-    // Under consensus, clients wait for the replicas, and a restarted leader is not simply
-    // followed.
+    // With consensus, do not wait for the journal: clients wait for the replicas, and replicas do
+    // not automatically follow a restarted leader.
     boolean isSynchronous = replication.commit().isSynchronous();
     boolean awaitsJournal = !isSynchronous && Math.abs(nowMillis - progressMillis) < STALL_MILLIS;
     feeder.order(awaitsJournal ? Feeder.Order.AFTER_JOURNAL : Feeder.Order.AT_ONCE);
@@ -86,7 +87,7 @@ final class FeederPacing implements Periodic {
     pace.napNanos(journalFeeds ? IDLE_NAP_NANOS : napNanos);
     store.replicasWait(journalFeeds ? napNanos : IDLE_NAP_NANOS);
     if (!journalFeeds) {
-      // What waited for a journal that has since stalled or found the disk full.
+      // Send any data held for a journal that has since stalled or hit a full disk.
       feeder.feed();
     }
   }

@@ -9,16 +9,16 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Compresses the live stream for one replica, and holds the frames until its socket has taken them.
- * Every write is a whole frame, so that the replica can verify it before it applies it.
+ * Compresses the live stream for one replica, and holds the frames until they are written to its
+ * socket. Every write is a whole frame, so that the replica can verify it before applying it.
  *
- * <p>L7: frames leave in order, and one is added only while the connection is writable. So the ring
- * never overtakes a frame that is still waiting.
+ * <p>L7: frames are sent in order and added only while the connection is writable, so the ring
+ * never overwrites an unsent frame.
  *
  * <p>Owned by: the sender's pump; frames are released on the event loop.
  */
 final class FrameRing implements AutoCloseable {
-  /** What may be waiting, the next frame, and the unused end of the ring. */
+  /** Room for the outstanding output, the next frame, and the space wasted at wrap-around. */
   private static final long RING_BYTES =
       Connection.WRITABLE_BYTES + 2L * FrameEncoder.ENCODED_BYTES_MAX;
 
@@ -29,7 +29,7 @@ final class FrameRing implements AutoCloseable {
   private final ByteBuffer ring = memory.view();
   private final Runnable release = this::release;
 
-  /** The frames that are waiting, plus one until this is closed. */
+  /** A reference count: one per unsent frame, plus one until {@link #close}. */
   private final AtomicInteger users = new AtomicInteger(1);
 
   FrameRing(Connection connection, LinkCompression counts) throws IOException {
@@ -61,7 +61,7 @@ final class FrameRing implements AutoCloseable {
     }
   }
 
-  /** The memory is freed once the last frame has left. */
+  /** The memory is freed once the last frame is sent. */
   @Override
   public void close() {
     encoder.close();

@@ -18,13 +18,13 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds each replica that needs the whole dataset a base: the newest one, when nothing was written
- * since; the one being written, when little was; or a new one. So whoever has loaded it has what
- * was written before it came: the log after the base brings only what comes later.
+ * Chooses a base for each replica that needs a full sync: the newest base if nothing was written
+ * since, the base in progress if little was, or else a new one. Loading the base thus gives a
+ * replica the writes made before its request, and the stream supplies the later ones.
  *
- * <p>A full disk must not keep replicas away, since that is when the data has to move. If a new
- * base does not fit, the snapshot goes to memory; if that fails too, the newest base is sent with
- * all of the stream after it.
+ * <p>A full disk must not block full syncs, because that is when the data has to be moved. If a new
+ * base does not fit, the snapshot is written to memory; if that fails too, the newest base is sent
+ * with the whole stream after it.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,40 +32,38 @@ public final class FullSyncs implements Slice {
   /** A replica that waits for a base. */
   interface Waiting {
     /**
-     * The dataset it will get stands at {@code offset}.
+     * Reports the offset of the base that the replica will get.
      *
-     * @param database which the stream has selected there, or {@link Bases#UNKNOWN_DATABASE}
+     * @param database the database selected at that offset, or {@link Bases#UNKNOWN_DATABASE}
      */
     void cut(long offset, int database);
 
-    /** Whether it can use only a base of which the database is known. */
+    /** Whether the replica needs a base whose selected database is known. */
     default boolean mustKnowDatabase() {
       return false;
     }
 
     /**
-     * Whether it is sent no stream after the base: then that must hold all that was written before
-     * it was asked for.
+     * Whether the replica gets only the RDB, which must then contain all writes before its request.
      */
     default boolean getsNoStream() {
       return false;
     }
 
-    /** Here it is; the log is pinned at its offset. */
+    /** The base is ready, and the AOF is pinned at its offset. */
     void ready(BaseFile base);
 
-    /** There will be none. */
+    /** No base could be produced. */
     void failed(String reason);
   }
 
   /**
-   * A replica shares the base under way when no more than this was written since its cut: it has
-   * that a moment after the base. With more it waits for the next one, as all do who came
-   * meanwhile.
+   * A replica joins the base in progress if at most this many bytes were written since it started,
+   * because it receives them right after the base. Otherwise it waits for the next base.
    */
   private static final long SHARED_DESPITE_BYTES = 1 << 20;
 
-  /** Somebody who waits, and the replication offset at which it came. */
+  /** A waiting replica and the replication offset at the time of its request. */
   private record Asked(Waiting waiting, long offset) {}
 
   /** Where the dataset for a full sync comes from, in order of preference. */
@@ -85,13 +83,13 @@ public final class FullSyncs implements Slice {
   private final BooleanSupplier mayTakeBase;
   private final List<Asked> queue = new ArrayList<>();
 
-  /** The best source that has not failed since a full sync last got its dataset. */
+  /** The most preferred source that has not failed since the last successful one. */
   private Source source = Source.NEW_BASE;
 
   /**
-   * Full syncs from bases of {@code log}.
+   * Serves full syncs from the bases of {@code log}.
    *
-   * @param mayTakeBase whether a base of the dataset may be taken here
+   * @param mayTakeBase whether the dataset currently allows a base
    */
   FullSyncs(
       Bases bases,
@@ -121,7 +119,7 @@ public final class FullSyncs implements Slice {
     return log.isRunning() ? log.require().bases() : List.of();
   }
 
-  /** Makes sure that there is a log, soon, for a replica that may fall behind what memory holds. */
+  /** Starts an AOF if there is none, in case a replica falls behind the backlog. */
   void keepLog() {
     if (!log.isRunning()) {
       requests.startForReplicas();
@@ -133,7 +131,7 @@ public final class FullSyncs implements Slice {
     return mayTakeBase.getAsBoolean();
   }
 
-  /** The RDB of no keys at an offset. */
+  /** An empty RDB at an offset. */
   byte[] noKeys(long offset) {
     return bases.ofNoKeys(offset);
   }
@@ -144,9 +142,9 @@ public final class FullSyncs implements Slice {
   }
 
   /**
-   * Asks for a base; {@code waiting} may be told at once, or when another snapshot is done.
+   * Requests a base. {@code waiting} is notified immediately or after a snapshot finishes.
    *
-   * @param rest of the base that the replica resumes; null if it needs a whole one
+   * @param rest the remainder of a base that the replica is resuming; null if it needs a whole base
    */
   void request(Waiting waiting, @Nullable BaseFile rest) {
     if (rest == null) {
@@ -221,7 +219,7 @@ public final class FullSyncs implements Slice {
     if (all.isEmpty() || !keeper.maySendBase()) {
       return false;
     }
-    // In memory a base goes with whoever it was taken for.
+    // An in-memory base is freed once its replicas are done, so it cannot be reused.
     if (log.require().isInMemory() || log.require().checks().needsRepair()) {
       return false;
     }
@@ -252,7 +250,7 @@ public final class FullSyncs implements Slice {
 
     @Override
     public void cut(long offset) {
-      // L4: this replica's own pin, from the cut until its transfer has one.
+      // L4: pin the AOF for this replica from the snapshot point until its transfer has a pin.
       pin = log.require().pinForReader(offset);
       waiting.cut(offset, bases.databaseAt(offset));
     }

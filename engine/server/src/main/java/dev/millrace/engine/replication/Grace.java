@@ -3,12 +3,12 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.retention.Claim;
 
 /**
- * The time after a disconnection in which a replica's position is kept, however far behind it was:
- * it may then miss as much of the stream as a replica that was caught up.
+ * A grace period after a disconnection, during which a replica's position is retained however far
+ * behind it was. It can then miss as much of the stream as a replica that was caught up.
  *
- * @param replica where it stood
- * @param claim what is kept for it
- * @param sinceMillis when its link ended, or the server started
+ * @param replica its last position
+ * @param claim the part of the AOF retained for it
+ * @param sinceMillis when its link closed, or the server started
  */
 record Grace(AbsentReplica replica, Claim claim, long sinceMillis) {
   /** The directive that sets its length. */
@@ -19,7 +19,7 @@ record Grace(AbsentReplica replica, Claim claim, long sinceMillis) {
     return new Grace(replica, new Claim(replica.neededOffset(), end), nowMillis);
   }
 
-  /** Also after the clock was set back by as much. */
+  /** Also true if the clock has jumped back by a whole period. */
   boolean isOver(long nowMillis, long periodMillis) {
     return Math.abs(nowMillis - sinceMillis) >= periodMillis;
   }

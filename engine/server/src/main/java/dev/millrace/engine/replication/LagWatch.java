@@ -29,7 +29,7 @@ final class LagWatch {
   private static final Logger LOG = LoggerFactory.getLogger(LagWatch.class);
   private static final long SECOND_MILLIS = 1000;
 
-  /** What is remembered of one replica. */
+  /** The lag history of one replica. */
   private static final class Trend {
     final WriteRate growth = new WriteRate();
     final long attachedMillis;
@@ -47,7 +47,7 @@ final class LagWatch {
   private final Map<Replica, Trend> trends = new HashMap<>();
   private @Nullable ReplicationId timesId;
 
-  /** From this offset on, the times are the monotonic clock's; earlier ones are estimates. */
+  /** Times from this offset on were measured by the monotonic clock; earlier ones are estimates. */
   private long measuredFrom;
 
   /**
@@ -74,7 +74,7 @@ final class LagWatch {
     trends.keySet().retainAll(attached);
     for (Replica replica : attached) {
       Trend trend = trends.computeIfAbsent(replica, _ -> new Trend(nowMillis));
-      // Before its position is settled the lag is 0, and the jump from there is no growth.
+      // The lag reads 0 until the position is known; do not count that initial jump as growth.
       if (replica.sentOffset() != Long.MAX_VALUE) {
         trend.growth.sample(lagBytes(replica), nowMillis);
       }
@@ -85,7 +85,7 @@ final class LagWatch {
     }
   }
 
-  /** After a start or a full sync, only the segments tell when the earlier stream was written. */
+  /** After a restart or full sync, estimates earlier write times from when segments were sealed. */
   private void restartTimes(long nowMillis) {
     timesId = replication.history().id();
     times.forgetFrom(0);
@@ -124,7 +124,7 @@ final class LagWatch {
     long end = replication.offset();
     long bytes = lagBytes(replica);
     SegmentedLog log = replication.log().log();
-    // Its pin is where the transfer is, and it is that pin which the volume revokes.
+    // Use the sent offset: the transfer's pin is there, and a full volume revokes that pin.
     long pinned = Math.min(end, replica.sentOffset());
     Headroom onDisk = log == null ? null : log.headroom(Claim.connectedAt(pinned), end);
     Trend trend = trends.get(replica);

@@ -15,7 +15,7 @@ public interface LinkStatus {
   /** Nanoseconds since the master last sent anything; -1 while not connected. */
   long silentNanos();
 
-  /** The same in seconds. */
+  /** {@link #silentNanos} in seconds. */
   default long silentSeconds() {
     long nanos = silentNanos();
     return nanos < 0 ? -1 : TimeUnit.NANOSECONDS.toSeconds(nanos);

@@ -6,13 +6,13 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.List;
 
-/** What MILLRACE LOG answers. */
+/** Writes the reply to MILLRACE LOG. */
 final class LogFilesReply {
   private static final int FIELDS = 6;
 
   private LogFilesReply() {}
 
-  /** Offsets are those of the replication stream; without a log there are no files. */
+  /** All offsets are replication offsets. Without an AOF, the file lists are empty. */
   static void write(ReplyWriter reply, Replication replication) {
     SegmentedLog log = replication.log().log();
     reply.map(FIELDS);

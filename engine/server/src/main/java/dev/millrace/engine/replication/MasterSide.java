@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry of this package: everything that serves replicas.
+ * The entry point of this package: the master side of replication.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,7 +34,7 @@ public final class MasterSide implements AutoCloseable {
   private final FullSyncs fullSyncs;
   private final Replication replication;
   private final FeederPacing feederPacing;
-  // Not the one of commands, which a slow fsync of the positions would hold up.
+  // Separate from the commands' background thread, which a slow fsync here would otherwise block.
   private final BackgroundThread saver;
   private final AbsenceWatch absences;
   private final LagWatch lags;
@@ -98,10 +98,10 @@ public final class MasterSide implements AutoCloseable {
   }
 
   /**
-   * Takes up what earlier starts knew of replicas, once the AOF is open and before any thread
+   * Restores replica state from earlier runs. Call once the AOF is open and before any thread
    * starts. Does I/O.
    *
-   * @param resyncs their resync decisions
+   * @param resyncs the earlier resync decisions
    */
   public void remember(List<ResyncEntry> resyncs) {
     replication.audit().remember(resyncs);
@@ -121,7 +121,7 @@ public final class MasterSide implements AutoCloseable {
     return minReplicas;
   }
 
-  /** The FAILOVER of a server in that role. */
+  /** Creates the FAILOVER state machine. */
   public Failover newFailover(Role role) {
     HandoverRule rule =
         new HandoverRule(lags::lagMillis, core.config().replication.replicaMaxStaleness::value);
@@ -138,7 +138,7 @@ public final class MasterSide implements AutoCloseable {
     return feederPacing;
   }
 
-  /** The job that watches the replicas that lag or went away. */
+  /** The job that monitors lagging and disconnected replicas. */
   public Periodic replicaWatch(Role role) {
     return now -> {
       absences.tick(role, now);
@@ -180,7 +180,7 @@ public final class MasterSide implements AutoCloseable {
   }
 
   private StreamPosition position(Role role, long askedOffset) {
-    // While it loads, a server has no link yet, whatever it is going to be.
+    // A loading server has no master link yet, even if it will be a replica.
     return role.link() == null && !core.loading().isUnderWay()
         ? lags.position(askedOffset)
         : role.age().position(replication.history().id(), replication.offset(), askedOffset);
@@ -198,7 +198,7 @@ public final class MasterSide implements AutoCloseable {
     return new ReplicationInfo(facts, core.config().replication).section();
   }
 
-  /** Ends the transfers and saves the positions of replicas; the executor has ended. */
+  /** Stops the transfers and saves the replicas' positions. Call after the executor has stopped. */
   @Override
   public void close() {
     transfers.close();

@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Full syncs from a snapshot in memory, for when the disk has no space for a base. There is one
- * such snapshot at a time (L7), shared by the replicas that were waiting when it was cut.
+ * Serves full syncs from an in-memory snapshot when the disk has no space for a base. There is one
+ * such snapshot at a time (L7), shared by the replicas that were waiting when it started.
  *
  * <p>Owned by: executor thread.
  */
@@ -41,9 +41,9 @@ final class MemorySyncs {
   private final AtomicInteger users = new AtomicInteger();
 
   /**
-   * No snapshot yet.
+   * Starts without a snapshot.
    *
-   * @param availableBytes how much memory the system can still give; called off the executor
+   * @param availableBytes the system's available memory; called off the executor
    */
   MemorySyncs(
       Bases bases,
@@ -64,9 +64,9 @@ final class MemorySyncs {
   }
 
   /**
-   * Cuts a snapshot for these replicas. No snapshot may be running.
+   * Starts a snapshot for these replicas. No snapshot may be running.
    *
-   * @param whenEnded told how it ended, before the replicas are
+   * @param whenEnded called with the result before the replicas are notified
    */
   void serve(
       SegmentedLog log,
@@ -75,7 +75,7 @@ final class MemorySyncs {
     LOG.warn(
         "The AOF's volume cannot take a new base: writing the snapshot for a full sync to memory");
     if (!stream.isFollowing()) {
-      // No segment ends here, so nothing else would tell the replicas the database.
+      // Force a SELECT for the replicas, because no new segment starts here.
       stream.forgetSelected();
     }
     stream.publish();

@@ -4,10 +4,10 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.pubsub.MessageRoute;
 
 /**
- * Messages are part of the replication stream, for replicas have listeners of their own; by law L1
- * they are so on disk too, where a replay passes over them. While no replica has come since the
- * start they are not: an old master that comes back is told by Sentinels, in messages, that it is
- * one no more, and its stream is to stay the one its new master had from it.
+ * Propagates Pub/Sub messages in the replication stream, because replicas have their own
+ * subscribers. By L1 they also reach the AOF, where replay skips them. Nothing is propagated until
+ * a replica has connected since startup: Sentinels publish messages to a restarted former master,
+ * and these must not make its stream diverge from its successor's.
  *
  * <p>Owned by: executor thread.
  */

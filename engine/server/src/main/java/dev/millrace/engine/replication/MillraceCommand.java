@@ -31,7 +31,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * MILLRACE: what this server can tell that Redis has no command for.
+ * The MILLRACE command: subcommands that have no Redis equivalent.
  *
  * <p>Runs on: executor thread.
  */
@@ -52,7 +52,6 @@ public final class MillraceCommand implements CommandGroup {
   private final AbsenceWatch absences;
   private final Clients clients;
 
-  /** The commands of parts that exist when the first of them runs. */
   MillraceCommand(
       Replication replication,
       Role role,
@@ -244,7 +243,7 @@ public final class MillraceCommand implements CommandGroup {
     call.reply().ok();
   }
 
-  /** What {@code MasterHistory} reads. */
+  /** MILLRACE HISTORY. {@code MasterHistory} parses this reply. */
   private void history(Call call) {
     ReplicationHistory history = replication.history();
     call.reply().map(1 + history.earlier().size());
@@ -313,7 +312,7 @@ public final class MillraceCommand implements CommandGroup {
     }
   }
 
-  /** The words of an answer or a rule, as settings write them: {@code from-log}. */
+  /** An enum constant in lower case with hyphens, such as {@code from-log}. */
   static String word(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
@@ -336,7 +335,7 @@ public final class MillraceCommand implements CommandGroup {
         + (end == null ? -1 : end.micros());
   }
 
-  /** How far it has come. */
+  /** The progress of a resync, as shown to clients. */
   static String state(ResyncAudit.Entry entry) {
     ResyncEnd end = entry.end();
     if (end != null) {

@@ -9,14 +9,14 @@ import dev.millrace.backlog.OffsetRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an absent replica would get if it returned now, and how long that will stay so. Pure.
+ * Predicts which resync an absent replica would get now, and how long that remains true. Pure.
  *
  * @param rule the rule that would decide its PSYNC
- * @param missedBytes how much of the stream it has not acknowledged
- * @param leftBytes how much more it can miss, at least
- * @param leftSeconds how long that takes at the present write rate, or {@link #UNLIMITED}
- * @param leftShare the part of its allowance, in bytes or time, that is left: from 0 to 1
- * @param setting the directive that would give it more; empty when none would
+ * @param missedBytes the stream bytes it has not acknowledged
+ * @param leftBytes a lower bound on how much more it can miss
+ * @param leftSeconds how long that lasts at the current write rate, or {@link #UNLIMITED}
+ * @param leftShare the remaining fraction of its byte or time headroom, from 0 to 1
+ * @param setting the directive that would extend it; empty if none would
  */
 record Outlook(
     ResyncDecision.Rule rule,
@@ -31,24 +31,24 @@ record Outlook(
 
   static final double AT_RISK_SHARE = 0.5;
 
-  // Well above the other, because the free space on a volume goes up and down.
+  // Hysteresis: well above AT_RISK_SHARE, because a volume's free space fluctuates.
   private static final double SAFE_AGAIN_SHARE = 0.75;
 
   /** Stored by name in the {@link ReplicasFile}: never rename one. */
   enum State {
     /** It would get a partial resync. */
     RESUMABLE,
-    /** The same, but more than half of its allowance is used. */
+    /** Still resumable, but more than half of its headroom is used. */
     AT_RISK,
     /** It would get a full sync. */
     LOST
   }
 
   /**
-   * The outlook of a replica.
+   * Computes a replica's outlook.
    *
-   * @param onDisk of its offset in the AOF; null when that is not on disk
-   * @param grace what its {@link Grace} still allows; null without one
+   * @param onDisk the headroom of its offset in the AOF; null if the AOF is not on disk
+   * @param grace the headroom of its {@link Grace}; null without one
    * @param backlogBytes {@code repl-backlog-size}
    * @param bytesPerSecond how fast the stream grows
    */
@@ -111,7 +111,7 @@ record Outlook(
     return leftShare < AT_RISK_SHARE ? State.AT_RISK : State.RESUMABLE;
   }
 
-  /** The state to report after {@code reported}, which does not flap at the threshold. */
+  /** The next state to report, with hysteresis to avoid flapping at the threshold. */
   State stateAfter(State reported) {
     State now = state();
     boolean isBarelySafe = now == State.RESUMABLE && leftShare < SAFE_AGAIN_SHARE;

@@ -12,10 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Full syncs over two connections, the master's side: the base goes by a second connection, and the
- * stream after it by the first one at the same time, so that it is not the master who must keep
- * what happens while the base is sent and loaded. Redis 8.0 (rdb channel) has the master name the
- * first connection, which the second one then repeats:
+ * The master side of a full sync over two connections. The second connection carries the base while
+ * the first carries the stream after it, so the master need not retain the writes made while the
+ * base is sent and loaded. In Redis 8.0 (rdb channel), the master returns the first connection's
+ * client ID, and the second connection sends it back:
  *
  * <pre>
  *   first connection                       second connection
@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  *   REPLCONF ACK     : online              closed by the replica
  * </pre>
  *
- * Valkey 8.0 (dual channel) has it name the second one, and the first asks for the stream itself:
+ * In Valkey 8.0 (dual channel), the master returns the second connection's ID, and the first
+ * connection requests the stream itself:
  *
  * <pre>
  *   first connection                       second connection
@@ -39,24 +40,24 @@ import org.slf4j.LoggerFactory;
  *   REPLCONF ACK     : online              closed by the replica
  * </pre>
  *
- * A connection that asks for the base only ({@code REPLCONF rdb-only 1}, as {@code redis-cli --rdb}
- * does) is a second one without a first.
+ * A connection that requests only the base ({@code REPLCONF rdb-only 1}, as {@code redis-cli --rdb}
+ * does) is treated as a second connection without a first.
  *
- * <p>The base's transfer is one like any other that ends with the base; the stream's is a sender
- * like any other that begins at the base's offset. A replica that loses its first connection may
- * still have the base, and goes on by PSYNC; one that loses the second asks again, and is sent the
- * rest of its base by one connection if it can resume.
+ * <p>The base uses an ordinary transfer that stops after the base, and the stream uses an ordinary
+ * sender that starts at the base's offset. A replica that loses its first connection may still have
+ * the base and continue with PSYNC. One that loses the second retries and, if it supports resuming,
+ * gets the rest of its base over a single connection.
  *
  * <p>Owned by: executor thread.
  */
 final class RdbChannels {
-  /** What is said before the base, when it is known where that stands. */
+  /** The line sent before the base, once its offset is known. */
   @FunctionalInterface
   interface Announcement {
-    /** Nothing is said: an old SYNC. */
+    /** No line, for a legacy SYNC. */
     Announcement NONE = (offset, database) -> "";
 
-    /** The line, with its end. */
+    /** The line, including its CRLF. */
     String line(long offset, int database);
   }
 
@@ -90,13 +91,13 @@ final class RdbChannels {
     this.ring = ring;
   }
 
-  /** Tells a replica to ask for the base by a second connection. */
+  /** Asks a replica to request the base over a second connection. */
   void invite(Replica main, ReplicaSender sender) {
     main.state(Replica.State.WAIT_CHANNEL);
     sender.line("+RDBCHANNELSYNC " + main.client().id() + "\r\n");
   }
 
-  /** A connection says that it is the second one of the client with this ID. */
+  /** Pairs an RDB connection with the main connection that has this client ID. */
   void introduce(Replica channel, long mainClientId) {
     Client client = clients.byId(mainClientId);
     if (client == null
@@ -108,7 +109,7 @@ final class RdbChannels {
     channel.secondOf(main);
   }
 
-  /** The first connection of a Valkey replica says which is its second one. */
+  /** Pairs a Valkey replica's main connection with the RDB connection that has this client ID. */
   void introduceSecond(Replica main, long channelClientId) {
     Client client = clients.byId(channelClientId);
     if (client == null
@@ -124,7 +125,7 @@ final class RdbChannels {
     channel.resync(null);
   }
 
-  /** Both handshakes end here, in whichever order the connections came. */
+  /** Makes input on the main connection count as a keepalive for the RDB connection. */
   private static void hearFirst(Replica channel) {
     Replica main = channel.main();
     ReplicaSender sender = channel.sender();
@@ -133,16 +134,16 @@ final class RdbChannels {
     }
   }
 
-  /** What a second connection's sender reports. */
+  /** The listener for an RDB connection's sender. */
   ReplicaSender.Listener progressOf(Replica channel) {
     return new Progress(channel);
   }
 
   /**
-   * Sends the base by a second connection, and the stream by the first one from the base on, unless
-   * that asks for it.
+   * Sends the base over the RDB connection. Also starts the stream on the main connection, unless
+   * the replica requests that itself.
    *
-   * @param rest of a base that the client resumes; null for a whole one
+   * @param rest the remainder of a base that the client is resuming; null for a whole base
    */
   void serve(
       Replica channel, ReplicaSender sender, Announcement announcement, @Nullable BaseFile rest) {
@@ -156,7 +157,7 @@ final class RdbChannels {
     fullSyncs.request(new BaseRequest(channel, sender, announcement), rest);
   }
 
-  /** What {@code redis-cli --functions-rdb} asks for; it is small, and no snapshot is needed. */
+  /** Serves {@code redis-cli --functions-rdb}. The RDB is small and needs no snapshot. */
   private void sendWithoutKeys(Replica channel, ReplicaSender sender, Announcement announcement) {
     channel.state(Replica.State.SEND_BASE);
     long offset = backlog.held().end();
@@ -197,7 +198,7 @@ final class RdbChannels {
       if (main == null || stream == null || stream.isClosed()) {
         return;
       }
-      // The log is pinned there by whoever cut the base (L4).
+      // The caller has already pinned the AOF at this offset (L4).
       main.state(Replica.State.SEND_BASE_AND_STREAM);
       feeder.add(stream);
       stream.start(backlog.openReader(offset), offset);
@@ -248,9 +249,9 @@ final class RdbChannels {
         } else if (resync != null) {
           audit.lost(resync, sender.sentOffset());
         }
-        // Nothing follows. But a backup sends empty lines until it has read all, and a closed
-        // socket
-        // would answer them with a reset, which discards the end of the base.
+        // The transfer is done, but keep a backup's connection open. It sends newlines until it has
+        // read everything, and a closed socket would respond with a TCP reset that discards the
+        // base's tail.
         if (!sent || !channel.resumesBases()) {
           Replication.close(channel);
         }
@@ -273,9 +274,8 @@ final class RdbChannels {
   }
 
   /**
-   * Whether a connection is sent a base for its own sake, with nothing before or after it. Whoever
-   * has all of it may hang up before we know that it was sent: so not the end of the connection,
-   * but that of the sending says whether it was.
+   * Whether an RDB-only connection is being sent its base. Such a client may disconnect before the
+   * sender reports completion, so success is determined by the sender, not by the disconnect.
    */
   static boolean isSentDatasetAlone(Replica channel) {
     return channel.request() == Replica.Request.DATASET_ONLY
@@ -283,8 +283,8 @@ final class RdbChannels {
   }
 
   /**
-   * A client is gone. Without the base, the stream is of no use to the replica; once it is being
-   * sent, only the replica knows whether it has all of it, and hangs up when it has not.
+   * Closes the main connection if its RDB connection closes before the base is sent. Once sending
+   * has begun, only the replica knows whether it has the whole base, and it disconnects if not.
    */
   void disconnected(Replica gone) {
     Replica main = gone.main();
@@ -294,7 +294,10 @@ final class RdbChannels {
     }
   }
 
-  /** Once a second: says that a base is still being written, and gives up who never asks for it. */
+  /**
+   * Once a second: sends keepalives while a base is written, and times out replicas that never
+   * request it.
+   */
   void tick(long nowMillis, long timeoutMillis) {
     for (Replica channel : replicas.channels()) {
       ReplicaSender sender = channel.sender();
@@ -312,7 +315,7 @@ final class RdbChannels {
     }
   }
 
-  /** Ends every second connection. */
+  /** Closes all RDB connections. */
   void closeAll() {
     for (Replica channel : List.copyOf(replicas.channels())) {
       ReplicaSender sender = channel.sender();

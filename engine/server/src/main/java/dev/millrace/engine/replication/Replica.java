@@ -11,27 +11,24 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the executor knows of one replica: how it introduced itself, where it stands, what it has
- * acknowledged.
+ * The master's state for one replica: its handshake options, sync state and acknowledgements.
  *
  * <p>Owned by: executor thread.
  */
 public final class Replica {
-  /** Where a replica stands, by the words of INFO. */
+  /** A replica's sync state, as reported by INFO. */
   public enum State {
-    /** It has not asked for the stream yet. */
+    /** Has not requested the stream yet. */
     HANDSHAKE("handshake"),
-    /**
-     * It was told to fetch the base by a second connection; the stream begins when it asks there.
-     */
+    /** Asked to fetch the base over a second connection; the stream starts when it does. */
     WAIT_CHANNEL("wait_bgsave"),
-    /** It waits for a base to be written. */
+    /** Waiting for a base to be written. */
     WAIT_BASE("wait_bgsave"),
     /** The base is being sent. */
     SEND_BASE("send_bulk"),
-    /** The base is being sent by its second connection, and the stream by this one. */
+    /** The base is being sent over the RDB connection, and the stream over this one. */
     SEND_BASE_AND_STREAM("send_bulk_and_stream"),
-    /** It follows the stream, from files or from memory. */
+    /** Receiving the stream, from the AOF or the backlog. */
     ONLINE("online");
 
     private final String word;
@@ -40,13 +37,13 @@ public final class Replica {
       this.word = word;
     }
 
-    /** The state as INFO and ROLE write it. */
+    /** The name shown in INFO and ROLE. */
     public String word() {
       return word;
     }
   }
 
-  /** What a connection has asked for. Of several requests, the one declared last here applies. */
+  /** The data that a connection has requested. Later constants take precedence. */
   enum Request {
     DATASET_AND_STREAM,
     /** {@code sync-less}: an empty dataset in place of a full sync. */
@@ -61,7 +58,7 @@ public final class Replica {
     }
   }
 
-  /** What of a dataset is sent. */
+  /** Which part of the dataset to send. */
   enum Part {
     ALL,
     FUNCTIONS,
@@ -110,7 +107,7 @@ public final class Replica {
     this.state = value;
   }
 
-  /** The port it serves its own clients on, as it said, or 0. */
+  /** The replica's announced client port, or 0. */
   public int listeningPort() {
     return listeningPort;
   }
@@ -124,14 +121,14 @@ public final class Replica {
   }
 
   /**
-   * An address with {@code ?} for each character that would end a field or a line of INFO or of the
-   * server log. No host name or IP address has one.
+   * Replaces with {@code ?} each character that would break a field or line in INFO or the server
+   * log. Valid host names and IP addresses are unaffected.
    */
   static String printable(String address) {
     return UNPRINTABLE.matcher(address).replaceAll("?");
   }
 
-  /** The name it gave itself among nodes that agree on who leads; empty for others. */
+  /** The replica's consensus node name; empty if it is not a consensus node. */
   public String nodeName() {
     return nodeName;
   }
@@ -140,7 +137,7 @@ public final class Replica {
     this.nodeName = name;
   }
 
-  /** The address it announced, else the one it connects from, without the port. */
+  /** The announced address, or else the peer address, without the port. */
   public String address() {
     if (!announcedAddress.isEmpty()) {
       return announcedAddress;
@@ -148,7 +145,7 @@ public final class Replica {
     return printable(withoutPort(remoteAddress()));
   }
 
-  /** The address in an address with a port, where IPv6 stands in brackets. */
+  /** Strips the port from {@code host:port} or {@code [ipv6]:port}. */
   static String withoutPort(String socketAddress) {
     int colon = socketAddress.lastIndexOf(':');
     if (colon < 0) {
@@ -159,17 +156,17 @@ public final class Replica {
         : socketAddress.substring(0, colon);
   }
 
-  /** Where it serves clients of its own. */
+  /** The address at which the replica serves clients. */
   public ReplicaOf announced() {
     return new ReplicaOf(address(), listeningPort);
   }
 
-  /** What the server log calls it. */
+  /** The replica's name in the server log. */
   String name() {
     return isServer() ? announced().text() : remoteAddress();
   }
 
-  /** Whether it could accept writes if it were promoted, by its last acknowledgement. */
+  /** Whether it could accept writes if promoted, according to its last ACK. */
   boolean isWritable() {
     return isWritable;
   }
@@ -187,7 +184,7 @@ public final class Replica {
     return capabilities.contains(capability);
   }
 
-  /** Notes a capability; one that is unknown is ignored. */
+  /** Records a capability; unknown ones are ignored. */
   void announce(String word) {
     Capability capability = Capability.named(word);
     if (capability != null) {
@@ -199,7 +196,7 @@ public final class Replica {
     return request;
   }
 
-  /** Notes a REPLCONF option that makes a request or withdraws it. */
+  /** Applies a REPLCONF option that sets or clears a request. */
   void request(Request option, boolean isOn) {
     if (isOn && option.compareTo(request) > 0) {
       request = option;
@@ -218,12 +215,12 @@ public final class Replica {
     return valkeyFormat && !has(Capability.MILLRACE);
   }
 
-  /** Whether it is told the identity of its base. One that is converted for Valkey has none. */
+  /** Whether it is sent its base's identity for resuming. A base converted for Valkey has none. */
   boolean resumesBases() {
     return has(Capability.RESUME_BASE) && !readsValkeyFormat();
   }
 
-  /** Whether it has asked for all keys, and for itself. */
+  /** Whether it requested all keys, and is not the RDB connection of another client. */
   boolean wantsWholeDataset() {
     return (request == Request.DATASET_AND_STREAM || request == Request.DATASET_ONLY)
         && wantedPart == Part.ALL;
@@ -238,7 +235,7 @@ public final class Replica {
     this.heldPart = part;
   }
 
-  /** What it wants of the dataset it is sent alone. */
+  /** The part of the dataset requested by an RDB-only connection. */
   Part wantedPart() {
     return wantedPart;
   }
@@ -247,20 +244,18 @@ public final class Replica {
     this.wantedPart = value;
   }
 
-  /**
-   * The replica whose second connection this is, which is sent a base and nothing else, or null.
-   */
+  /** The main connection if this is an RDB connection; otherwise null. */
   @Nullable Replica main() {
     return main;
   }
 
-  /** This is the second connection of {@code replica}. */
+  /** Makes this the RDB connection of {@code replica}. */
   void secondOf(Replica replica) {
     main = replica;
     replica.channel = this;
   }
 
-  /** The second connection that has asked for the base, or null. */
+  /** This replica's RDB connection, or null. */
   @Nullable Replica channel() {
     return channel;
   }
@@ -274,27 +269,27 @@ public final class Replica {
     this.acknowledges = false;
   }
 
-  /** The replication offset it last said to have applied. */
+  /** The last acknowledged replication offset. */
   public long ackOffset() {
     return ackOffset;
   }
 
-  /** When it last said so, in milliseconds since the epoch. */
+  /** The time of the last ACK or other input, in Unix milliseconds. */
   public long ackMillis() {
     return ackMillis;
   }
 
-  /** For how long it was not heard of; 0 until it has been sent the dataset. */
+  /** Seconds since the last contact; 0 until the replica is online. */
   public long lagSeconds(long nowMillis) {
     return state == State.ONLINE ? Math.max(0, (nowMillis - ackMillis) / 1000) : 0;
   }
 
-  /** The replication offset up to which it last said to have its log on disk; -1 before. */
+  /** The last offset acknowledged as fsynced; -1 if none. */
   public long durableOffset() {
     return durableOffset;
   }
 
-  /** Notes an acknowledgement; an offset never goes back. */
+  /** Records an ACK. Offsets never decrease. */
   void acknowledged(long offset, long durable, long nowMillis) {
     ackOffset = Math.max(ackOffset, offset);
     durableOffset = Math.max(durableOffset, durable);
@@ -310,7 +305,7 @@ public final class Replica {
     return isPositionKnown;
   }
 
-  /** It is sent the stream of this history. */
+  /** Records the replication ID of the stream being sent. */
   void follows(ReplicationId id) {
     followedId = id;
   }
@@ -320,12 +315,12 @@ public final class Replica {
     return listeningPort > 0 && listeningPort <= PORT_MAX;
   }
 
-  /** It seems to have returned by another connection; wrongly, if it acknowledges again here. */
+  /** Marks this connection as apparently replaced by a newer one. Another ACK here undoes that. */
   void superseded() {
     isPositionKnown = false;
   }
 
-  /** What is to be remembered if its link ends now; null when it has nothing to resume from. */
+  /** The position to remember if the link closes now; null if the replica could not resume. */
   @Nullable AbsentReplica position() {
     if (!isPositionKnown || state != State.ONLINE || followedId == null) {
       return null;
@@ -340,21 +335,21 @@ public final class Replica {
         Outlook.State.RESUMABLE);
   }
 
-  /** The next byte of the stream to be sent; {@link Long#MAX_VALUE} until that is settled. */
+  /** The offset of the next byte to send; {@link Long#MAX_VALUE} until it is known. */
   long sentOffset() {
     boolean isStarted =
         state != State.HANDSHAKE && state != State.WAIT_CHANNEL && state != State.WAIT_BASE;
     return sender != null && isStarted ? sender.sentOffset() : Long.MAX_VALUE;
   }
 
-  /** What it has acknowledged; before its first acknowledgement, what it was sent. */
+  /** The acknowledged offset, or the sent offset before the first ACK. */
   long reachedOffset() {
     return isPositionKnown ? ackOffset : sentOffset();
   }
 
   /**
-   * Once a second: notes whether it gave a sign of life, for which any byte will do, for one that
-   * loads a dataset sends empty lines. It need not before it has been sent one.
+   * Updates liveness once a second. Any input counts, because a loading replica sends only
+   * newlines. No input is expected until the base has been sent.
    */
   void listen(long nowMillis) {
     Connection connection = client.connection();
@@ -366,17 +361,17 @@ public final class Replica {
     inputSeen = input;
   }
 
-  /** Starts its clock without an acknowledgement. */
+  /** Resets the timeout without an ACK. */
   void heardOf(long nowMillis) {
     ackMillis = nowMillis;
   }
 
-  /** What sends it the stream; null before it asked. */
+  /** The replica's sender; null before PSYNC or SYNC. */
   @Nullable ReplicaSender sender() {
     return sender;
   }
 
-  /** How it was brought up to date; null before it asked. */
+  /** The audit entry of its resync; null before PSYNC or SYNC. */
   ResyncAudit.@Nullable Entry resync() {
     return resync;
   }
@@ -385,7 +380,7 @@ public final class Replica {
     this.resync = value;
   }
 
-  /** Where it is sent the stream from at the moment: backlog or log; none before it asked. */
+  /** The current source of its stream for INFO: backlog, log (the AOF), or none before a sync. */
   public String source() {
     ReplicaSender from = sender;
     return from == null ? "none" : from.isFedFromMemory() ? "backlog" : "log";

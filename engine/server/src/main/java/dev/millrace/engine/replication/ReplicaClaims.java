@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the AOF what to keep for replicas: the position of each connected one, and that of each one
- * that is in its {@link Grace}. Backups and slot imports count as replicas here.
+ * Registers the AOF positions to retain for connected replicas and for replicas in their {@link
+ * Grace} period. Backups and slot imports count as replicas here.
  *
  * <p>Owned by: executor thread.
  */
@@ -29,7 +29,7 @@ final class ReplicaClaims {
     this.graceMillis = graceMillis;
   }
 
-  /** Restores the claims on bases that the last process left; before the first update. */
+  /** Restores the previous run's claims on bases. Call before the first update. */
   void restore(long nowMillis) {
     SegmentedLog open = log.log();
     if (open != null) {
@@ -37,13 +37,13 @@ final class ReplicaClaims {
     }
   }
 
-  /** All graces begin again. */
+  /** Restarts all grace periods. */
   void restartGraces(long nowMillis) {
     replicas.absent().restartGraces(nowMillis);
     bases.restartGraces(nowMillis);
   }
 
-  /** Claims what the replicas need now. */
+  /** Updates the claims from the replicas' current positions. */
   void update(long nowMillis) {
     replicas.absent().endGraces(nowMillis, graceMillis.getAsLong());
     SegmentedLog open = log.log();
@@ -67,7 +67,7 @@ final class ReplicaClaims {
     open.claim(claims);
   }
 
-  /** What its grace still allows an absent replica; null if it has none. */
+  /** An absent replica's headroom within its grace period; null if it has no grace period. */
   @Nullable Headroom graceOf(AbsentReplica replica, long end, long nowMillis) {
     SegmentedLog open = log.log();
     for (Grace grace : replicas.absent().graces()) {

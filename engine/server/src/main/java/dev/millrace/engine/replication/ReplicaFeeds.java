@@ -36,7 +36,7 @@ final class ReplicaFeeds {
       TransferThreads threads,
       CommitOffset commit,
       StreamBounds bounds) {
-    // A FrameRing has room for no more.
+    // Capped by the capacity of a FrameRing.
     this.windowBytes = Math.min(bounds.replicaWindowBytes(), Connection.WRITABLE_BYTES);
     this.commit = commit;
     this.backlog = backlog;
@@ -46,11 +46,11 @@ final class ReplicaFeeds {
   }
 
   /**
-   * A sender for one connection, not started yet.
+   * Creates an unstarted sender for one connection.
    *
    * @param compression null for a plain link
-   * @param isSynchronous whether commits wait for this replica, which so must be sent uncommitted
-   *     writes. Any other would have to discard them after a failover
+   * @param isSynchronous whether commits wait for this replica. Only such replicas are sent
+   *     uncommitted writes, which others would have to discard after a failover
    */
   ReplicaSender senderTo(
       Connection connection,
@@ -65,7 +65,7 @@ final class ReplicaFeeds {
     return commit;
   }
 
-  /** How much of the stream a connection is given at a time. */
+  /** The limit on stream bytes outstanding on one connection. */
   long windowBytes() {
     return windowBytes;
   }

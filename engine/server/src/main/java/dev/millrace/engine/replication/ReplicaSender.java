@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends one replica the stream, from wherever it is cheapest: from the backlog's blocks while the
- * replica keeps up, from segment files while it does not.
+ * Sends the stream to one replica from the cheapest source: backlog blocks while the replica keeps
+ * up, and segment files while it lags.
  *
  * <pre>
  *   start ──► files (transfer thread, sendfile) ──► memory (blocks, by the event loop) ──┐
@@ -31,33 +31,33 @@ import org.slf4j.LoggerFactory;
  *                     └────────── the next block was trimmed: it fell behind ◄───────────┘
  * </pre>
  *
- * <p>The right to send is in one place at any time: with the pump, which gives blocks to the
- * connection, or with a transfer that took the socket. The offset of the next byte moves with it.
- * Nothing is buffered per replica (L7): memory in use is the blocks given to the connection, at
- * most {@link Connection#WRITABLE_BYTES}, and the one its reader stands in.
+ * <p>At any time, either the pump, which passes blocks to the connection, or a transfer that has
+ * taken the socket owns the sending side and the next offset. Nothing is buffered per replica (L7):
+ * it only references the blocks passed to the connection, at most {@link
+ * Connection#WRITABLE_BYTES}, and its reader's current block.
  *
  * <p>A compressed link is pumped by a compression thread, so that the executor, the journal and the
- * event loops never compress. Its frames wait in a {@link FrameRing} in place of the blocks.
+ * event loops never compress. Its frames wait in a {@link FrameRing} instead of the blocks.
  *
- * <p>Owned by: whoever pumps or transfers, one thread at a time; {@link #close} and {@link
- * #streamGrew} are for any thread.
+ * <p>Owned by: the pumping or transferring thread, one at a time; {@link #close} and {@link
+ * #streamGrew} any thread.
  */
 final class ReplicaSender implements TransferTarget, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaSender.class);
   private static final int SLICE_BYTES_MAX = FrameEncoder.PLAIN_BYTES_MAX;
 
-  /** Told how a sender fares, on whatever thread it happens. */
+  /** Notified of a sender's progress, on any thread. */
   interface Listener {
     /**
-     * The base is sent, and the stream follows unless this {@link #endsWithBase}; or it will never
-     * be sent, for the replica is gone or the file cannot be read.
+     * The base transfer has ended. If {@code sent}, the stream follows unless {@link
+     * #endsWithBase}; otherwise the replica disconnected or the file could not be read.
      */
     void baseEnded(ReplicaSender sender, boolean sent);
 
-    /** The replica now follows from memory. */
+    /** The replica is now served from the backlog. */
     void caughtUp(ReplicaSender sender);
 
-    /** Nothing more can be sent: the connection is to be closed. */
+    /** Sending has failed, and the connection must be closed. */
     void failed(ReplicaSender sender, String reason);
   }
 
@@ -68,9 +68,8 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private final Listener listener;
   private final LongUnaryOperator shownUpTo;
 
-  // Rounds of the pump asked for and not yet done: whoever raises it from 0 pumps, on its own
-  // thread,
-  // until it is 0 again, so that pumping is one thread's work at a time without a lock.
+  // Pending pump rounds. The thread that raises this from 0 pumps until it is 0 again, which
+  // serializes pumping without a lock.
   private final AtomicInteger rounds = new AtomicInteger();
 
   private volatile boolean fromMemory;
@@ -81,15 +80,15 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private volatile boolean valkeyFormat;
   private volatile @Nullable Connection first;
 
-  // The pump's own.
+  // Accessed only by the pump.
   private @Nullable BacklogReader reader;
   private @Nullable FrameRing frames;
   private boolean waitsForSocket;
 
   /**
-   * A sender for one connection.
+   * Creates a sender for one connection.
    *
-   * @param shownUpTo gives how much of a stream with that end may be sent now; any thread
+   * @param shownUpTo maps the stream's end to the offset that may be sent now; any thread
    */
   ReplicaSender(
       Connection connection,
@@ -105,7 +104,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     this.listener = listener;
   }
 
-  /** Replication offset of the next byte to be sent; any thread, and a little behind the truth. */
+  /** The offset of the next byte to send; may be slightly stale. Any thread. */
   long sentOffset() {
     return sentOffset;
   }
@@ -132,24 +131,22 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     return hasAcknowledged;
   }
 
-  /** Whether it is fed from memory at the moment; else from files. Any thread. */
+  /** Whether the current source is the backlog rather than files. Any thread. */
   boolean isFedFromMemory() {
     return fromMemory;
   }
 
-  /**
-   * Sends a line such as {@code +CONTINUE …} before anything that is started after it. Executor.
-   */
+  /** Sends a line such as {@code +CONTINUE …} ahead of any data started later. Executor. */
   void line(String text) {
     bytes(text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** Sends a few bytes in the same way. */
+  /** Sends a short byte array, like {@link #line}. */
   void bytes(byte[] few) {
     bytes(few, () -> {});
   }
 
-  /** Sends a few bytes in the same way; {@code sent} is run once they are gone, by any thread. */
+  /** Sends a short byte array, then runs {@code sent} on any thread. */
   void bytes(byte[] few, Runnable sent) {
     ByteBuffer bytes = ByteBuffer.allocateDirect(few.length);
     bytes.put(few).flip();
@@ -157,10 +154,9 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   /**
-   * Starts with the byte at {@code offset}: from memory, or from segment files without a reader.
-   * Executor.
+   * Starts sending at {@code offset}. Executor.
    *
-   * @param from stands at that offset
+   * @param from a backlog reader at that offset, or null to send from segment files
    */
   void start(@Nullable BacklogReader from, long offset) {
     if (compression != null) {
@@ -174,7 +170,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     handToTransfer(null, offset);
   }
 
-  /** Starts with the byte at the reader's offset, from memory. Executor, or the transfer's end. */
+  /** Starts sending from the backlog at the reader's offset. Executor, or a finishing transfer. */
   void follow(BacklogReader from) {
     sentOffset = from.offset();
     reader = from;
@@ -187,27 +183,27 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     valkeyFormat = to.readsValkeyFormat();
     sentOffset = base.offset();
     if (!valkeyFormat && !compressesBase()) {
-      // For Valkey only the transfer finds out the length.
+      // For Valkey, the transfer sends the length after converting the base.
       line("$" + base.bytesToSend() + "\r\n");
     }
     handToTransfer(base, base.offset());
   }
 
-  /** Sends a base, and nothing after it: the stream goes by another connection. Executor. */
+  /** Sends only a base; the stream uses another connection. Executor. */
   void sendOnly(BaseFile base, Replica to) {
     onlyBase = true;
     startFromBase(base, to);
   }
 
   /**
-   * This connection is the second one of a replica: while it loads, it says by the first one that
-   * it is there. Executor.
+   * Sets the main connection of this RDB connection. A loading replica sends its keepalives there.
+   * Executor.
    */
   void isSecondTo(@Nullable Connection other) {
     first = other;
   }
 
-  /** How much the replica has said so far, by either connection. Any thread. */
+  /** The bytes received from the replica on both connections. Any thread. */
   @Override
   public long bytesHeard() {
     Connection other = first;
@@ -220,7 +216,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     return valkeyFormat;
   }
 
-  /** The offset from which nothing may be sent yet, because it is not committed. Any thread. */
+  /** The offset up to which the commit rule allows sending. Any thread. */
   @Override
   public long shownUpTo() {
     return shownUpTo.applyAsLong(Long.MAX_VALUE);
@@ -240,13 +236,14 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   /**
-   * Ends a link that waits for its socket while the rest of its stream is deleted. It would find
-   * out only after the replica has read on, and a transfer does through its pin. Executor.
+   * Fails a link that is blocked on its socket while the data it needs next is deleted. Otherwise
+   * it would notice only when the replica reads again; a transfer notices through its pin.
+   * Executor.
    */
   void failIfOvertaken() {
     SegmentedLog log = feeds.log().log();
     long offset = sentOffset;
-    // A reader keeps the block that it is in.
+    // The reader's current block is still retained.
     long needed = offset + feeds.backlog().blockBytes();
     if (fromMemory
         && log != null
@@ -270,7 +267,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     } while (done != 0);
   }
 
-  /** One round per task, so that a busy link does not keep a thread from the others. */
+  /** Runs one round per task, so that a busy link cannot monopolize a thread. */
   private void pumpCompressed(int done) {
     int more = pumpRound(done);
     if (more != 0) {
@@ -278,7 +275,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     }
   }
 
-  /** One round; returns the rounds asked for meanwhile. */
+  /** Runs one round; returns the number of rounds requested meanwhile. */
   private int pumpRound(int done) {
     BacklogReader from = reader;
     if (closed && from != null) {
@@ -351,7 +348,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   private void handToTransfer(@Nullable BaseFile base, long offset) {
-    // L3: from here until the transfer has a pin of its own, nothing at or after the offset goes.
+    // L3: retain everything from this offset until the transfer has its own pin.
     SegmentedLog open = feeds.log().log();
     Pin pin = base != null ? base.pin() : open == null ? null : open.pinForReader(offset);
     if (open == null || pin == null) {
@@ -398,19 +395,19 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     listener.caughtUp(this);
   }
 
-  /** How far a transfer has come. Transfer thread. */
+  /** Records a transfer's progress. Transfer thread. */
   @Override
   public void progressed(long offset) {
     sentOffset = offset;
   }
 
-  /** Whether the stream still goes on in this log, and in no other. Any thread. */
+  /** Whether {@code read} is still the current AOF. Any thread. */
   @Override
   public boolean isWrittenTo(SegmentedLog read) {
     return feeds.log().log() == read;
   }
 
-  /** Nothing more can be sent. Any thread. */
+  /** Logs the reason and disconnects the replica. Any thread. */
   @Override
   public void fail(String reason) {
     if (!closed) {
@@ -424,7 +421,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     return closed;
   }
 
-  /** The connection is gone: whatever is under way ends at its next look. */
+  /** Marks the sender as closed. A running pump or transfer stops at its next check. */
   @Override
   public void close() {
     closed = true;

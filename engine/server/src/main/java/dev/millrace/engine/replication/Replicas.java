@@ -9,7 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas attached now, what they have acknowledged together, and those that went away.
+ * The attached replicas, their acknowledgements, and the absent replicas.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,7 +22,7 @@ public final class Replicas {
   private final List<Replica> channels = new ArrayList<>();
   private boolean haveComeBefore;
 
-  /** The replica that {@code client} is, made on its first REPLCONF or PSYNC. */
+  /** The client's replica state, created on its first REPLCONF or PSYNC. */
   Replica of(Client client) {
     Replica replica = (Replica) client.replica();
     if (replica == null) {
@@ -32,17 +32,17 @@ public final class Replicas {
     return replica;
   }
 
-  /** Counts a replica from now on: it asked for the stream. */
+  /** Registers a replica that has requested the stream. */
   void attach(Replica replica) {
     attached.add(replica);
     haveComeBefore = true;
   }
 
   /**
-   * A replica that is not attached yet asks for the stream: if it is a known one, by its address or
-   * else by its position, it is no longer absent.
+   * Removes a reconnecting replica from the absent list, matching by address or else by position.
+   * Call before it is attached.
    *
-   * @param askedId null when it has no position of its own
+   * @param askedId null if it has no position of its own
    */
   void returns(Replica replica, @Nullable ReplicationId askedId, long askedOffset, long nowMillis) {
     if (!replica.isServer() && askedId != null) {
@@ -56,7 +56,7 @@ public final class Replicas {
         || absent.forgetMoved(address, askedId, askedOffset)) {
       return;
     }
-    // It may have moved before its former connection has timed out.
+    // It may have reconnected from a new address before its old connection timed out.
     for (Replica former : attached) {
       AbsentReplica position = former.position();
       if (position != null
@@ -73,7 +73,7 @@ public final class Replicas {
     return absent;
   }
 
-  /** Where the attached servers stand that could resume. */
+  /** The positions of the attached replica servers that could resume. */
   List<AbsentReplica> positions() {
     List<AbsentReplica> positions = new ArrayList<>();
     for (Replica replica : attached) {
@@ -85,25 +85,25 @@ public final class Replicas {
     return positions;
   }
 
-  /** Whether there has been one since the start. */
+  /** Whether any replica has attached since startup. */
   public boolean haveComeBefore() {
     return haveComeBefore;
   }
 
-  /** A replica's second connection has asked for a base; it is no replica of its own. */
+  /** Registers an RDB connection, which does not count as a separate replica. */
   void attachChannel(Replica channel) {
     channels.add(channel);
   }
 
-  /** The second connections there are. */
+  /** The current RDB connections. */
   List<Replica> channels() {
     return channels;
   }
 
   /**
-   * A replica's connection is gone: it is absent, unless it has already made another.
+   * Removes a disconnected replica and marks it absent, unless it has already reconnected.
    *
-   * @param end where the stream ends
+   * @param end the end of the stream
    */
   void detach(Replica replica, long end, long nowMillis) {
     AbsentReplica position = attached.remove(replica) ? replica.position() : null;
@@ -120,12 +120,12 @@ public final class Replicas {
     }
   }
 
-  /** Those that asked for the stream, oldest first. */
+  /** The attached replicas, oldest first. */
   public List<Replica> attached() {
     return Collections.unmodifiableList(attached);
   }
 
-  /** The one that serves its clients there; null when none does. */
+  /** The attached replica with this announced address; null if there is none. */
   @Nullable Replica at(ReplicaOf address) {
     for (Replica replica : attached) {
       if (replica.announced().equals(address)) {
@@ -135,7 +135,7 @@ public final class Replicas {
     return null;
   }
 
-  /** Whether any of them waits for a base to be written. */
+  /** Whether any replica is waiting for a base to be written. */
   public boolean awaitBase() {
     return awaitBase(attached) || awaitBase(channels);
   }
@@ -159,7 +159,7 @@ public final class Replicas {
     return count;
   }
 
-  /** How many replicas have everything up to {@code offset} on their disks. */
+  /** How many replicas have fsynced everything up to {@code offset}. */
   int durable(long offset) {
     int count = 0;
     for (Replica replica : attached) {

@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far the replicas are that a server which ends would leave behind.
+ * Tracks whether the replicas have caught up during a shutdown.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,10 +20,10 @@ public final class ReplicasAtEnd {
   private final BooleanSupplier isFailingOver;
 
   /**
-   * Of these.
+   * Creates the tracker.
    *
-   * @param streamEnd the offset that they are to acknowledge
-   * @param isFailingOver whether a FAILOVER is under way, which an exit would leave without a
+   * @param streamEnd the offset that the replicas must acknowledge
+   * @param isFailingOver whether a FAILOVER is in progress, during which an exit would leave no
    *     master
    */
   public ReplicasAtEnd(
@@ -37,7 +37,7 @@ public final class ReplicasAtEnd {
     this.isFailingOver = isFailingOver;
   }
 
-  /** A shutdown that may wait begins. */
+  /** Starts leaving the consensus group, at the beginning of a graceful shutdown. */
   public void leave() {
     consensus.get().leave();
   }
@@ -47,7 +47,7 @@ public final class ReplicasAtEnd {
     consensus.get().stay();
   }
 
-  /** Whether every replica has acknowledged all there is, and no handover is under way. */
+  /** Whether every replica has acknowledged the whole stream and no handover is in progress. */
   public boolean haveAllCaughtUp() {
     long offset = streamEnd.getAsLong();
     for (Replica replica : replicas.attached()) {
@@ -58,7 +58,7 @@ public final class ReplicasAtEnd {
     return consensus.get().hasLeft() && !isFailingOver.getAsBoolean();
   }
 
-  /** Logs who has and who has not. */
+  /** Logs the lagging replicas and the number that are in sync. */
   public void tell() {
     long offset = streamEnd.getAsLong();
     int all = 0;

@@ -12,16 +12,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The file next to the AOF directory that carries the positions of replicas across a restart. It
- * exists only while a replica is known, and only reports and the {@link Grace} after a start depend
- * on it.
+ * The file next to the AOF directory that persists replica positions across restarts. It exists
+ * only while a replica is known, and is used only for reporting and for the {@link Grace} period
+ * after a restart.
  *
  * <pre>
  * millrace-replicas 1 master|replica
  * host port replication-id offset sent-offset since-millis reported      one line per replica
  * </pre>
  *
- * <p>Any thread but the executor.
+ * <p>Any thread except the executor.
  */
 final class ReplicasFile {
   private static final String HEADER = "millrace-replicas 1 ";
@@ -31,9 +31,9 @@ final class ReplicasFile {
   private static final int BYTES_MAX = 4 << 20;
 
   /**
-   * What the file holds.
+   * The file's content.
    *
-   * @param ofMaster whether these replicas followed this server as a master, or as a replica
+   * @param ofMaster whether this server was a master when these replicas followed it
    */
   record Content(boolean ofMaster, List<AbsentReplica> replicas) {}
 
@@ -49,9 +49,9 @@ final class ReplicasFile {
   }
 
   /**
-   * What was written last; no replicas when there is no file.
+   * Reads the file; a missing file yields no replicas.
    *
-   * @throws IOException also when it is corrupt
+   * @throws IOException if it is unreadable or corrupt
    */
   Content read() throws IOException {
     if (!Files.exists(file)) {
@@ -110,7 +110,7 @@ final class ReplicasFile {
     WholeFile.write(file, file.resolveSibling(file.getFileName() + ".tmp"), bytes);
   }
 
-  /** Writes for the last time, so that an older write that is still queued cannot follow. */
+  /** Writes the final content, and prevents an older queued write from overwriting it. */
   synchronized void writeLast(Content content) throws IOException {
     try {
       write(content);

@@ -13,11 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link ReplicasFile} up to date, by another thread. It lists the connected replicas
- * too, because a crash makes them absent without notice. A replica's arrival or departure is
- * written at once, its progress once a second.
+ * Keeps the {@link ReplicasFile} up to date on a background thread. Connected replicas are listed
+ * too, because they become absent if this server crashes. Connects and disconnects are written
+ * immediately, and progress once a second.
  *
- * <p>Owned by: executor thread; {@link #read} before it starts, {@link #close} after it has ended.
+ * <p>Owned by: executor thread; {@link #read} before it starts, {@link #close} after it has
+ * stopped.
  */
 final class ReplicasOnDisk {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicasOnDisk.class);
@@ -30,7 +31,7 @@ final class ReplicasOnDisk {
 
   private boolean ofMaster;
   private List<AbsentReplica> absent = List.of();
-  // Without the times, which change while nothing else does.
+  // Timestamps are zeroed, so that they alone do not trigger a write.
   private List<AbsentReplica> connected = List.of();
   private long changedMillis;
   private boolean isFailing;
@@ -42,7 +43,7 @@ final class ReplicasOnDisk {
     this.writer = new StateFileWriter(this::write, clockMillis, this::report);
   }
 
-  /** What the last start left. A file that cannot be read does not keep a server from starting. */
+  /** Reads the previous run's state. An unreadable file does not prevent startup. */
   ReplicasFile.Content read() {
     try {
       ReplicasFile.Content found = file.read();
@@ -59,24 +60,24 @@ final class ReplicasOnDisk {
     }
   }
 
-  /** The file was not read, and may be left from an earlier start. */
+  /** Schedules a rewrite of a file that was not read and may be stale. */
   void replaceUnread() {
     long _ = writer.changed();
   }
 
-  /** Begins a write if one is due for the replicas as they are now. */
+  /** Records the current replicas, and starts a write if one is due. */
   void update(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
     boolean isProgressDue = Math.abs(clockMillis.getAsLong() - changedMillis) >= PROGRESS_MILLIS;
     take(isMaster, absentNow, connectedNow, isProgressDue);
     writer.writeIfDue();
   }
 
-  /** Writes the last {@link #update}, and calls back later with null or with what failed. */
+  /** Writes the last {@link #update}, and calls back later with null or the error. */
   void save(Consumer<@Nullable String> then) {
     writer.save(writer.changed(), then);
   }
 
-  /** Writes what is not written yet, on the calling thread. */
+  /** Writes any unsaved state on the calling thread. */
   void close(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
     take(isMaster, absentNow, connectedNow, true);
     if (!writer.isSaved(writer.changes())) {

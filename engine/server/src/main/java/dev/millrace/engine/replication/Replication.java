@@ -97,7 +97,7 @@ public final class Replication implements Periodic {
             this, stream, feeds, fullSyncs, resumptions, rdbChannels, clients, ring, settings);
   }
 
-  /** The log on disk. */
+  /** The AOF and its journal. */
   public DiskLog log() {
     return feeds.log();
   }
@@ -119,7 +119,7 @@ public final class Replication implements Periodic {
     return position.history();
   }
 
-  /** The stream goes on under another ID (DEBUG CHANGE-REPL-ID). */
+  /** Changes the replication ID (DEBUG CHANGE-REPL-ID). */
   public void history(ReplicationHistory value) {
     position.history(value);
   }
@@ -129,14 +129,14 @@ public final class Replication implements Periodic {
     return stream.offset();
   }
 
-  /** Has the journal force what there is of the stream, as soon as it gets to it. */
+  /** Asks the journal to fsync the stream up to the current offset. */
   public void force() {
     stream.control(StreamEvent.Kind.SYNC_REQUEST, null);
   }
 
   /**
-   * Has the journal record a resync. Not while it waits for disk space and takes no events: those
-   * of a replica that keeps retrying would fill the stream ring, which stops all commands.
+   * Asks the journal to record a resync. Skipped while the journal waits for disk space, because a
+   * retrying replica's events would fill the stream ring and stall all commands.
    */
   void noteInLedger(Object note) {
     if (!feeds.log().state().isWaiting() && stream.takesControl()) {
@@ -145,9 +145,9 @@ public final class Replication implements Periodic {
   }
 
   /**
-   * Asks every replica how far it is.
+   * Sends REPLCONF GETACK to all replicas.
    *
-   * @return up to where the stream goes with that
+   * @return the stream offset after the GETACK
    */
   public long askForAcknowledgements() {
     stream.getAck();
@@ -188,17 +188,17 @@ public final class Replication implements Periodic {
     consensus = plugin;
   }
 
-  /** Whether the stream may grow: journal and replicas can follow (L7). */
+  /** Whether the stream may grow, because the journal and replicas are keeping up (L7). */
   public boolean hasRoom() {
     return stream.hasRoom();
   }
 
-  /** Up to where a start would find the stream on this disk; -1 where it reads no log. */
+  /** The offset that a restart would recover from this disk; -1 if it would load no AOF. */
   public long durableOffset() {
     return keptLog.durableOffset();
   }
 
-  /** What memory holds. */
+  /** The offset range held in the backlog. */
   public OffsetRange held() {
     return feeds.backlog().held();
   }
@@ -226,7 +226,7 @@ public final class Replication implements Periodic {
     feeds.counters().reset();
   }
 
-  /** What is kept for replicas. */
+  /** The replicas' retention claims on the AOF. */
   ReplicaClaims claims() {
     return claims;
   }
@@ -236,12 +236,12 @@ public final class Replication implements Periodic {
     return resyncs;
   }
 
-  /** REPLCONF main-ch-client-id: a replica's second connection says whose it is. */
+  /** REPLCONF main-ch-client-id: an RDB connection identifies its main connection. */
   void secondConnection(Replica channel, long mainClientId) {
     rdbChannels.introduce(channel, mainClientId);
   }
 
-  /** REPLCONF set-rdb-client-id: a replica says which is its second connection. */
+  /** REPLCONF set-rdb-client-id: a main connection identifies its RDB connection. */
   void secondConnectionIs(Replica main, long channelClientId) {
     rdbChannels.introduceSecond(main, channelClientId);
   }
@@ -283,7 +283,7 @@ public final class Replication implements Periodic {
           replica.remoteAddress(),
           sender.sentOffset());
       if (!replica.acknowledges()) {
-        // All that can be known of it: it was sent everything.
+        // This replica sends no ACKs, so treat everything sent as received.
         long offset = sender.sentOffset();
         ring.submit(() -> reached(replica, offset));
       }
@@ -295,7 +295,7 @@ public final class Replication implements Periodic {
     }
   }
 
-  /** Ends every replica's link: they ask again, and are answered by what has become of us. */
+  /** Disconnects all replicas, so that they reconnect and resync against the new state. */
   public void closeReplicas() {
     for (Replica replica : List.copyOf(replicas.attached())) {
       ReplicaSender sender = replica.sender();
@@ -322,20 +322,20 @@ public final class Replication implements Periodic {
   }
 
   /**
-   * REPLCONF ACK.
+   * Handles REPLCONF ACK.
    *
-   * @param durableOffset how much of it is on the replica's disk; -1 when it does not say
+   * @param durableOffset the replica's fsynced offset; -1 if not reported
    */
   void acknowledged(Replica replica, long offset, long durableOffset, long nowMillis) {
     boolean isFirst = !replica.isPositionKnown();
     replica.acknowledged(offset, durableOffset, nowMillis);
     if (replica.state() == Replica.State.SEND_BASE_AND_STREAM) {
-      // It acknowledges what it has applied: so it has the base.
+      // An ACK reports applied data, so the replica has loaded the base.
       replica.state(Replica.State.ONLINE);
     }
     if (isFirst) {
       unloadedBases.loaded(replica, offset);
-      // A claim that is out of date only keeps more, but a missing one cannot wait for the tick.
+      // A stale claim only retains extra data, but a missing one cannot wait for the next tick.
       claims.update(nowMillis);
     }
     reached(replica, offset);
@@ -343,12 +343,12 @@ public final class Replication implements Periodic {
     consensus.acknowledged();
   }
 
-  /** The clients that wait until their writes are safe. */
+  /** The clients blocked in WAIT or WAITAOF. */
   WriteWaits waits() {
     return waits;
   }
 
-  /** A client is gone; when it was a replica, its transfer ends and its pins go. */
+  /** Handles a client disconnect. For a replica, stops its transfer and releases its pins. */
   public void disconnected(Client client) {
     if (client.replica() instanceof Replica replica) {
       long nowMillis = clockMillis.getAsLong();
@@ -366,7 +366,7 @@ public final class Replication implements Periodic {
     }
   }
 
-  /** Between two units: asks for acknowledgements when a client has begun to wait for them. */
+  /** Requests ACKs if a client has started waiting for them. Call between units. */
   public void endOfRound() {
     waits.logMayHaveAdvanced();
     if (waits.haveBegun() && !replicas.isEmpty()) {
@@ -387,8 +387,8 @@ public final class Replication implements Periodic {
       lastPingMillis = nowMillis;
       return;
     }
-    // The period may have been shortened, or the clock set back.
-    // A target of FAILOVER could not catch up with a stream that keeps growing.
+    // Compare elapsed time, because the period may have changed or the clock jumped back. Skip
+    // PINGs while writes are paused, so that a FAILOVER target can catch up.
     long silentMillis = Math.abs(nowMillis - lastPingMillis);
     if (silentMillis >= settings.pingPeriodSeconds() * SECOND_MILLIS
         && !clients.pauses().holdsWrites()) {
@@ -402,7 +402,7 @@ public final class Replication implements Periodic {
         sender.failIfOvertaken();
       }
       if (replica.state() == Replica.State.WAIT_BASE && sender != null) {
-        // An empty line says that the base is still being written; a replica ignores it.
+        // A newline is a keepalive while the base is being written.
         sender.line("\n");
       } else if (replica.state() == Replica.State.ONLINE && isSilent(replica, nowMillis)) {
         LOG.warn("Disconnecting timedout replica: {}", replica.remoteAddress());

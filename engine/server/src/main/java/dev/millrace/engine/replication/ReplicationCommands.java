@@ -65,9 +65,9 @@ public final class ReplicationCommands implements CommandGroup {
   private final LongFunction<StreamPosition> position;
 
   /**
-   * The commands of parts that exist when the first of them runs.
+   * Creates the commands.
    *
-   * @param position gives the reply to {@code REPLCONF position}
+   * @param position supplies the reply to {@code REPLCONF position}
    */
   public ReplicationCommands(
       Replication replication,
@@ -181,7 +181,7 @@ public final class ReplicationCommands implements CommandGroup {
     replication.resyncs().psync(call.client(), call.text(1), firstByte, call.serverMillis());
   }
 
-  /** The master we follow hands its part over to us: from here on it follows us. */
+  /** Handles PSYNC FAILOVER: promotes this replica, and its former master follows it. */
   private void takeOver(Call call) {
     if (role.link() == null) {
       throw new CommandError("ERR PSYNC FAILOVER can't be sent to a master.");
@@ -201,7 +201,7 @@ public final class ReplicationCommands implements CommandGroup {
     role.promote();
   }
 
-  /** While it is not settled whose stream ours is, nobody can follow it. */
+  /** Rejects a sync during a failover or while the link to this server's own master is down. */
   private void refuseWithoutStream() {
     if (failover.isUnderWay()) {
       throw new CommandError("NOMASTERLINK Can't SYNC while failing over");
@@ -222,8 +222,8 @@ public final class ReplicationCommands implements CommandGroup {
       throw CommandError.SYNTAX;
     }
     if (call.argc() > 1 && call.is(1, GETACK)) {
-      // For a replica to obey; a master has nobody to acknowledge to, nor has one that replays its
-      // log, in which every WAIT has left one of these.
+      // Only a replica responds. GETACK is ignored on a master and during AOF replay, where every
+      // WAIT has left one.
       role.acknowledge();
       return;
     }
@@ -289,7 +289,7 @@ public final class ReplicationCommands implements CommandGroup {
     return part;
   }
 
-  /** The parts that are to be sent, with blanks between: there is one to ask for. */
+  /** Parses the space-separated rdb-filter-only list; only {@code functions} is supported. */
   private static Replica.Part wantedPart(String words) {
     Replica.Part wanted = Replica.Part.NOTHING;
     for (String word : words.split(" ", -1)) {

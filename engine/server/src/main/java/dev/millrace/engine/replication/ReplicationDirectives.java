@@ -4,7 +4,7 @@ import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.config.ReplicationSettings;
 import java.util.concurrent.TimeUnit;
 
-/** The settings of a master by the directives, as they are at the time. */
+/** A master's replication settings, read live from the directives. */
 public record ReplicationDirectives(ReplicationSettings directives, PersistenceSettings persistence)
     implements ReplicationTerms {
   @Override
@@ -32,7 +32,7 @@ public record ReplicationDirectives(ReplicationSettings directives, PersistenceS
     return directives.compressesLinks();
   }
 
-  /** No longer than a retention time, which would otherwise not hold for any replica. */
+  /** Capped at {@code aof-retention-time}, which the grace period would otherwise override. */
   @Override
   public long graceMillis() {
     long grace = persistence.aofRetentionGrace.value();

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * What INFO REPLICATION tells: of the stream, of the replicas, of the log they are served from.
+ * The data for INFO REPLICATION: the stream, the replicas, and the AOF they are served from.
  *
  * <p>Owned by: executor thread.
  */

@@ -5,7 +5,7 @@ public interface ReplicationTerms {
   /** Seconds between two PINGs in the stream. */
   int pingPeriodSeconds();
 
-  /** A gap served from the log may cost this many percent of the newest base; 0 for any. */
+  /** The largest gap served from the AOF, as a percentage of the newest base; 0 for no limit. */
   int maxGapPercent();
 
   /** Seconds of silence after which a replica's link is closed. */
@@ -14,7 +14,7 @@ public interface ReplicationTerms {
   /** For how long the position of a disconnected replica is kept beyond the retention limits. */
   long graceMillis();
 
-  /** Whether a replica that can is sent base and stream by a connection each. */
+  /** Whether capable replicas get the base and the stream over separate connections. */
   boolean rdbChannel();
 
   /** Whether a new link is compressed if the replica offers zstd. */

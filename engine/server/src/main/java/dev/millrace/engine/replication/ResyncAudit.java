@@ -12,11 +12,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last resync decisions, those of earlier starts that the ledger holds included, and what
- * became of each: how many bytes were sent and how long it took until the replica had acknowledged
- * all there was when it asked.
+ * The most recent resync decisions, including those of earlier runs from the ledger, with their
+ * outcomes: the bytes sent, and the time until the replica acknowledged the offset that was current
+ * at its request.
  *
- * <p>Owned by: executor thread; {@link #remember} by the thread that starts the server.
+ * <p>Owned by: executor thread; {@link #remember} the thread that starts the server.
  */
 public final class ResyncAudit {
   private static final int KEPT = 128;
@@ -48,7 +48,7 @@ public final class ResyncAudit {
       return decision;
     }
 
-    /** What became of it; null while it is under way, or when an earlier start did not note it. */
+    /** The outcome; null while in progress, or if an earlier run did not record it. */
     public @Nullable ResyncEnd end() {
       return end;
     }
@@ -58,7 +58,7 @@ public final class ResyncAudit {
       return end == null && startedNanos != 0;
     }
 
-    /** The whole dataset is sent, as of that offset. */
+    /** Records the base that this full sync sends. */
     void sends(BaseFile base) {
       baseBytes = base.bytesToSend();
       start = base.offset();
@@ -70,17 +70,17 @@ public final class ResyncAudit {
   private final Consumer<ResyncEnd> ledger;
 
   /**
-   * None yet.
+   * Creates an empty audit.
    *
    * @param nanoClock as {@link System#nanoTime}
-   * @param ledger notes what became of one
+   * @param ledger records each outcome
    */
   ResyncAudit(LongSupplier nanoClock, Consumer<ResyncEnd> ledger) {
     this.nanoClock = nanoClock;
     this.ledger = ledger;
   }
 
-  /** Takes up what the ledger holds of earlier starts; before the first decision of this one. */
+  /** Restores the entries of earlier runs from the ledger. Call before the first new decision. */
   void remember(List<ResyncEntry> before) {
     for (ResyncEntry known : before.subList(Math.max(0, before.size() - KEPT), before.size())) {
       Entry entry = new Entry(known.millis(), known.decision(), 0, 0);
@@ -90,15 +90,15 @@ public final class ResyncAudit {
   }
 
   /**
-   * A decision was made.
+   * Records a decision.
    *
-   * @param target where the stream ends now, which the replica is to reach
+   * @param target the current end of the stream, which the replica must reach
    */
   Entry decided(ResyncDecision decision, long target, long nowMillis) {
     if (entries.size() == KEPT) {
       entries.remove();
     }
-    // Never 0, which stands for an entry of an earlier start.
+    // Never 0, which marks an entry from an earlier run.
     Entry entry = new Entry(nowMillis, decision, nanoClock.getAsLong() | 1, target);
     entries.add(entry);
     return entry;
@@ -111,14 +111,16 @@ public final class ResyncAudit {
     }
   }
 
-  /** It was sent the dataset, which is all it had asked for. */
+  /** Completes the entry of an RDB-only sync. */
   void sentDataset(Entry entry) {
     if (entry.end == null) {
       end(entry, entry.start, true);
     }
   }
 
-  /** The replica is gone; up to that offset it was sent the stream. */
+  /**
+   * Ends the entry of a replica that disconnected after being sent the stream up to {@code offset}.
+   */
   void lost(Entry entry, long offset) {
     if (entry.end == null) {
       end(entry, offset, false);
@@ -134,17 +136,16 @@ public final class ResyncAudit {
     ledger.accept(end);
   }
 
-  /** How many are kept here. */
+  /** The number of retained entries. */
   public int size() {
     return entries.size();
   }
 
-  /** All of them. */
   public Iterator<Entry> newestFirst() {
     return entries.descendingIterator();
   }
 
-  /** The last one; null when there was none. */
+  /** The newest entry; null if there is none. */
   public @Nullable Entry last() {
     return entries.peekLast();
   }

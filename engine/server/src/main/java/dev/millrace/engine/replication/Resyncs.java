@@ -149,7 +149,7 @@ final class Resyncs {
     note(replica, answer.decision(), psync.nowMillis());
     ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
     if (answer.rest() != null) {
-      // One connection is enough, because the AOF has had to keep the stream in any case.
+      // One connection suffices, because the AOF has already had to retain the stream.
       fullSync(replica, sender, true, answer.rest());
     } else if (replica.request() == Replica.Request.STREAM_ONLY) {
       streamOnly(replica, sender, psync.nowMillis());
@@ -193,13 +193,13 @@ final class Resyncs {
         && fullSyncs.mayTakeBase();
   }
 
-  /** In place of a full sync: the stream from here on, after a dataset of no keys. */
+  /** Instead of a full sync, sends an empty RDB and the stream from the current offset. */
   private void streamOnly(Replica replica, ReplicaSender sender, long nowMillis) {
     LOG.info(
         "skipping the dataset transfer to replica {}, as it requested", replica.remoteAddress());
     fullSyncs.keepLog();
     if (!stream.isFollowing()) {
-      // It knows of no database yet.
+      // Force a SELECT, because the replica does not know the current database.
       stream.forgetSelected();
     }
     long offset = stream.offset();
@@ -213,7 +213,7 @@ final class Resyncs {
     sender.start(feeds.backlog().openReader(offset), offset);
   }
 
-  /** SYNC: the whole dataset, without a line before it. */
+  /** Handles legacy SYNC: a full sync without the +FULLRESYNC line. */
   void sync(Client client, long nowMillis) {
     Connection connection = begin(client);
     Replica replica = master.replicas().of(client);
@@ -273,7 +273,7 @@ final class Resyncs {
         new ResyncRequest(connection.remoteAddress(), id, start, betweenCommands, sources()));
   }
 
-  /** What a replica that asked now could be served from. */
+  /** The sources currently available for a resync. */
   ResyncSources sources() {
     SegmentedLog log = feeds.log().isRunning() ? feeds.log().require() : null;
     return new ResyncSources(
@@ -316,7 +316,7 @@ final class Resyncs {
         new FullSyncs.Waiting() {
           @Override
           public boolean getsNoStream() {
-            // An old SYNC: backup tools ask so, take the dataset and hang up.
+            // Backup tools use legacy SYNC to fetch the RDB and then disconnect.
             return !announced;
           }
 

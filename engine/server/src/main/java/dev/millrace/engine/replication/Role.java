@@ -25,8 +25,8 @@ public interface Role {
   }
 
   /**
-   * Follows another server from now on: by a partial resync when the histories allow; or, with
-   * {@link ReplicaOf#AWAITED}, nobody yet.
+   * Becomes a replica of {@code master}, with a partial resync if the histories allow. With {@link
+   * ReplicaOf#AWAITED}, becomes a replica that has no master yet.
    */
   void follow(ReplicaOf master);
 
@@ -37,7 +37,7 @@ public interface Role {
    */
   void handOver(ReplicaOf replica, Consumer<Boolean> answered);
 
-  /** Becomes a master: the stream goes on under a new ID. */
+  /** Becomes a master and continues the stream under a new replication ID. */
   void promote();
 
   /**
@@ -47,17 +47,16 @@ public interface Role {
   void startNewHistory();
 
   /**
-   * A Sentinel watches that will replace our master when it comes back without its data: until then
-   * ours is kept.
+   * Keeps this replica's data if its master restarts empty, so that a Sentinel can fail over.
    *
-   * @param sentinel whose connection says that it still does
-   * @param millis how long that may take
+   * @param sentinel the Sentinel's client; the protection applies while it is connected
+   * @param millis how long to wait for the failover
    */
   void keepData(Client sentinel, long millis);
 
   /**
-   * Whether this replica has stopped at a command that it cannot execute. It lacks writes that no
-   * wait will bring, so only an operator may promote it.
+   * Whether this replica has stopped at a command that it cannot execute. It will never catch up,
+   * so only an operator may promote it.
    */
   boolean isStuck();
 
@@ -67,12 +66,12 @@ public interface Role {
   /** How old this replica's data is. */
   DataAge age();
 
-  /** The age by which a failover judges this replica; negative if it is unknown or not to count. */
+  /** The data age used in failover decisions; negative if unknown or not applicable. */
   default long stalenessMillis() {
     return age().stalenessMillis();
   }
 
-  /** A staleness that is not negative, for a message. */
+  /** Formats a non-negative staleness for a message. */
   static String describeAge(long millis) {
     return DataAge.describe(millis);
   }
@@ -87,6 +86,6 @@ public interface Role {
   /** Why this replica could not accept writes if it were promoted; null if it could. */
   @Nullable String writeObstacle();
 
-  /** Tells the master, soon, how far its stream was applied. */
+  /** Schedules an ACK of the applied offset to the master. */
   void acknowledge();
 }

@@ -13,8 +13,8 @@ import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.List;
 
 /**
- * {@code MILLRACE TIMES offset}: when the replication stream reached which offset, from that offset
- * on. A backup asks for this, so that it has the master's times and not its own.
+ * {@code MILLRACE TIMES offset}: lists the write times of the replication stream from that offset
+ * on. Backups use it to record the master's times instead of their own.
  *
  * <p>Runs on: executor thread.
  */

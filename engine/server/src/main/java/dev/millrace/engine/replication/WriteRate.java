@@ -1,9 +1,9 @@
 package dev.millrace.engine.replication;
 
 /**
- * How fast the replication stream, or the lag of a replica, grows (or, negated, shrinks): the
- * higher of its averages over the last five seconds and the last minute, so that a write peak
- * counts at once and a short pause does not.
+ * The growth rate of the replication stream or of a replica's lag; negate the samples to measure
+ * shrinkage. It is the higher of the five-second and one-minute averages, so that a burst counts
+ * immediately and a short pause does not.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,7 +34,7 @@ public final class WriteRate {
     count = 0;
   }
 
-  /** The rate up to now, when the value is {@code offset}; 0 if it is falling. */
+  /** The growth rate, given the current value {@code offset}; 0 if the value is falling. */
   public double bytesPerSecond(long offset, long nowMillis) {
     return count == 0
         ? 0

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The clients that wait until what they wrote is safe: applied by replicas (WAIT), or forced to
- * disks, ours or those of replicas (WAITAOF).
+ * The clients blocked until their writes are applied by replicas (WAIT), or fsynced locally or on
+ * replicas (WAITAOF).
  *
  * <p>Owned by: executor thread.
  */
@@ -33,7 +33,7 @@ final class WriteWaits {
     this.clients = clients;
   }
 
-  /** What one client waits for. */
+  /** One blocked client's condition. */
   private abstract class Wait implements Client.Blocker {
     final Client client;
     final long offset;
@@ -43,10 +43,10 @@ final class WriteWaits {
       this.offset = client.writtenOffset();
     }
 
-    /** Whether it need not wait any longer. */
+    /** Whether the condition is met. */
     abstract boolean isOver();
 
-    /** Tells how many have it by now. */
+    /** Replies with the current acknowledgement counts. */
     abstract void answer(ReplyWriter reply);
 
     boolean isForOwnLog() {
@@ -127,8 +127,8 @@ final class WriteWaits {
   /**
    * WAITAOF.
    *
-   * @param onOwn whether our own disk is to have it
-   * @param wanted how many replicas' disks are to
+   * @param onOwn whether a local fsync is required
+   * @param wanted the number of replicas that must fsync
    */
   void untilDurable(Call call, boolean onOwn, long wanted, long timeoutMillis) {
     if (onOwn && !log.isWanted()) {
@@ -137,7 +137,7 @@ final class WriteWaits {
     begin(call, new DurableWait(call.client(), onOwn, wanted), timeoutMillis);
   }
 
-  /** Answers at once what is safe already, and those who cannot wait. */
+  /** Blocks the client, or replies immediately if the condition is met or it may not block. */
   private void begin(Call call, Wait wait, long timeoutMillis) {
     if (wait.isOver() || wait.client.mayNotBlock()) {
       wait.answer(call.reply());
@@ -155,21 +155,21 @@ final class WriteWaits {
     }
   }
 
-  /** Whether somebody has begun to wait since the last call, so that replicas are to be asked. */
+  /** Whether a client has started waiting since the last call, so that a GETACK is needed. */
   boolean haveBegun() {
     boolean asked = begun;
     begun = false;
     return asked;
   }
 
-  /** Behind each round: our own log may have come further. */
+  /** Called after each round, because the local durable offset may have advanced. */
   void logMayHaveAdvanced() {
     if (waitsForOwnLog > 0) {
       answer();
     }
   }
 
-  /** Answers all whose writes are safe by now. */
+  /** Unblocks all clients whose condition is now met. */
   void answer() {
     for (Wait wait : List.copyOf(waits)) {
       if (wait.isOver()) {

@@ -18,10 +18,10 @@ import java.util.function.UnaryOperator;
  * <p>Owned by: the thread that reads the RDB.
  */
 public final class CommandWriter implements AutoCloseable {
-  /** So many bytes are enough for a portion, and for one command of many elements. */
+  /** The target size of a batch, and of one multi-element command. */
   public static final int BYTES = 64 << 10;
 
-  /** So many arguments are. */
+  /** The target number of arguments in a batch. */
   public static final int ARGUMENTS = 1024;
 
   private static final int NUMBER_BYTES = 64;
@@ -36,10 +36,10 @@ public final class CommandWriter implements AutoCloseable {
   private boolean inTransaction;
 
   /**
-   * A writer.
+   * Creates a writer.
    *
-   * @param first where it begins to write
-   * @param taker has a portion run, soon, and gives an empty buffer for the next one
+   * @param first the initial buffer
+   * @param taker submits a batch for execution and returns an empty buffer for the next one
    */
   public CommandWriter(
       CommandLookup lookup, RequestBuffer first, UnaryOperator<RequestBuffer> taker) {
@@ -48,7 +48,7 @@ public final class CommandWriter implements AutoCloseable {
     this.taker = taker;
   }
 
-  /** The bytes of a word, for {@link #word}. */
+  /** Encodes a keyword for {@link #word}. */
   public static byte[] ascii(String word) {
     return word.getBytes(StandardCharsets.US_ASCII);
   }
@@ -73,12 +73,12 @@ public final class CommandWriter implements AutoCloseable {
     return bytes(text.address(), Decimal.format(value, text.address()));
   }
 
-  /** A double, so that whoever reads it has the same again. */
+  /** Appends a double in a form that round-trips exactly. */
   public CommandWriter real(double value) {
     return bytes(text.address(), RealText.write(value, text.address()));
   }
 
-  /** The ID of a stream's entry. */
+  /** Appends a stream entry ID. */
   public CommandWriter id(long millis, long sequence) {
     long hyphen = Decimal.writeUnsigned(text.address(), millis);
     Memory.putByte(hyphen, (byte) '-');
@@ -92,18 +92,18 @@ public final class CommandWriter implements AutoCloseable {
     return this;
   }
 
-  /** Whether the command that is being written has as much as one should have. */
+  /** Whether the current command has reached its target size. */
   public boolean isEnough() {
     return commandBytes >= BYTES || commandArguments >= ARGUMENTS / 2;
   }
 
-  /** Ends the command whose arguments came last. */
+  /** Completes the current command. */
   public void end() {
     portion.endMade(lookup);
     ended();
   }
 
-  /** Adds a command as it came. */
+  /** Appends a verbatim copy of a command. */
   public void copy(Request request) {
     portion.add(request);
     commandArguments = request.argc();
@@ -119,7 +119,7 @@ public final class CommandWriter implements AutoCloseable {
     }
   }
 
-  /** What follows is one portion until {@link #endTransaction}. */
+  /** Keeps the following commands in one batch until {@link #endTransaction}. */
   public void beginTransaction() {
     inTransaction = true;
   }
@@ -128,7 +128,7 @@ public final class CommandWriter implements AutoCloseable {
     inTransaction = false;
   }
 
-  /** Gives on what was gathered. */
+  /** Submits the collected commands. */
   public void flush() {
     if (portion.count() > 0) {
       portion = taker.apply(portion);
@@ -136,7 +136,7 @@ public final class CommandWriter implements AutoCloseable {
     forget();
   }
 
-  /** Begins anew in an empty buffer, and forgets what was not given on. */
+  /** Restarts with a new buffer, discarding unsubmitted commands. */
   public void begin(RequestBuffer first) {
     portion = first;
     forget();

@@ -1,7 +1,7 @@
 package dev.millrace.engine.rewrite;
 
 /**
- * Gives a key many elements, by as many commands of one name as keep each of them short.
+ * Adds many elements to a key, split across several commands so that each stays short.
  *
  * <p>Owned by: the thread that reads the RDB.
  */
@@ -12,7 +12,7 @@ final class Series {
   private final int keyLength;
   private boolean open;
 
-  /** The key's name stays in its place until {@link #end}. */
+  /** The key's memory must stay valid until {@link #end}. */
   Series(CommandWriter out, byte[] command, long keyAddress, int keyLength) {
     this.out = out;
     this.command = command;
@@ -20,7 +20,7 @@ final class Series {
     this.keyLength = keyLength;
   }
 
-  /** Where the next element is written. */
+  /** Returns the writer for the next element, starting a new command if needed. */
   CommandWriter next() {
     if (open && out.isEnough()) {
       end();
@@ -32,7 +32,7 @@ final class Series {
     return out;
   }
 
-  /** There are no more. */
+  /** Completes the open command, if any. */
   void end() {
     if (open) {
       out.end();

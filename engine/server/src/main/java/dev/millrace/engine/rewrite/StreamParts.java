@@ -93,7 +93,7 @@ final class StreamParts {
       anyPending = addPlaceholderIfDeleted(entry, pending);
     }
     if (StreamHead.groups(stream) > 0) {
-      // Redis 8 lowers a group's count of entries read to the count of entries added.
+      // Redis 8 caps a group's entries-read at the stream's entries-added.
       begin(XSETID, entry).id(top.millis, top.sequence);
       out.word(ENTRIESADDED).number(Long.MAX_VALUE).end();
     }
@@ -111,7 +111,8 @@ final class StreamParts {
     StreamId deleted = new StreamId();
     deleted.set(StreamHead.deletedMillis(stream), StreamHead.deletedSequence(stream));
     if (deleted.compareTo(last) > 0) {
-      // The XSETID of Redis 7.0 can leave a stream so, but no XSETID can set both IDs so.
+      // Redis 7.0's XSETID can leave max-deleted-id above the last ID, but XSETID rejects that
+      // pair.
       deleted.set(last);
     }
     if (top.compareTo(last) > 0 && StreamHead.length(stream) > 0) {
@@ -151,7 +152,7 @@ final class StreamParts {
     out.number(StreamProducers.added(stream)).number(StreamProducers.duplicates(stream)).end();
   }
 
-  /** Advances {@code id} to the smallest pending ID of any group that is not below it. */
+  /** Advances {@code id} to the smallest pending ID at or above it, across all groups. */
   private boolean findPending(long stream, StreamId id) {
     long millis = id.millis;
     long sequence = id.sequence;
@@ -181,7 +182,9 @@ final class StreamParts {
     return pending.increment() && findPending(stream, pending);
   }
 
-  /** Those before the first entry are trimmed, because XDEL would raise max-deleted-entry-id. */
+  /**
+   * Placeholders before the first entry use XTRIM, because XDEL would raise max-deleted-entry-id.
+   */
   private void deletePlaceholders(long entry, StreamId first) {
     long stream = StreamType.of(entry);
     StreamId id = new StreamId();

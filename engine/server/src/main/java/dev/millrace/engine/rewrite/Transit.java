@@ -16,8 +16,8 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 
 /**
- * Where a collection is between the source's RDB and the commands that make it here: one at a time,
- * in memory of its own. So whatever form of whatever version it came in, it goes on in ours.
+ * A private staging keyspace that holds one collection at a time, between reading it from the
+ * source's RDB and rewriting it as commands. This normalizes the encodings of all RDB versions.
  *
  * <p>Owned by: the thread that reads the RDB.
  */
@@ -31,7 +31,7 @@ public final class Transit implements AutoCloseable {
 
   public Transit(EncodingLimits encodings) {
     types = new ValueTypes(memory, encodings, keyspace);
-    // The source says when a key or a field is gone.
+    // Only the source expires keys and fields.
     keyspace.expiryMode(ExpiryMode.IGNORE);
   }
 
@@ -43,7 +43,7 @@ public final class Transit implements AutoCloseable {
     return stored;
   }
 
-  /** Takes a value in; 0 for a collection without elements, which is none. */
+  /** Loads a value and returns its entry; 0 for an empty collection. */
   public long load(RdbEntry key, int rdbType, ValueSource from) throws IOException {
     ValueLoader type = stored.reading(rdbType);
     if (type == null) {
@@ -55,11 +55,11 @@ public final class Transit implements AutoCloseable {
     return type.load(rdbType, from, database, address, length, hash, Database.NO_EXPIRY);
   }
 
-  /** Lets it go. */
+  /** Deletes and frees the value. */
   public void drop(long entry) {
     database.delete(entry, keyspace.hashOf(entry));
     while (keyspace.lazyFreeSlice(Long.MAX_VALUE)) {
-      // In one go: nobody waits for this thread.
+      // Free it all now; no client waits for this thread.
     }
   }
 

@@ -12,8 +12,8 @@ import dev.millrace.engine.value.stream.StreamHead;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * Writes a value as the commands by which a client would make it, a part of it each: a large value
- * by one RESTORE would keep everybody waiting.
+ * Rewrites a value as a series of short commands, because a single RESTORE of a large value would
+ * block all clients.
  *
  * <p>Owned by: the thread that reads the RDB.
  */
@@ -32,7 +32,6 @@ public final class ValueParts {
   private final QuicklistCursor cursor = new QuicklistCursor();
   private final Element element = new Element();
 
-  /** Writes values of these types. */
   public ValueParts(CommandWriter out, ValueTypes types) {
     this.out = out;
     this.types = types;
@@ -51,7 +50,7 @@ public final class ValueParts {
     };
   }
 
-  /** Whether there are commands that make a value of this type part by part. */
+  /** Whether this value's type can be built incrementally by commands. */
   public boolean divides(long entry) {
     return !Entry.isModuleValue(entry);
   }
@@ -103,7 +102,7 @@ public final class ValueParts {
   }
 
   private void expire(HashType hashes, long entry, Element field) {
-    // It is text, as all fields are where one expires.
+    // In a hash with expiring fields, every field is stored as a string.
     long at = hashes.expireAt(entry, field.address(), field.length());
     if (at != HashType.NO_EXPIRY) {
       out.word(HPEXPIREAT).bytes(Entry.keyAddress(entry), Entry.keyLength(entry)).number(at);
@@ -111,7 +110,7 @@ public final class ValueParts {
     }
   }
 
-  /** Writes a string: its last byte first, so that its memory is taken once. */
+  /** Writes a string, last byte first, so that it is allocated only once. */
   public void string(long keyAddress, int keyLength, long address, long bytes) {
     long last = bytes - 1;
     out.word(SETRANGE).bytes(keyAddress, keyLength).number(last).bytes(address + last, 1).end();

@@ -34,7 +34,7 @@ final class CertificateWatch implements Periodic {
       checkDates.run();
     }
     long interval = intervalSeconds.value() * 1000;
-    // The distance, because the wall clock can be set back.
+    // Use the absolute difference, because the wall clock can jump back.
     boolean isDue = interval > 0 && Math.abs(nowMillis - lastCheckMillis) >= interval;
     if (isDue && (checking == null || !checking.isAlive())) {
       lastCheckMillis = nowMillis;

@@ -18,10 +18,10 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Carries what the event loops deliver to the executor: batches through the ring, and the coming
- * and going of clients as control tasks beside it.
+ * Passes the event loops' events to the executor: batches through the ring, and connects and
+ * disconnects as control tasks.
  *
- * <p>The sink's methods run on the event loops, everything they submit on the executor thread.
+ * <p>The sink's methods run on the event loops; the tasks they submit run on the executor thread.
  */
 final class ClientIntake implements RequestSink {
   private final RequestRing ring;

@@ -11,7 +11,7 @@ import dev.millrace.engine.pubsub.Messaging;
 import dev.millrace.engine.tracking.Tracking;
 
 /**
- * What the server keeps for its clients beside the dataset: subscriptions, tracked keys and users.
+ * Client state outside the dataset: subscriptions, tracked keys and ACL users.
  *
  * <p>Owned by: executor thread.
  */

@@ -37,7 +37,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The list of all groups of commands, each given what it works on. */
+/** Creates all command groups and wires in their dependencies. */
 final class CommandGroups {
   private final Subsystems server;
   private final Core core;

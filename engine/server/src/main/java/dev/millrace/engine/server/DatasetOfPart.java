@@ -20,13 +20,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** Has the commands of a log work on a dataset that only a part of the server sees. */
+/** A plugin's private dataset, which supports the commands that an AOF can contain. */
 final class DatasetOfPart implements OwnDataset {
   private final PastDataset past;
   private final RequestBuffer buffer = new RequestBuffer();
   private final Request request = new Request();
 
-  /** An empty one. */
   DatasetOfPart(Config config) {
     past = new PastDataset(config, ServerParts.found(), EvictionPolicy.NOEVICTION);
   }

@@ -12,8 +12,7 @@ import dev.millrace.engine.recovery.RedisLog;
 import java.io.IOException;
 
 /**
- * Loads the dataset again from what is on disk, on the executor's thread, which does nothing else
- * meanwhile.
+ * Reloads the dataset from disk, blocking the executor meanwhile.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,28 +31,28 @@ final class DatasetReload {
     this.loader = new DatasetLoader(config, dataset, commands, LoadProgress.NONE);
   }
 
-  /** What is loaded brings its libraries, and nothing else stays. */
+  /** Deletes all keys and function libraries; the reload restores both. */
   void forget() {
     dataset.keyspace.flush(false);
     libraries.flush();
   }
 
   /**
-   * Adds what the RDB file holds.
+   * Loads the RDB file into the current dataset.
    *
-   * @param merge whether a library that is there already gives way to the file's
+   * @param merge whether the file's libraries replace existing ones
    */
   void addRdb(boolean merge) throws IOException {
     loader.loadRdbFile(dataset.clock.refresh(), source -> libraries.load(source, merge));
   }
 
-  /** Has what a redis-server has left take the place of what there is. */
+  /** Replaces the dataset with the contents of a redis-server AOF. */
   void take(RedisLog log) throws IOException {
     forget();
     log.load(config, dataset, commands, LoadProgress.NONE);
   }
 
-  /** The same of our log, up to an offset. */
+  /** Replaces the dataset with this server's AOF, up to an offset. */
   void take(SegmentedLog log, long to) throws IOException {
     forget();
     loader.rebuild(log, to);

@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where clients come in, as the directives say at the start and when they change: ports, the socket
- * file, and who is let in from elsewhere.
+ * Configures the client listeners at startup and when directives change: ports, the Unix socket,
+ * and protected mode.
  *
- * <p>Threads: the one that starts the server, then the executor; {@link #port} any.
+ * <p>Threads: the thread that starts the server, then the executor; {@link #port} any.
  */
 final class Entrances {
   private static final Logger LOG = LoggerFactory.getLogger(Entrances.class);
@@ -141,12 +141,12 @@ final class Entrances {
     }
   }
 
-  /** The port clients connect to; where there is no other, that for TLS. */
+  /** The plain TCP port, or the TLS port if there is no plain one. */
   int port() {
     return network().port() != 0 ? network().port() : network().tlsPort();
   }
 
-  /** Sees to it that changes have effect. */
+  /** Registers the listeners for directive changes. */
   void watch(Outbox outbox) {
     NetworkDirectives.watch(config.network, limits, outbox);
     config.network.port.onChange(
@@ -173,8 +173,8 @@ final class Entrances {
   }
 
   /**
-   * Binding is a matter of a few system calls, which the executor makes itself: an operator asks
-   * for it rarely, and the reply says whether it worked.
+   * Rebinds directly on the executor: it takes only a few system calls, is rare, and the reply must
+   * report the result.
    */
   private void relisten(String failure) throws ConfigException {
     try {
@@ -186,7 +186,7 @@ final class Entrances {
     }
   }
 
-  /** Without a password nobody is let in from another machine, unless told to. */
+  /** Applies protected mode: without a password, only local clients are accepted. */
   private void protect() {
     network().admitOnlyLocal(config.network.protectedMode.value() && access.isOpen());
   }

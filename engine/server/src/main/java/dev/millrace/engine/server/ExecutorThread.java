@@ -4,14 +4,14 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.script.ScriptEngine;
 import dev.millrace.engine.pipeline.Executor;
 
-/** The one thread that runs commands, without which the server cannot go on. */
+/** Creates the single thread that runs commands. The server cannot run without it. */
 final class ExecutorThread {
   private ExecutorThread() {}
 
   /**
-   * Not started yet.
+   * Returns the unstarted thread.
    *
-   * @param whenDead what to do when it ends by an error
+   * @param whenDead called if it terminates with an error
    */
   static Thread of(Environment environment, Runnable work, Runnable whenDead) {
     Thread thread = environment.newThread("executor", ScriptEngine.STACK_BYTES, work);

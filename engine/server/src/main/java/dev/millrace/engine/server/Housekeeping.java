@@ -6,8 +6,8 @@ import dev.millrace.engine.pipeline.Slice;
 import java.util.List;
 
 /**
- * What the executor does by the clock: some of it at each tick, ten times a second, the rest once a
- * second. DEBUG can stop all of it.
+ * The executor's periodic jobs. Some run on every tick, ten times a second, and the rest once a
+ * second. DEBUG can pause all of them.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,18 +19,18 @@ final class Housekeeping implements Periodic {
   private boolean stopped;
   private final Cooldown second = new Cooldown(SECOND_MILLIS);
 
-  /** Each in the order given. */
+  /** Jobs run in list order. */
   Housekeeping(List<Periodic> atEachTick, List<Periodic> onceASecond) {
     this.atEachTick = List.copyOf(atEachTick);
     this.onceASecond = List.copyOf(onceASecond);
   }
 
-  /** Stops everything here, or lets it go on. */
+  /** Pauses or resumes all jobs. */
   void stopped(boolean on) {
     stopped = on;
   }
 
-  /** What goes on between the ticks, and stops with them. */
+  /** Wraps a background slice so that it is paused together with the periodic jobs. */
   Slice unlessStopped(Slice work) {
     return nowMillis -> !stopped && work.run(nowMillis);
   }

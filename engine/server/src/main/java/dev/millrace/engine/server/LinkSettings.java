@@ -7,14 +7,14 @@ import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.replication.Consensus;
 import java.util.function.Supplier;
 
-/** The link to the master that this server follows, which is told where clients connect to. */
+/** The settings of this server's link to its master, including the client port to announce. */
 final class LinkSettings extends ConfiguredLink {
   private final Config config;
   private final Entrances entrances;
   private final Supplier<Consensus> consensus;
   private final MasterCheck masterCheck;
 
-  /** Asks the configuration each time. */
+  /** Values are read from the configuration on each call. */
   LinkSettings(
       Config config, Entrances entrances, Supplier<Consensus> consensus, MasterCheck masterCheck) {
     super(config, entrances.tls().layer(config.tls.replication));

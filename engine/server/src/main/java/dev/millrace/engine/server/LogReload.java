@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the dataset from the log again: from the one that runs, once all of it is durable, or from
- * one that BGREWRITEAOF has written with {@code appendonly no}, or a server before this one.
+ * Reloads the dataset from the AOF: either the active AOF, once it is fully fsynced, or an inactive
+ * one written by an earlier server or by BGREWRITEAOF with {@code appendonly no}.
  *
  * <p>Owned by: executor thread.
  */
@@ -44,15 +44,15 @@ final class LogReload {
   }
 
   /**
-   * From the log that a restart would read.
+   * Reloads from the AOF that a restart would read.
    *
-   * @param ended told on the executor thread: null, or what failed
+   * @param ended called on the executor thread with null or the error
    */
   void begin(Consumer<@Nullable String> ended) {
     StreamStore store = storage.store();
     SegmentedLog open = store.log().log();
     if (open == null || !storage.keeper().isForRestart()) {
-      // Not in the midst of this command: those of the log would take its place.
+      // Defer until this command has ended, because replayed commands would overwrite its state.
       requests.submit(() -> loadAtRest(ended));
       return;
     }

@@ -18,7 +18,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@code millrace server}: reads the configuration, serves, and stops in order when told to. */
+/** {@code millrace server}: reads the configuration, serves clients, and shuts down gracefully. */
 public final class MillraceServer {
 
   private static final Logger LOG = ownLog();
@@ -40,13 +40,13 @@ public final class MillraceServer {
 
   private MillraceServer() {}
 
-  // Must be known before anybody writes to the log.
+  // The property must be set before anything is logged.
   private static Logger ownLog() {
     System.setProperty(OwnProcess.OWN_PROCESS, "true");
     return LoggerFactory.getLogger(MillraceServer.class);
   }
 
-  /** Runs the server until it is told to stop. */
+  /** Runs the server until it is shut down. */
   public static void main(String[] arguments) throws InterruptedException {
     OwnProcess.watchThreads();
     int status = run(List.of(arguments));
@@ -115,7 +115,7 @@ public final class MillraceServer {
     return 0;
   }
 
-  /** Stops the server when the process ends, whoever has it end. */
+  /** The shutdown hook, which stops the server whatever caused the exit. */
   private record Stopping(Server server, OwnProcess process) implements Runnable {
     @Override
     public void run() {

@@ -8,11 +8,11 @@ import dev.millrace.engine.protocol.RequestLimits;
 import dev.millrace.engine.pubsub.Outbox;
 import java.util.List;
 
-/** What the directives say of sockets, in the network's own terms. */
+/** Translates the network directives into network options and limits. */
 final class NetworkDirectives {
   private NetworkDirectives() {}
 
-  /** How the server begins to listen. */
+  /** The initial listener options. */
   static NetworkOptions options(NetworkSettings settings) {
     return new NetworkOptions(
         settings.port.value() == 0 ? List.of() : settings.bind.value(),
@@ -23,7 +23,7 @@ final class NetworkDirectives {
         transport(settings));
   }
 
-  /** Has requests and replies be limited as the directives say, now and when they change. */
+  /** Applies the request and reply limits, now and whenever they change. */
   static void watch(NetworkSettings settings, RequestLimits limits, Outbox outbox) {
     Runnable apply =
         () -> {
@@ -40,7 +40,6 @@ final class NetworkDirectives {
     });
   }
 
-  /** How sockets are driven. */
   private static TransportChoice transport(NetworkSettings settings) {
     return switch (settings.ioTransport.value()) {
       case AUTO -> TransportChoice.AUTO;

@@ -4,24 +4,24 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Has a server inside another program save what SIGTERM has it save, before that program stops it.
+ * Lets an embedded server save as it would on SIGTERM, before the host application stops it.
  *
- * <p>Any thread may use it.
+ * <p>Any thread.
  */
 public final class OrderlyEnd {
   private final CountDownLatch mayStop = new CountDownLatch(1);
   private final AtomicBoolean refused = new AtomicBoolean();
 
-  /** Says that there is nothing to wait for: the server has saved, or cannot any more. */
+  /** Signals that the server may be stopped: it has saved, or can no longer do so. */
   public void reached() {
     mayStop.countDown();
   }
 
   /**
-   * Tells the server to save, unless its end is reached already, and waits for it.
+   * Requests a shutdown, unless one has already completed, and waits for it.
    *
-   * @param server one that calls {@link #reached} where a process of its own would exit
-   * @return false when it could not save, and goes on
+   * @param server must call {@link #reached} where a standalone process would exit
+   * @return false if the save failed and the server keeps running
    */
   public boolean prepare(Server server) throws InterruptedException {
     if (mayStop.getCount() > 0) {

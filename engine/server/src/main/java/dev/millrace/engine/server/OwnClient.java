@@ -33,7 +33,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs commands by the server's own client, outside any other client's.
+ * Runs commands through the server's internal client.
  *
  * <p>Owned by: executor thread.
  */
@@ -134,7 +134,7 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   public byte[] answer(List<byte[]> command) {
     ReplyWriter reply = dataset.asking.reply();
     reply.protocol(3);
-    // A command that loads a dataset lets other work run in its midst.
+    // This can run in the middle of a command that is loading a dataset, so save that call's state.
     Call.Moment amidst = dataset.call.current() == null ? null : dataset.call.moment();
     try (RequestBuffer buffer = new RequestBuffer()) {
       buffer.add(commands, command.toArray(byte[][]::new));
@@ -156,8 +156,8 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   }
 
   /**
-   * Runs one, be it in the midst of a client's: then that goes on with its own state, and its reply
-   * is the client's.
+   * Dispatches one command. If a client's command is in progress, its call state and reply target
+   * are restored afterwards.
    */
   private void dispatch(Client own, RequestBuffer buffer, int command) {
     Client caller = dataset.call.current();

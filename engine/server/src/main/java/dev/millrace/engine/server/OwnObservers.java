@@ -12,8 +12,8 @@ import dev.millrace.engine.pubsub.Monitors;
 import dev.millrace.engine.tracking.Tracking;
 
 /**
- * Who is told of every command, the parts' own observers aside. Each is told by its own name, for
- * the reason that {@code Guards} gives.
+ * The built-in command observers, excluding those of plugins. Each has its own field so that the
+ * calls can be inlined, as in {@code Guards}.
  *
  * <p>Owned by: executor thread.
  */

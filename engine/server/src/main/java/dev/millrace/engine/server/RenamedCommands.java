@@ -5,14 +5,14 @@ import dev.millrace.engine.config.Config;
 import java.io.IOException;
 import java.util.List;
 
-/** The {@code rename-command} lines. */
+/** Applies the {@code rename-command} directives. */
 final class RenamedCommands {
   private RenamedCommands() {}
 
   /**
-   * Has clients know commands by the names that the configuration gives them.
+   * Renames the commands as configured.
    *
-   * @throws IOException when one of them cannot be: which line, and why
+   * @throws IOException if a rename is invalid; the message gives the line and the reason
    */
   static void rename(Config config, CommandTable commands) throws IOException {
     for (List<String> line : config.renameLines()) {

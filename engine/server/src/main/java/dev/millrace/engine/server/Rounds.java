@@ -26,8 +26,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the executor does beside commands, and in which order: by the clock, after each unit, after
- * each round, and a slice at a time when commands leave it room.
+ * Defines and orders the executor's work other than commands: periodic jobs, hooks after each unit
+ * and each round, and background slices.
  *
  * <p>Owned by: executor thread.
  */
@@ -97,12 +97,12 @@ final class Rounds {
                 storage.dueSnapshots()));
   }
 
-  /** What DEBUG does to the server, which includes stopping some of this. */
+  /** The DEBUG actions, some of which pause this work. */
   DebugActions debugActions() {
     return new ServerDebug(server.core(), server.storage(), housekeeping, expiry);
   }
 
-  /** Makes an executor that has not started yet do all of it. */
+  /** Installs this work on an executor that has not started yet. */
   void attachTo(Executor executor, ServerStatistics statistics) {
     List<Periodic> periodics =
         List.of(
@@ -115,7 +115,7 @@ final class Rounds {
     server.core().dataset().dispatching.serving().atUnitEnd(this::unitEnded);
   }
 
-  /** Whether something may become due that must not wait for a second. */
+  /** Whether any pending work needs ticks more often than once a second. */
   private boolean hasTimers() {
     Clients clients = server.core().clients();
     return server.plugins().hasJobs()
@@ -142,7 +142,7 @@ final class Rounds {
     List<Slice> slices = new ArrayList<>();
     slices.add(following.applying());
     slices.addAll(server.storage().runningWork());
-    // A replica that waits for a base comes before a save that waits.
+    // Waiting full syncs have priority over queued saves.
     slices.add(server.master().fullSyncs());
     slices.add(server.storage().waitingWork());
     slices.add(tracking);

@@ -49,18 +49,19 @@ public final class Server {
   private @Nullable Thread executorThread;
 
   /**
-   * Wires the server and finds where its stream continues; nothing runs or is loaded yet.
+   * Wires the server and recovers its stream position, without starting or loading anything.
    *
-   * @param onFatal called when a thread that the server cannot do without has ended
-   * @param onShutdown what SHUTDOWN does: begins to stop the server on another thread, and returns
-   * @throws IOException when the data directory cannot be used or is corrupt: what and where
+   * @param onFatal called when an essential thread has died
+   * @param onShutdown called by SHUTDOWN; must start stopping the server on another thread and
+   *     return
+   * @throws IOException if the data directory is unusable or corrupt
    */
   public Server(Config config, ServerParts plugins, Runnable onFatal, Runnable onShutdown)
       throws IOException {
     this(Machine.SYSTEM, config, plugins, Supervision.NONE, onFatal, onShutdown);
   }
 
-  /** The same under a service manager. */
+  /** Wires a server on the given machine, under a service manager. */
   public Server(
       Machine machine,
       Config config,
@@ -85,7 +86,7 @@ public final class Server {
     ServerStatistics statistics = new ServerStatistics(subsystems, lifecycle, supervision);
     new CommandGroups(subsystems).declare(statistics, lifecycle, rounds.debugActions());
 
-    // Only now is the disk touched, so that a mistake in the configuration leaves it as it was.
+    // Touch the disk only now, so that a configuration error leaves it unchanged.
     Storage storage = subsystems.storage();
     Startup startup = Startup.find(core.environment(), config, storage.directories());
     storage.store().resume(startup.history(), startup.offset());
@@ -156,7 +157,7 @@ public final class Server {
         storage.backPressure());
   }
 
-  /** Has the executor run this when the server becomes a replica or a master. Before the start. */
+  /** Adds a callback that the executor runs on each role change. Call before {@link #start}. */
   void onRoleChange(Runnable watcher) {
     roleWatchers.add(watcher);
   }
@@ -182,7 +183,7 @@ public final class Server {
     }
   }
 
-  /** Unlike other tasks for the executor, that of a signal also runs during a slow script. */
+  /** Submits a signal's task, which unlike other tasks also runs during a slow script. */
   private void submitSignal(Runnable task) {
     signals.add(task);
     core.requests().submit(this::runSignals);
@@ -201,7 +202,7 @@ public final class Server {
     }
   }
 
-  /** What SIGTERM and SIGINT do to this server. */
+  /** The SIGTERM and SIGINT handlers of this server. */
   StopSignals stopSignals() {
     return new StopSignals(
         core.environment(),
@@ -216,7 +217,7 @@ public final class Server {
    * Starts the threads, listens, and waits until the dataset is loaded. If it fails, {@link #stop}
    * must still be called.
    *
-   * @throws IOException when it cannot listen, or the data on disk cannot be loaded: what and where
+   * @throws IOException if the server cannot listen or the data on disk cannot be loaded
    */
   public void start() throws IOException {
     subsystems.storage().store().start();
@@ -246,23 +247,23 @@ public final class Server {
   }
 
   /**
-   * Requests a shutdown as SIGTERM does: replicas catch up, and what is to be saved is saved. The
-   * server then calls its {@code onShutdown}, and {@link #stop} must follow.
+   * Requests a shutdown as SIGTERM does: waits for replicas and saves if configured. The server
+   * then calls its {@code onShutdown}, and {@link #stop} must follow.
    *
-   * @param goesOn called when something failed and the server keeps serving
+   * @param goesOn called if the shutdown fails and the server keeps serving
    */
   public void prepareStop(Runnable goesOn) {
     stopSignals().end(core.config().server.shutdownOnSigterm.value(), goesOn);
   }
 
   /**
-   * Stops the server in order: no more requests, the whole stream fsynced, and a clean stop
-   * recorded, so that replicas resume by PSYNC after the next start.
+   * Stops the server gracefully: closes client connections, fsyncs the whole stream and records a
+   * clean stop, so that replicas can resume by PSYNC after the restart.
    */
   public Exit stop() throws IOException, InterruptedException {
     Storage storage = subsystems.storage();
     storage.directories().ending(true);
-    // A load or a script that went on would keep the executor from all that follows.
+    // A running load or script would block the executor during the following steps.
     loading.abandon();
     core.scripts().engine().end();
     subsystems.entrances().network().stop();

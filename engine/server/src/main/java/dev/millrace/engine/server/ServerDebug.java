@@ -16,8 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What DEBUG does to the running server. Loading happens on the executor and stops it meanwhile:
- * that is what these commands are for.
+ * The DEBUG actions on the running server. Reloads deliberately block the executor.
  *
  * <p>Owned by: executor thread.
  */

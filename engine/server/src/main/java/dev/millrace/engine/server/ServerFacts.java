@@ -13,7 +13,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What INFO tells of the process, and of what has passed its sockets.
+ * The process and network statistics reported by INFO.
  *
  * <p>Owned by: executor thread.
  */

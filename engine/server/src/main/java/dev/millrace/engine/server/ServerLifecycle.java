@@ -21,11 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The end of the server, by SHUTDOWN or a signal. Writes are paused from the request on, so that
- * none is acknowledged that the replicas or the final save lack. The server waits until every
- * replica has acknowledged everything, for {@code shutdown-timeout} at most; then the RDB file is
- * saved, when there are save points and either no AOF or a configuration under which Redis would
- * ignore it.
+ * Runs a shutdown requested by SHUTDOWN or a signal. Writes are paused from the start, so that the
+ * replicas and the final save have every acknowledged write. The server waits up to {@code
+ * shutdown-timeout} for all replicas to catch up. It then saves the RDB file if there are save
+ * points and the AOF is either off or would be ignored by Redis under this configuration.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,9 +33,9 @@ final class ServerLifecycle implements Lifecycle {
   private static final long SECOND_MILLIS = 1000;
 
   /**
-   * The two ways out.
+   * The graceful and the forced exit.
    *
-   * @param exit begins the orderly end on another thread and returns
+   * @param exit starts the graceful stop on another thread and returns
    */
   record Ending(Runnable exit, ForcedEnd forced) {}
 
@@ -51,7 +50,7 @@ final class ServerLifecycle implements Lifecycle {
   private final Ending ending;
   private final boolean hadRdbFile;
 
-  /** The requesters, who are notified if the server goes on. */
+  /** The requesters, which are notified if the shutdown is cancelled. */
   private final List<Consumer<String>> waiting = new ArrayList<>();
 
   private Shutdown wanted = Shutdown.DEFAULT;
@@ -59,9 +58,9 @@ final class ServerLifecycle implements Lifecycle {
   private boolean waitsForScript;
 
   /**
-   * The end of a server.
+   * Creates the shutdown state machine.
    *
-   * @param clockMillis also advances during a script
+   * @param clockMillis must also advance during a script
    */
   ServerLifecycle(
       Config config,
@@ -126,7 +125,7 @@ final class ServerLifecycle implements Lifecycle {
     return wanted.now() ? 0 : config.server.shutdownTimeout.value() * SECOND_MILLIS;
   }
 
-  /** Between two rounds, where alone a save may start. */
+  /** Advances the shutdown between rounds, the only point at which a save may start. */
   void endOfRound() {
     if (!progress.isWaiting()) {
       return;
@@ -143,9 +142,9 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   /**
-   * In a slow script that has written or is part of a transaction. The server may exit, because the
-   * AOF has none of those writes. A snapshot would hold a part of them, so it must wait for the
-   * script.
+   * Advances the shutdown during a slow script that has written or is part of a transaction. The
+   * server may exit, because none of those writes are in the AOF. A snapshot would contain only
+   * some of them, so it must wait for the script.
    */
   void duringScript() {
     advance();
@@ -160,7 +159,7 @@ final class ServerLifecycle implements Lifecycle {
   private void advance() {
     switch (progress.stage()) {
       case AWAITS_REPLICAS -> {
-        // This wait has its own bound.
+        // Counts as progress, because this wait has its own timeout.
         progress.step();
         if (wanted.now() || replicas.haveAllCaughtUp() || remainingMillis() == 0) {
           replicas.tell();
@@ -177,7 +176,7 @@ final class ServerLifecycle implements Lifecycle {
     return progress.isUnderWay();
   }
 
-  /** How long a shutdown may still wait for replicas; -1 when there is none. */
+  /** How much longer a shutdown may wait for replicas; -1 if no shutdown is in progress. */
   long remainingMillis() {
     if (progress.stage() == Stage.AWAITS_REPLICAS) {
       return Math.max(0, deadlineMillis - clockMillis.getAsLong());
@@ -185,7 +184,7 @@ final class ServerLifecycle implements Lifecycle {
     return isShuttingDown() ? 0 : -1;
   }
 
-  /** Chooses the next stage by what is on disk. */
+  /** Chooses the next stage from the state of the AOF and the save options. */
   private void decide() {
     boolean logged = config.persistence.appendonly.value();
     boolean checksLog = logged && !wanted.force();
@@ -218,7 +217,7 @@ final class ServerLifecycle implements Lifecycle {
           "A file of the AOF is missing or corrupt and the AOF could not be repaired, can't exit: the next start would not find the dataset. Free disk space and try again, save the dataset to the RDB file with SHUTDOWN SAVE, or exit without it with SHUTDOWN NOSAVE.");
       fail();
     } else if (isLoading || !wantsRdbFile(logged)) {
-      // What is loaded so far must not take the place of the whole.
+      // A partly loaded dataset must not overwrite the complete RDB file.
       exit();
     } else if (progress.stage() != Stage.AWAITS_SAVE) {
       progress.enter(Stage.AWAITS_SAVE);
@@ -248,7 +247,7 @@ final class ServerLifecycle implements Lifecycle {
       return;
     }
     if (result == SnapshotOutcome.Result.ABORTED) {
-      // As a rule by a full sync, which replaces the dataset.
+      // Usually aborted by a full sync that replaces the dataset; retry.
       progress.enter(Stage.AWAITS_SAVE);
     } else if (result == SnapshotOutcome.Result.DONE) {
       exit();

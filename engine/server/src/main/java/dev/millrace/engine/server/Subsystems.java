@@ -85,7 +85,7 @@ record Subsystems(
         core, plugins, clients, observers, storage, master, following, limits, entrances);
   }
 
-  /** What the plugins may use of them. */
+  /** The services exposed to plugins. */
   PartContext contextForPlugins() {
     Config config = core.config();
     TlsDirectives tls = entrances.tls();
@@ -115,7 +115,7 @@ record Subsystems(
     master.replication().disconnected(client);
   }
 
-  /** Applies what CONFIG SET can change, now and whenever it changes. */
+  /** Applies the runtime-configurable directives, now and on every CONFIG SET. */
   void watchDirectives() {
     storage.watchDirectives();
     following.watchDirectives();

@@ -22,21 +22,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the TLS directives, at the start and when they change. Their files are small, and the
- * executor reads them itself: an operator asks for that rarely, and the reply says if it worked.
+ * Applies the TLS directives at startup and when they change. The executor reads the files itself,
+ * because they are small, changes are rare, and the reply must report the result.
  *
- * <p>Threads: the one that starts the server, then the executor; {@link #layer} any; the check of
- * the {@link CertificateWatch} its own.
+ * <p>Threads: the thread that starts the server, then the executor; {@link #layer} any; the {@link
+ * CertificateWatch} check runs on its own thread.
  */
 final class TlsDirectives {
   private static final Logger LOG = LoggerFactory.getLogger(TlsDirectives.class);
 
   private final Config config;
 
-  /** Null until it is needed, for loading its classes takes time. */
+  /** Null until needed, because the TLS classes are slow to load. */
   private volatile @Nullable Tls tls;
 
-  /** Of the files that {@link #tls} was read from. Null before the start and after the end. */
+  /**
+   * The versions of the files that {@link #tls} was read from. Null before start and after close.
+   */
   private volatile @Nullable FileVersions loaded;
 
   private volatile List<String> loggedFaults = List.of();
@@ -50,7 +52,7 @@ final class TlsDirectives {
     return config.tls;
   }
 
-  /** Sees to it that changes have effect. */
+  /** Registers the listeners for directive changes. */
   void watch(NetworkServer network) {
     Directive.Applier renewal = this::renew;
     for (Directive directive : settings().terms()) {
@@ -68,7 +70,7 @@ final class TlsDirectives {
 
   private void renew() throws ConfigException {
     if (refused) {
-      // The settings were set back, and what they stood for never went out of force.
+      // This is the rollback of a rejected change; the old configuration is still active.
       refused = false;
     } else if (settings().isUsed()) {
       try {
@@ -114,7 +116,7 @@ final class TlsDirectives {
     warnOfDates();
   }
 
-  /** Logs each certificate once that has expired or is not valid yet. */
+  /** Logs one warning for each certificate that has expired or is not yet valid. */
   private void warnOfDates() {
     List<String> faults = isInUse() ? current().dates().faults(Instant.now()) : List.of();
     List<String> logged = loggedFaults;
@@ -143,7 +145,7 @@ final class TlsDirectives {
     }
   }
 
-  /** Does nothing if CONFIG SET or the end of the server came in between. */
+  /** Does nothing if a CONFIG SET or shutdown happened in the meantime. */
   @SuppressWarnings("ReferenceEquality")
   private synchronized void installInPlaceOf(Tls before, Tls renewed, FileVersions versions) {
     if (tls == before && loaded != null) {
@@ -159,7 +161,7 @@ final class TlsDirectives {
     return isInUse() ? current().engineName() : "none";
   }
 
-  /** Why it is that one. */
+  /** Why that engine was chosen, for INFO. */
   String engineReason() {
     return isInUse() ? current().engineReason() : "TLS is not configured";
   }
@@ -198,7 +200,7 @@ final class TlsDirectives {
     }
   }
 
-  /** Listens where the settings say. */
+  /** Binds the configured TLS port. */
   void listen(NetworkServer network) throws IOException {
     if (settings().port.value() != 0 || network.tlsPort() != 0) {
       network.listenTls(
@@ -208,7 +210,7 @@ final class TlsDirectives {
     }
   }
 
-  /** The same while the server runs. */
+  /** Rebinds the TLS port after a CONFIG SET. */
   void relisten(NetworkServer network, String failure) throws ConfigException {
     try {
       listen(network);
@@ -218,12 +220,12 @@ final class TlsDirectives {
     }
   }
 
-  /** What is spoken with another server: TLS whenever the directive says so. */
+  /** The layer for outgoing server connections: TLS if the directive is on. */
   SocketLayer layer(BooleanDirective encrypted) {
     return connected -> encrypted.value() ? current().over(connected) : connected;
   }
 
-  /** The same for a server that connects to us, which must show a certificate that we trust. */
+  /** The layer for incoming server connections. With TLS, the peer needs a trusted certificate. */
   SocketLayer entrance(BooleanDirective encrypted) {
     return accepted -> encrypted.value() ? current().accept(accepted) : accepted;
   }

@@ -7,14 +7,15 @@ import dev.millrace.engine.config.Config;
 import java.io.IOException;
 import java.util.List;
 
-/** Takes over the users that are written down, when the server starts. */
+/** Loads the configured ACL users at startup. */
 final class Users {
   private Users() {}
 
   /**
-   * Reads them from the ACL file or the configuration file; all commands are declared.
+   * Loads the users from the ACL file or the configuration file. All commands must already be
+   * declared.
    *
-   * @throws IOException when they cannot be taken over: the server must not start with less care
+   * @throws IOException if loading fails; the server must not start with weaker access control
    */
   static void load(Config config, AccessControl access) throws IOException {
     access.commandsDeclared();
@@ -35,7 +36,7 @@ final class Users {
     }
   }
 
-  /** Their lines for the configuration file: none when they have a file of their own. */
+  /** The user lines for the configuration file; empty if an ACL file is used. */
   static List<String> lines(Config config, AccessControl access) {
     return config.server.aclfile.isSet() ? List.of() : access.lines();
   }

@@ -21,9 +21,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Deletes the temporary files that a killed server left outside its AOF directory.
  *
- * <p>Other servers may share the directory. So only names that Millrace gives are considered, which
- * a redis-server's {@code temp-<pid>.rdb} is not, and only files that no process holds (see {@link
- * TemporaryFile}). Temporary files with a fixed name are not here: their next use replaces them.
+ * <p>Other servers may share the directory, so a file is deleted only if it has a Millrace name
+ * (unlike redis-server's {@code temp-<pid>.rdb}) and no process holds it (see {@link
+ * TemporaryFile}). Temporary files with a fixed name are ignored, because their next use replaces
+ * them.
  *
  * <p>Runs on: the thread that starts the server.
  */
@@ -32,7 +33,7 @@ final class LeftoverFiles {
 
   private static final Pattern DIGEST = Pattern.compile("temp-digest--?\\d+\\.rdb");
 
-  /** A scratch file loses its name before its first byte is written. */
+  /** A scratch file is unlinked before its first write, so a leftover is always empty. */
   private static final Pattern SCRATCH = Pattern.compile("temp-\\d{12,20}");
 
   @FunctionalInterface
@@ -61,7 +62,7 @@ final class LeftoverFiles {
     deleteRewritesOf(files, config.server.aclfile.value());
   }
 
-  /** Earlier releases do not hold their files, so the process ID in the name counts as well. */
+  /** Earlier releases do not lock their files, so also check the PID in the name. */
   private static boolean mayBeWriting(long pid, Path file) throws IOException {
     Instant written = Files.getLastModifiedTime(file).toInstant();
     return pid != ProcessHandle.current().pid()

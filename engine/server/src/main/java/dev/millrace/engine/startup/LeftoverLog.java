@@ -24,10 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A log that is not what the last server of this directory wrote. Where nothing is said of {@code
- * appendonly}, a redis-server keeps its dataset in the RDB file and leaves a log of other times as
- * it is: the newer of the two is the one to start on. Where {@code appendonly yes} is said, the log
- * is, as with Redis.
+ * Handles a stale AOF that the directory's last server did not write. If {@code appendonly} is not
+ * configured, redis-server saves to the RDB file and leaves an old AOF untouched, so the newer of
+ * the two is loaded. With an explicit {@code appendonly yes} the AOF is always loaded, as in Redis.
  *
  * <p>Owned by: the thread that starts the server.
  */
@@ -37,8 +36,8 @@ final class LeftoverLog {
   private LeftoverLog() {}
 
   /**
-   * Puts the log aside, whole and unchanged, when the RDB file is newer and no part of its history.
-   * A crash before the next log begins leaves no log: then the start loads the RDB file, too.
+   * Renames the AOF, unchanged, if the RDB file is newer and not part of its history. After a crash
+   * before the new AOF exists, the next start also loads the RDB file.
    */
   static void putAside(Environment environment, Config config) throws IOException {
     Path rdb = config.persistence.rdbFile();
@@ -72,13 +71,13 @@ final class LeftoverLog {
         aside);
   }
 
-  /** The log's directory, or the one file of a redis-server before version 7. */
+  /** The AOF directory, or the single AOF file of a redis-server before version 7. */
   private static Path place(Config config) throws IOException {
     Path single = RedisLog.singleFile(config);
     return single == null ? config.persistence.logDirectory() : single;
   }
 
-  /** As of when the RDB file is: a copy of it may have a newer date. */
+  /** The RDB's creation time. Prefers the header, because a copied file has a newer mtime. */
   private static long savedSeconds(Path rdb, Map<String, String> told) throws IOException {
     String created = told.getOrDefault("ctime", "");
     return created.matches("\\d{1,18}") ? Long.parseLong(created) : seconds(rdb);
@@ -101,7 +100,7 @@ final class LeftoverLog {
     return Files.getLastModifiedTime(file).to(TimeUnit.SECONDS);
   }
 
-  /** Whether the RDB file is only what SAVE has written beside our log. */
+  /** Whether the RDB file is just a snapshot of a state that the AOF also covers. */
   private static boolean isPastOf(Path log, Map<String, String> told) throws IOException {
     ReplicationId id = ReplicationId.tryParse(told.getOrDefault("repl-id", ""));
     String offset = told.getOrDefault("repl-offset", "");
@@ -120,7 +119,7 @@ final class LeftoverLog {
     return stands <= end && historyOf(store).stream().anyMatch(h -> h.covers(id, stands));
   }
 
-  /** The history of our log; empty when it is not ours, or its ledger cannot be read. */
+  /** The AOF's replication history; empty if it is not Millrace's or its ledger is unreadable. */
   private static List<ReplicationHistory> historyOf(FileSegmentStore store) {
     try {
       return LogInspector.ledgerOf(store).reversed().stream()

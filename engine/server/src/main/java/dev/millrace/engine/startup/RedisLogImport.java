@@ -25,20 +25,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes over the log of a redis-server: our own begins with a base of its dataset, and it is put
- * aside, whole and unchanged. No command that writes is served before.
+ * Imports a redis-server AOF. The new AOF starts with a base of its dataset, and the original is
+ * renamed but not modified. Writes are not served until the import is complete.
  *
  * <pre>
- * 1. the dataset is loaded from it
- * 2. and written as a log of one base, forced, in a
- *    directory ‹aside›.import                          crash: that is deleted, and all begins again
- * 3. the redis-server's log is renamed to ‹aside›,
- *    force the directory                               crash: the next start does what follows
- * 4. ‹aside›.import takes its place, force the
+ * 1. load the dataset from the redis-server AOF
+ * 2. write and fsync it as a single-base AOF in the
+ *    directory ‹aside›.import                          crash: it is deleted and the import restarts
+ * 3. rename the redis-server AOF to ‹aside›, and
+ *    fsync the directory                               crash: the next start completes step 4
+ * 4. rename ‹aside›.import into place, and fsync the
  *    directory
  * </pre>
  *
- * <p>So whether ‹aside› exists tells which of the two logs is the one to go on with.
+ * <p>The existence of ‹aside› therefore determines which of the two AOFs to use.
  *
  * <p>Owned by: executor thread, before its first round.
  */
@@ -66,10 +66,10 @@ final class RedisLogImport {
   }
 
   /**
-   * Makes the dataset that was loaded from {@code found} our log, and goes on there.
+   * Writes the dataset loaded from {@code found} as this server's AOF, and starts appending to it.
    *
    * @param isComplete whether nothing was skipped
-   * @param between done all the time in between; what it throws ends it
+   * @param between called repeatedly during the import; an exception aborts it
    */
   void run(RedisLog found, boolean isComplete, Runnable between) throws IOException {
     Path aside = OldLogs.aside(environment, found.place(), OldLogs.OF_REDIS);
@@ -77,7 +77,7 @@ final class RedisLogImport {
     write(made, between);
     Path directory = config.persistence.logDirectory();
     if (!found.place().equals(directory) && !RedisLog.isEmpty(directory)) {
-      // What a redis-server has left there that was interrupted while it took the same file over.
+      // Leftovers of a redis-server that was interrupted while upgrading the same file.
       OldLogs.putAside(environment, directory, config.persistence.appendfilename.value());
     }
     Files.move(found.place(), aside, StandardCopyOption.ATOMIC_MOVE);
@@ -101,7 +101,7 @@ final class RedisLogImport {
       }
       between.run();
     }
-    // One that was given up is none that failed.
+    // A cancelled base does not count as failed, so also check that the file exists.
     if (bases.lastFailed() || !Files.exists(made.resolve(new BaseName(0).fileName()))) {
       throw new IOException(
           "cannot convert the redis-server AOF to a Millrace AOF, see the preceding"
@@ -110,7 +110,7 @@ final class RedisLogImport {
   }
 
   private static void takePlace(Path made, Path directory) throws IOException {
-    // It may be there, and empty.
+    // The directory may exist, but is empty.
     Files.deleteIfExists(directory);
     Files.move(made, directory, StandardCopyOption.ATOMIC_MOVE);
     force(directory);
@@ -120,7 +120,7 @@ final class RedisLogImport {
     FileSegmentStore.syncDirectory(renamed.resolveSibling(""));
   }
 
-  /** Finishes what a crash has interrupted, or removes what is left of it. */
+  /** Completes or cleans up an import that a crash interrupted. */
   static void finishInterrupted(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();
     for (Path made : inTheMaking(config.persistence.directory())) {

@@ -7,10 +7,9 @@ import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the server what the configuration says once its dataset stands: a master, or the replica of
- * one.
+ * Starts the server in its configured role, master or replica, once the dataset is loaded.
  *
- * <p>Owned by: executor thread, before its first round; {@link #listening} by any.
+ * <p>Owned by: executor thread, before its first round; {@link #listening} any thread.
  */
 final class RoleAtStart {
   private final Following following;
@@ -20,28 +19,28 @@ final class RoleAtStart {
     this.following = following;
   }
 
-  /** There is a log to go on with. */
+  /** Called when there is a recovered AOF to continue. */
   void recovered() {
     following.recovered();
   }
 
-  /** The port is known, of which a replica tells its master; or there will be none. */
+  /** Signals that the port to announce to the master is known, or that startup was abandoned. */
   void listening() {
     listening.countDown();
   }
 
   /**
-   * The dataset is there.
+   * Assumes the configured role after loading.
    *
-   * @param log it was loaded from, if any
-   * @param offset where it stands
-   * @param database what is selected there
+   * @param log the AOF that the dataset was loaded from, if any
+   * @param offset the dataset's offset
+   * @param database the database selected at that offset
    */
   void take(@Nullable SegmentedLog log, long offset, int database)
       throws IOException, InterruptedException {
     if (following.role().master().isSet()) {
-      // Before the first round: as a master, even for a moment, it would expire keys by itself, and
-      // its stream would diverge from its master's.
+      // Become a replica before the first round. Acting as a master even briefly would expire keys
+      // locally and make the stream diverge from the master's.
       listening.await();
     }
     following.start(log, offset, database);

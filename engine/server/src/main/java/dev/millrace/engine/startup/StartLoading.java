@@ -17,11 +17,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Fills the dataset with what the start has found, on the executor's thread, which in between
- * answers the clients that are there already: most commands with {@code -LOADING}, INFO, CONFIG,
- * SHUTDOWN and the like as ever.
+ * Loads the dataset at startup on the executor thread, and serves connected clients in between.
+ * Most commands get {@code -LOADING}; INFO, CONFIG, SHUTDOWN and similar commands run normally.
  *
- * <p>Owned by: executor thread, before its first round; {@link #await} and {@link #abandon} by any.
+ * <p>Owned by: executor thread, before its first round; {@link #await} and {@link #abandon} any
+ * thread.
  */
 public final class StartLoading implements LoadProgress {
   private static final long BETWEEN_LOOKS_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -42,15 +42,15 @@ public final class StartLoading implements LoadProgress {
   private long lastLookNanos;
   private int steps;
 
-  /** The server is told to stop, and need not have a dataset for that. */
+  /** Aborts the load because the server is stopping. */
   private static final class AbandonedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
   }
 
   /**
-   * Clients are told from now on that the dataset is being loaded.
+   * Enters the loading state, in which clients get -LOADING.
    *
-   * @param serveOthers answers those who are there, in between
+   * @param serveOthers serves connected clients between steps of the load
    */
   StartLoading(
       Core core,
@@ -73,7 +73,7 @@ public final class StartLoading implements LoadProgress {
     loading.begin(Loading.Kind.BLOCKING, startup.bytes(config), dataset.clock.getAsLong());
   }
 
-  /** Loads; when it fails, the dataset stays closed to clients, and {@link #await} says why. */
+  /** Loads the dataset. On failure it stays unavailable to clients, and {@link #await} throws. */
   public void run() {
     try {
       long standsAt = startup.datasetOffset(config, dataset.clock.refresh());
@@ -94,10 +94,10 @@ public final class StartLoading implements LoadProgress {
   }
 
   /**
-   * Waits until the dataset is complete.
+   * Waits until the dataset is loaded.
    *
-   * @return false when the server was told to stop before
-   * @throws IOException when what is on disk cannot be loaded: what and where
+   * @return false if the server was stopped first
+   * @throws IOException if the data on disk cannot be loaded
    */
   public boolean await() throws IOException {
     try {
@@ -113,12 +113,12 @@ public final class StartLoading implements LoadProgress {
     }
   }
 
-  /** The port is known, of which a replica tells its master. */
+  /** Signals that the port to announce to the master is known. */
   public void listening() {
     role.listening();
   }
 
-  /** Ends it before it is complete; once it is, does nothing. Any thread. */
+  /** Aborts the load; does nothing if it is complete. Any thread. */
   public void abandon() {
     abandoned = true;
     role.listening();

@@ -42,19 +42,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the start found on disk: where the stream goes on, known before the dataset is loaded.
+ * The on-disk state found at startup, including the stream position, which is known before the
+ * dataset is loaded.
  *
- * <p>With a log: its newest base, then the stream after it. Without one, and also when the log is
- * on but holds nothing yet: the RDB file, if there is one, which the log then begins with. With one
- * of a redis-server: that one, see {@link RedisLogImport}.
+ * <p>With an AOF, the dataset is its newest base plus the stream after it. If the AOF is off or
+ * still empty, the RDB file is loaded if present, and becomes the base of an empty AOF. A
+ * redis-server AOF is imported; see {@link RedisLogImport}.
  *
- * @param log the log to go on with; null with {@code appendonly no}, and until a redis-server's is
- *     taken over
- * @param redisLog the log of a redis-server that is to be taken over
- * @param history the IDs the stream goes under
- * @param offset replication offset the stream goes on from
- * @param database what is selected in the stream where the RDB file was written
- * @param resyncs the resync decisions of earlier starts
+ * @param log the AOF to continue; null with {@code appendonly no} or a pending import
+ * @param redisLog the redis-server AOF to import
+ * @param history the replication IDs
+ * @param offset the replication offset at which the stream continues
+ * @param database the database selected in the stream when the RDB file was written
+ * @param resyncs the resync decisions of earlier runs
  */
 public record Startup(
     @Nullable SegmentedLog log,
@@ -66,8 +66,8 @@ public record Startup(
   private static final Logger LOG = LoggerFactory.getLogger(Startup.class);
 
   /**
-   * Looks at what the directory holds, and mends what a crash has left. When that fails, {@code
-   * directories} are given back.
+   * Inspects the data directory and performs crash recovery. On failure, releases the locks in
+   * {@code directories}.
    */
   public static Startup find(Environment environment, Config config, LogDirectories directories)
       throws IOException {
@@ -119,7 +119,7 @@ public record Startup(
       return ofRdb(environment, config);
     }
     Files.createDirectories(config.persistence.directory());
-    // Before anything is read: what an owner is writing would be taken for damage, and mended.
+    // Lock before reading: another server's writes in progress would be repaired as corruption.
     directories.own(config.persistence.logDirectory(), DirectoryLock.WHILE_ENDING);
     RedisLogImport.finishInterrupted(config);
     LeftoverLog.putAside(environment, config);
@@ -149,10 +149,10 @@ public record Startup(
   }
 
   /**
-   * Fills the dataset.
+   * Loads the dataset.
    *
-   * @param to where it is to stand, see {@link #datasetOffset}
-   * @return the database that is selected there
+   * @param to the target offset; see {@link #datasetOffset}
+   * @return the database selected at that offset
    */
   int load(Config config, Dataset dataset, CommandTable commands, long to, LoadProgress progress)
       throws IOException {
@@ -166,7 +166,7 @@ public record Startup(
     }
     DatasetLoader loader = new DatasetLoader(config, dataset, commands, progress);
     if (from == null) {
-      // A replica that continues from here learns by DEL what has expired.
+      // Keep expired keys, so that a replica resuming from here receives their DELs.
       loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary);
       return database;
     }
@@ -180,14 +180,14 @@ public record Startup(
     return database;
   }
 
-  /** Where the dataset is to stand: before the stream's end on a delayed replica. */
+  /** The offset to load up to, which precedes the end of the stream on a delayed replica. */
   long datasetOffset(Config config, long now) throws IOException {
     return log == null || holdsNothing(log)
         ? offset
         : Math.max(replayedFrom(log), DelayAtStart.dueOffset(config, log, now));
   }
 
-  /** What there is to load, in bytes. */
+  /** The number of bytes to load. */
   long bytes(Config config) throws IOException {
     if (!config.mode().keepsData()) {
       return 0;
@@ -214,9 +214,9 @@ public record Startup(
   }
 
   /**
-   * The dataset of the RDB file, and its place in a history: whoever has exactly this much of that
-   * may continue from here, and we may ask so ourselves. What was written after it is lost, so that
-   * the stream goes on under another ID (L5).
+   * Takes the replication ID and offset from the RDB file. A replica at exactly that position can
+   * partially resync from this server, and so can this server from a master. Later writes were
+   * lost, so the stream continues under a new ID (L5).
    */
   private static Startup ofRdb(Environment environment, Config config) throws IOException {
     ReplicationId fresh = ReplicationId.random(environment.newRandom());
@@ -236,27 +236,27 @@ public record Startup(
     try {
       return log.notes().resyncs();
     } catch (IOException e) {
-      // Recovery has said that it begins the ledger anew.
+      // Recovery has already logged that it is recreating the ledger.
       return List.of();
     }
   }
 
   /**
-   * Makes the RDB file the base that the log begins with, before anything is written: after a crash
-   * the log is all that is read.
+   * Copies the RDB file into the AOF as its first base. This must precede any write, because only
+   * the AOF is read after a crash.
    */
   private static void keepAsBase(SegmentedLog log, Path file, LoadProgress progress)
       throws IOException {
     try (BaseDraft draft = log.drafts().newBase(0, 0);
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
-        // A base is always plain, because stock servers read it.
+        // A base is never compressed, because stock servers must be able to read it.
         EnvelopeReader plain = new EnvelopeReader(new Watched(channel, progress), Envelope.RDB)) {
       ChannelCopy.drain(plain, draft);
       draft.adopt();
     }
   }
 
-  /** Tells how far a file has been read. */
+  /** A channel that reports its read progress. */
   private record Watched(FileChannel from, LoadProgress progress) implements ReadableByteChannel {
     @Override
     public int read(ByteBuffer buffer) throws IOException {

@@ -7,10 +7,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small file that a background thread replaces atomically, and the thread that stops the server
- * writes for the last time.
+ * A small file that a background thread replaces atomically. The thread that stops the server makes
+ * the final write.
  *
- * <p>Any thread but the executor.
+ * <p>Any thread except the executor.
  */
 public final class StateFile {
   private final Path path;
@@ -40,7 +40,7 @@ public final class StateFile {
     }
   }
 
-  /** Writes for the last time, so that an older write that is still queued cannot follow. */
+  /** Writes the final content, and prevents an older queued write from overwriting it. */
   public synchronized void writeLast(byte @Nullable [] content) throws IOException {
     try {
       write(content);

@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rewrites a state file as a whole, and knows which changes are on disk. A vote or an epoch that
- * was sent and then forgotten in a crash could be given twice, so their owners ask here first.
+ * Rewrites a whole state file and tracks which changes are on disk. Callers check this before
+ * sending a vote or an epoch, which could otherwise be issued twice after a crash.
  *
  * <p>Changes are numbered from 1. At most one write is in progress; it covers all changes made
  * before it began, and later ones share the next write.
@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 public final class StateFileWriter {
   private static final long RETRY_MILLIS = 1_000;
 
-  /** Where the file is. */
+  /** Performs the file write. */
   @FunctionalInterface
   public interface Disk {
     /**
-     * Begins to write the state as it is now.
+     * Starts writing the current state.
      *
-     * @param then called on the owner's thread: with null once it is fsynced, or with what failed
+     * @param then called on the owner's thread with null once it is fsynced, or with the error
      */
     void write(Consumer<@Nullable String> then);
   }
@@ -49,9 +49,9 @@ public final class StateFileWriter {
   }
 
   /**
-   * A writer with nothing to save yet.
+   * Creates a writer with nothing to save yet.
    *
-   * @param afterEachWrite called with null or what failed, before the callbacks of {@link #save}
+   * @param afterEachWrite called with null or the error, before the callbacks of {@link #save}
    */
   public StateFileWriter(
       Disk disk, LongSupplier clockMillis, Consumer<@Nullable String> afterEachWrite) {
@@ -83,7 +83,7 @@ public final class StateFileWriter {
   /**
    * Saves a change as soon as possible, even if the last write has just failed.
    *
-   * @param then called with null once the change is on disk, or with what failed
+   * @param then called with null once the change is on disk, or with the error
    */
   public void save(long change, Consumer<@Nullable String> then) {
     if (isSaved(change)) {
@@ -120,7 +120,7 @@ public final class StateFileWriter {
     } else {
       retry.start(clockMillis.getAsLong());
     }
-    // Taken out first, because a callback may begin the next write.
+    // Dequeue first, because a callback may start the next write.
     List<Waiter> served = new ArrayList<>();
     while (!waiters.isEmpty() && waiters.element().change() <= upTo) {
       served.add(waiters.remove());

@@ -137,7 +137,7 @@ final class Authorities {
     return verifier;
   }
 
-  /** An intermediate CA ends with its issuers, if those are listed too. */
+  /** Removes each intermediate CA whose listed issuers are all invalid. */
   private List<X509Certificate> withoutOrphans(List<X509Certificate> valid) {
     List<X509Certificate> kept =
         valid.stream()

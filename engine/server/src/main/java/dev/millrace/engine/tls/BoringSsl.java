@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any.
  */
 final class BoringSsl implements AutoCloseable {
-  /** The bound of Java's engine. BoringSSL would buffer 100 KB for a client not yet verified. */
+  /** The same limit as Java's engine. BoringSSL would buffer 100 KB for an unverified client. */
   private static final int HANDSHAKE_MESSAGE_BYTES_MAX = 32 * 1024;
 
-  /** TLS 1.3 allows no longer lifetime; it stands for a timeout of 0, which means no limit. */
+  /** The maximum lifetime in TLS 1.3. Also used for a timeout of 0, which means no limit. */
   private static final int SESSION_SECONDS_MAX = 7 * 24 * 3600;
 
   private final ReferenceCountedOpenSslContext context;
@@ -47,7 +47,7 @@ final class BoringSsl implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Creates the context for terms to which {@link BoringSslLimits} has no objection.
+   * Creates the context for a configuration that {@link BoringSslLimits} accepts.
    *
    * @throws SSLException if BoringSSL rejects the certificate, the key or the ciphers
    */
@@ -84,7 +84,10 @@ final class BoringSsl implements AutoCloseable {
     }
   }
 
-  /** Null, for Netty's defaults, without TLS 1.2: Netty derives key types from its ciphers. */
+  /**
+   * Returns null (Netty's defaults) if TLS 1.2 is off, because Netty derives key types from the TLS
+   * 1.2 ciphers.
+   */
   private static @Nullable List<String> ciphers(ServerTerms terms) {
     if (!terms.allows("TLSv1.2")) {
       return null;
@@ -109,7 +112,7 @@ final class BoringSsl implements AutoCloseable {
   }
 
   /**
-   * BoringSSL first sees the key in a handshake; a fault must show now, not to the first client.
+   * Runs a trial handshake, because BoringSSL would otherwise reject a bad key only at first use.
    */
   private void answerOneHello(ServerTerms terms) throws SSLException {
     SslContext clients =
@@ -159,7 +162,7 @@ final class BoringSsl implements AutoCloseable {
     return engine;
   }
 
-  /** How many hold the native context: this, until it is closed, and each unreleased engine. */
+  /** The native context's reference count: one until closed, plus one per unreleased engine. */
   int references() {
     return context.refCnt();
   }

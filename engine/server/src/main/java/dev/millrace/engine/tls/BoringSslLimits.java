@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Finds what BoringSSL cannot do of a configuration. It would ignore most of these settings without
- * an error, so they are checked here and left to Java's engine.
+ * Detects settings that BoringSSL does not support. It would silently ignore most of them, so they
+ * are checked here and cause a fallback to Java's engine.
  */
 final class BoringSslLimits {
   /** BoringSSL always enables these, and chooses among them in the client's order. */
@@ -23,7 +23,9 @@ final class BoringSslLimits {
 
   private BoringSslLimits() {}
 
-  /** Why BoringSSL cannot serve these terms. The library is loaded only if nothing else objects. */
+  /**
+   * Why BoringSSL cannot serve this configuration. It is loaded only if the earlier checks pass.
+   */
   static Optional<String> obstacle(ServerTerms terms) {
     return javaProperty()
         .or(() -> keyType(terms))
@@ -40,8 +42,8 @@ final class BoringSslLimits {
   }
 
   /**
-   * The clients' key types are unknown until they connect. Those of their authorities, and of this
-   * server as a client, are the best evidence of them.
+   * Client key types are unknown until clients connect, so infer them from the CAs and from this
+   * server's own client certificate.
    */
   private static Optional<String> keyType(ServerTerms terms) {
     List<X509Certificate> certificates = new ArrayList<>();

@@ -18,7 +18,9 @@ import java.util.stream.Stream;
 public record CertificateDates(
     List<X509Certificate> server, List<X509Certificate> client, List<X509Certificate> authorities) {
 
-  /** For INFO: the seconds to the earliest expiry of each kind, and of all; negative after it. */
+  /**
+   * INFO fields with the seconds until the earliest expiry, per kind and overall; may be negative.
+   */
   public Map<String, Long> infoFields(Instant now) {
     Map<String, Long> fields = new LinkedHashMap<>();
     put(fields, "tls_cert", all(), now);
@@ -41,7 +43,7 @@ public record CertificateDates(
     return all().flatMap(certificate -> Validity.fault(certificate, now).stream()).toList();
   }
 
-  /** Why these must not replace the certificates in use: peers would begin to refuse us. */
+  /** Returns an error if an invalid certificate would replace a valid one that is in use. */
   public Optional<String> objectionToReplacing(CertificateDates inUse, Instant now) {
     return objection(server, inUse.server, now).or(() -> objection(client, inUse.client, now));
   }

@@ -38,7 +38,7 @@ final class CertificateFiles {
     return found;
   }
 
-  /** The certificates of every file of a directory that has some. */
+  /** Reads the certificates from all PEM files in a directory. */
   static List<X509Certificate> readAll(Path directory) throws ConfigException {
     List<X509Certificate> found = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {

@@ -18,7 +18,7 @@ final class CipherList {
   private static final Pattern RULE =
       Pattern.compile("[:, ;]+|([!+@-]?)([\\w.=][\\w.=-]*+(?:\\+[\\w.=-]++)*+)");
 
-  /** Words of present and former OpenSSL versions that select none of our ciphers. */
+  /** Keywords of current and former OpenSSL versions that match no supported cipher. */
   private static final Set<String> SELECTING_NONE =
       words(
           """
@@ -30,7 +30,9 @@ final class CipherList {
           GOST89 GOST89MAC GOST94
           """);
 
-  /** The name of a cipher that we lack has one of these parts, and otherwise common ones. */
+  /**
+   * A valid but unsupported cipher name has at least one of these parts; the rest are common parts.
+   */
   private static final Set<String> FOREIGN_PARTS =
       words(
           """
@@ -60,7 +62,7 @@ final class CipherList {
   static List<String> evaluate(String expression) throws ConfigException {
     CipherList list = new CipherList();
     int at = 0;
-    // OpenSSL knows this word only at the start.
+    // OpenSSL recognizes DEFAULT only at the start.
     if (expression.matches(DEFAULT + "\\b.*")) {
       list.apply("", "ALL");
       at = DEFAULT.length();

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** Applies {@code tls-ciphers} and {@code tls-ciphersuites} to the ciphers that Java enables. */
 final class Ciphers {
-  /** Those that OpenSSL knows. */
+  /** The TLS 1.3 cipher suites that OpenSSL recognizes. */
   static final Set<String> TLS13_SUITES =
       Set.of(
           "TLS_AES_128_GCM_SHA256",
@@ -23,9 +23,9 @@ final class Ciphers {
   /**
    * The ciphers to enable, in order of preference.
    *
-   * @param enabled those Java would enable
+   * @param enabled the ciphers that Java enables by default
    * @param expression a {@link CipherList} for TLS 1.2; empty for all
-   * @param suites names for TLS 1.3, with colons between; empty for all
+   * @param suites colon-separated TLS 1.3 suites; empty for all
    */
   static String[] choose(String[] enabled, String expression, String suites)
       throws ConfigException {

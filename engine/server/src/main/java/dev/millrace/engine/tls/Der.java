@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 
 /**
- * The little of DER by which an old private key is put into the envelope that Java reads, and by
- * which an envelope that Java does not open is taken apart.
+ * Minimal DER support: wraps legacy private keys in PKCS#8 so that Java can read them, and parses
+ * the encrypted keys that Java cannot.
  *
  * <pre>
  *   PKCS#8:  SEQUENCE { INTEGER 0, SEQUENCE { algorithm, parameters }, OCTET STRING { the key } }
@@ -29,15 +29,15 @@ final class Der {
     return HexFormat.of().parseHex(digits);
   }
 
-  /** An RSA key of PKCS#1 as one of PKCS#8. */
+  /** Wraps a PKCS#1 RSA key in PKCS#8. */
   static byte[] envelopeOfRsa(byte[] key) {
     return element(SEQUENCE, VERSION, element(SEQUENCE, RSA), element(OCTET_STRING, key));
   }
 
   /**
-   * A key of an elliptic curve (SEC 1) as one of PKCS#8, where the curve's name is outside of it.
+   * Wraps a SEC 1 EC key in PKCS#8, which names the curve outside the key.
    *
-   * @throws RuntimeException when it is no such key
+   * @throws RuntimeException if it is not such a key
    */
   static byte[] envelopeOfCurve(byte[] key) {
     ByteBuffer inside = next(ByteBuffer.wrap(key), SEQUENCE);
@@ -53,9 +53,9 @@ final class Der {
   }
 
   /**
-   * What the next element holds, and goes on behind it.
+   * Returns the next element's content and advances past it.
    *
-   * @throws RuntimeException when it is of another kind
+   * @throws RuntimeException if the element has a different tag
    */
   static ByteBuffer next(ByteBuffer at, int tag) {
     if ((at.get() & 0xff) != tag) {
@@ -67,7 +67,7 @@ final class Der {
     return inside;
   }
 
-  /** The same as bytes. */
+  /** Like {@link #next}, but returns a byte array. */
   static byte[] bytes(ByteBuffer at, int tag) {
     ByteBuffer inside = next(at, tag);
     byte[] bytes = new byte[inside.remaining()];
@@ -75,7 +75,7 @@ final class Der {
     return bytes;
   }
 
-  /** A small number. */
+  /** Reads an INTEGER that fits in an int. */
   static int integer(ByteBuffer at) {
     return new BigInteger(bytes(at, INTEGER)).intValueExact();
   }

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Tells whether a certificate or key has been replaced: two instances are equal if none has.
- * Symbolic links are followed, because Kubernetes renews a secret by changing one.
+ * Detects a replaced certificate or key: two instances are equal if no file has changed. Symbolic
+ * links are followed, because Kubernetes renews a secret by switching a link.
  *
  * @param attributes of each file that exists
  */

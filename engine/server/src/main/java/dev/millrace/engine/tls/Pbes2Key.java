@@ -12,8 +12,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A private key that is encrypted by PBES2 (RFC 8018), as OpenSSL 3 writes it. Java itself opens
- * neither those with scrypt nor those with AES-192 or Triple DES.
+ * Decrypts a PBES2 (RFC 8018) private key, as written by OpenSSL 3. Java itself does not support
+ * the scrypt, AES-192 or Triple DES variants.
  *
  * <pre>
  *   SEQUENCE {
@@ -31,7 +31,7 @@ final class Pbes2Key {
 
   private Pbes2Key() {}
 
-  /** The PKCS#8 key in an envelope; null if the envelope uses an older scheme. */
+  /** Returns the decrypted PKCS#8 key; null if it uses an older encryption scheme. */
   static byte @Nullable [] decrypt(byte[] envelope, String password)
       throws GeneralSecurityException {
     ByteBuffer whole = Der.next(ByteBuffer.wrap(envelope), Der.SEQUENCE);

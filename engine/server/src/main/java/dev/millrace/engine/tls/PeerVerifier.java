@@ -17,7 +17,7 @@ final class PeerVerifier extends X509ExtendedTrustManager {
     this(authorities, _ -> {});
   }
 
-  /** Calls {@code admitted} for each client of an {@link SSLEngine} that has passed. */
+  /** Calls {@code admitted} for each verified client of an {@link SSLEngine}. */
   PeerVerifier(Supplier<Authorities> authorities, Consumer<X509Certificate> admitted) {
     this.authorities = authorities;
     this.admitted = admitted;

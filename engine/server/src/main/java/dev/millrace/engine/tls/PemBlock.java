@@ -13,11 +13,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One block of a PEM file. What stands outside of the blocks means nothing.
+ * One block of a PEM file. Text outside the blocks is ignored.
  *
- * @param label what it says it holds, such as {@code CERTIFICATE}
- * @param encryption the value of its {@code DEK-Info}, by which old private keys name their cipher
- * @param content its bytes
+ * @param label the block type, such as {@code CERTIFICATE}
+ * @param encryption the {@code DEK-Info} header, which names the cipher of a legacy private key
+ * @param content the decoded bytes
  */
 record PemBlock(String label, @Nullable String encryption, byte[] content) {
   private static final long FILE_BYTES_MAX = 16 << 20;
@@ -64,8 +64,8 @@ record PemBlock(String label, @Nullable String encryption, byte[] content) {
   }
 
   /**
-   * The lines of a file that may have been joined from several: each of those can have a byte-order
-   * mark, be in UTF-16, or lack its last line end.
+   * Splits possibly concatenated PEM files into lines. Each part may have a byte-order mark, be in
+   * UTF-16, or lack its final newline.
    */
   private static List<String> lines(String text) {
     return JOINT

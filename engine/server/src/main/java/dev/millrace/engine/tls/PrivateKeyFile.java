@@ -23,8 +23,8 @@ import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Reads a private key in any of the forms that {@code openssl} writes: PKCS#8, or the older ones of
- * RSA and of elliptic curves, each with or without a password.
+ * Reads a private key in any format that {@code openssl} writes: PKCS#8 or the legacy RSA and EC
+ * formats, each with or without a password.
  */
 final class PrivateKeyFile {
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS");
@@ -80,7 +80,7 @@ final class PrivateKeyFile {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(key);
       } catch (InvalidKeySpecException another) {
-        // The next one may know it.
+        // Try the next algorithm.
       }
     }
     throw new InvalidKeySpecException("the key algorithm is not one of " + ALGORITHMS);
@@ -102,7 +102,7 @@ final class PrivateKeyFile {
     return info.getKeySpec(cipher);
   }
 
-  /** Undoes what {@code Proc-Type: 4,ENCRYPTED} stands for; OpenSSL's own way from word to key. */
+  /** Decrypts a legacy {@code Proc-Type: 4,ENCRYPTED} key, using OpenSSL's own key derivation. */
   private static byte[] decrypt(byte[] key, String encryption, String password)
       throws GeneralSecurityException {
     String[] cipherAndStart = encryption.split(",", 2);

@@ -7,19 +7,19 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
 /**
- * The way from a password to a key of RFC 7914, which Java does not have.
+ * The scrypt key derivation function (RFC 7914), which Java lacks.
  *
- * @param cost how many blocks are kept in memory at once, a power of two
- * @param blockSize a block has 128 times as many bytes
- * @param parallel how many are mixed, one after the other here
+ * @param cost N, the number of blocks held in memory; a power of two
+ * @param blockSize r; a block has 128 × r bytes
+ * @param parallel p, the number of blocks to mix, which is done sequentially here
  */
 record Scrypt(byte[] salt, int cost, int blockSize, int parallel) {
-  /** A key that asks for more is refused: the server's heap is small. */
+  /** Keys that need more memory are rejected, because the server's heap is small. */
   private static final long MEMORY_BYTES_MAX = 64L << 20;
 
   private static final int WORDS = 16;
 
-  /** The key for a password. */
+  /** Derives a key from a password. */
   byte[] key(String password, int bytes) throws GeneralSecurityException {
     long blockBytes = 128L * blockSize;
     boolean fits =
@@ -51,7 +51,7 @@ record Scrypt(byte[] salt, int cost, int blockSize, int parallel) {
         .getEncoded();
   }
 
-  /** ROMix: fills the memory with successive blocks, then reads it in an order that they tell. */
+  /** ROMix: fills memory with successive blocks, then reads them in a data-dependent order. */
   private void mix(int[] block) {
     int length = block.length;
     int[] kept = new int[length * cost];
@@ -85,7 +85,7 @@ record Scrypt(byte[] salt, int cost, int blockSize, int parallel) {
     System.arraycopy(scratch, 0, block, 0, block.length);
   }
 
-  /** Salsa20 with 8 rounds, of which two at a time: by columns, then by rows. */
+  /** Salsa20/8, as four double rounds: columns, then rows. */
   private static void salsa(int[] words) {
     int[] x = words.clone();
     for (int i = 0; i < 4; i++) {

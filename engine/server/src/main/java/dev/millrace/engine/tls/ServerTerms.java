@@ -7,9 +7,9 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * What the TLS port must offer and demand, whichever engine serves it.
+ * The engine-independent configuration of the TLS port.
  *
- * @param clientIdentity what this server presents when it connects to another
+ * @param clientIdentity the identity that this server presents on outgoing connections
  * @param parameters protocols, ciphers and client authentication, as Java's engine applies them
  */
 record ServerTerms(

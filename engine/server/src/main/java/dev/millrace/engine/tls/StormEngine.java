@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * BoringSSL for a reconnect storm on a port that Java's engine serves because clients may have keys
- * that BoringSSL refuses. Its handshakes take less than half of the CPU time. It is used only once
- * several clients were verified, and only while all of them had keys that it accepts.
+ * Switches to BoringSSL during a reconnect storm, because its handshakes need less than half the
+ * CPU time. This applies to a port that normally uses Java's engine in case clients have key types
+ * that BoringSSL rejects. It requires several verified clients, all with supported keys.
  *
  * <p>Threads: any.
  */
@@ -30,7 +30,7 @@ final class StormEngine implements AutoCloseable {
   private @Nullable BoringSsl boringSsl;
   private int clients;
 
-  /** The opener gives null if BoringSSL is not to be used with this configuration. */
+  /** {@code opener} returns null if BoringSSL must not be used with this configuration. */
   StormEngine(Supplier<@Nullable BoringSsl> opener) {
     this.opener = opener;
   }

@@ -40,8 +40,9 @@ public final class Tls implements SocketLayer, AutoCloseable {
   private static final List<String> PROTOCOLS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
 
   static {
-    // Nobody needs to begin anew within a connection, and each time costs us as much as a new one.
-    // Read by Java when its engine is first used; a setting by the operator stands.
+    // Disable client-initiated renegotiation, which is unnecessary and costs as much as a new
+    // handshake. Java reads this on first use of its engine; an operator's setting takes
+    // precedence.
     String setting = "jdk.tls.rejectClientInitiatedRenegotiation";
     if (System.getProperty(setting) == null) {
       System.setProperty(setting, "true");
@@ -65,10 +66,10 @@ public final class Tls implements SocketLayer, AutoCloseable {
   private record EngineChoice(@Nullable BoringSsl boringSsl, String reason) {}
 
   /**
-   * Reads the files.
+   * Reads the certificate and key files.
    *
-   * @param directory where relative names begin
-   * @throws ConfigException when one of them cannot be used: which, and why
+   * @param directory the base for relative paths
+   * @throws ConfigException if a file is unusable; the message gives the file and the reason
    */
   public static Tls read(TlsSettings settings, Path directory) throws ConfigException {
     return new Tls(settings, directory, System::nanoTime);
@@ -284,9 +285,9 @@ public final class Tls implements SocketLayer, AutoCloseable {
   }
 
   /**
-   * Does the handshake with another server that has connected to us and must present a certificate.
+   * Performs the handshake on an incoming server connection, requiring a client certificate.
    *
-   * @throws IOException when both sides do not agree, or the other cannot be trusted
+   * @throws IOException if the handshake fails or the peer is not trusted
    */
   public Socket accept(Socket accepted) throws IOException {
     SSLSocket socket = over(accepted, server);

@@ -10,8 +10,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A prefix of keys, the clients that want to know of every change under it, and the keys changed
- * since they were told last: once per round of the executor, each key once.
+ * A BCAST prefix, its subscribed clients, and the keys changed since the last invalidation.
+ * Invalidations are sent once per executor round, with each key listed once.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,10 +19,10 @@ final class PrefixWatch {
   final byte[] prefix;
   final Set<Client> clients = new LinkedHashSet<>();
 
-  /** Keys in the order of their bytes, each with the client that changed it first. */
+  /** The changed keys in byte order, each with the client that changed it first. */
   final Map<byte[], @Nullable Client> changed = new TreeMap<>(Arrays::compareUnsigned);
 
-  /** There were too many to keep, so that every key counts as changed. */
+  /** Set when there were too many changed keys to store; all keys are then invalidated. */
   boolean allChanged;
 
   PrefixWatch(byte[] prefix) {

@@ -7,12 +7,12 @@ import dev.millrace.engine.struct.Dict;
 import java.util.random.RandomGenerator;
 
 /**
- * Which clients have read which keys since they were told last. It lies off-heap like the keys
- * themselves, and grows without a pause.
+ * Maps each tracked key to the clients that have read it since its last invalidation. The table is
+ * off-heap and rehashes incrementally.
  *
  * <pre>
- * entry: 0 int key length   4 int clients   8 int room for clients   12 int -
- *        16 long client numbers, rising   then the key
+ * entry: 0 int key length   4 int client count   8 int client capacity   12 int unused
+ *        16 long client IDs, ascending   then the key
  * </pre>
  *
  * <p>Owned by: executor thread.
@@ -28,9 +28,9 @@ final class ReaderTable implements AutoCloseable {
   private long cursor;
 
   /**
-   * Nobody has read anything.
+   * Creates an empty table.
    *
-   * @param hashing gives keys the hashes by which they are added and taken
+   * @param hashing must produce the hashes passed to {@link #add} and {@link #take}
    */
   ReaderTable(SlabAllocator memory, KeyHashing hashing) {
     this.memory = memory;
@@ -56,12 +56,12 @@ final class ReaderTable implements AutoCloseable {
     return hashing.hash(keyAddress(entry), keyLength(entry));
   }
 
-  /** Keys somebody has read. */
+  /** The number of tracked keys. */
   long keys() {
     return dict.size();
   }
 
-  /** Pairs of a key and a client. */
+  /** The number of (key, client) pairs. */
   long items() {
     return items;
   }
@@ -90,7 +90,7 @@ final class ReaderTable implements AutoCloseable {
     items++;
   }
 
-  /** The place of a client among the numbers of an entry, or where it would stand. */
+  /** The index of a client ID in an entry, or its insertion point. */
   private static int position(long entry, long client) {
     int low = 0;
     int high = clients(entry);
@@ -105,7 +105,7 @@ final class ReaderTable implements AutoCloseable {
     return low;
   }
 
-  /** Takes a key out; returns its entry, to be read and given to {@link #free}, or 0. */
+  /** Removes a key and returns its entry, which the caller must {@link #free}; 0 if absent. */
   long take(long key, int length, long hash) {
     long entry = dict.remove(key, length, hash);
     if (entry != 0) {
@@ -114,7 +114,7 @@ final class ReaderTable implements AutoCloseable {
     return entry;
   }
 
-  /** Takes some key out, or returns 0. */
+  /** Removes and returns a random entry; 0 if the table is empty. */
   long takeAny(RandomGenerator random) {
     long entry = dict.randomEntry(random);
     if (entry != 0) {
@@ -168,7 +168,7 @@ final class ReaderTable implements AutoCloseable {
     return larger;
   }
 
-  /** Forgets the keys of some buckets; returns whether more are left. */
+  /** Clears up to {@code buckets} buckets; returns whether any keys remain. */
   boolean clearSome(int buckets) {
     for (int i = 0; i < buckets && dict.size() > 0; i++) {
       cursor =
@@ -186,7 +186,7 @@ final class ReaderTable implements AutoCloseable {
   @Override
   public void close() {
     while (clearSome(1)) {
-      // Goes on until nothing is left.
+      // Repeat until the table is empty.
     }
     dict.close();
   }

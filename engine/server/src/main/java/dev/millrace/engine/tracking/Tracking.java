@@ -28,15 +28,15 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Client-side caching: remembers which client has read which key, and tells it once when that key
- * changes; or, in BCAST mode, tells at the end of each round of every change under the prefixes a
- * client named.
+ * Client-side caching. Records which clients have read each key, and sends them one invalidation
+ * when it changes. In BCAST mode, all changes under a client's prefixes are sent at the end of each
+ * round.
  *
- * <p>A client hears of its own change behind the reply of the command that made it. Messages are
- * pushes in RESP3; to a RESP2 client they go as messages of a channel, when another client
- * redirects its own there. At most {@code tracking-table-max-keys} keys are remembered (L7): beyond
- * that some key is given up as if it had changed. Nor are changed keys kept beyond a share of the
- * heap until their clients are told: those are told that all keys may have changed.
+ * <p>A client gets the invalidation for its own write after that command's reply. Invalidations are
+ * pushes in RESP3; a RESP2 client gets them as Pub/Sub messages when it is a redirect target. At
+ * most {@code tracking-table-max-keys} keys are tracked (L7); beyond that, random keys are evicted
+ * and invalidated. Pending invalidations are limited to a share of the heap, beyond which all keys
+ * are invalidated.
  *
  * <p>Owned by: executor thread.
  */
@@ -55,27 +55,27 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   private ReaderTable readers;
   private final ArrayDeque<ReaderTable> retired = new ArrayDeque<>();
 
-  /** In the order of their bytes, one char a byte. */
+  /** Sorted in byte order; each char of a key is one byte. */
   private final Map<String, PrefixWatch> prefixes = new TreeMap<>();
 
   private boolean prefixesChanged;
   private int tracking;
   private boolean scriptHasRead;
 
-  /** Keys that the client whose unit runs is to be told of when it is over; null for all. */
+  /** Invalidations for the current client, deferred to the end of its unit; null means all keys. */
   private final List<byte @Nullable []> pending = new ArrayList<>();
 
-  /** Lengths of the changed keys that were copied to the heap in this round. */
+  /** The total size of the changed keys copied to the heap in this round. */
   private long copiedBytes;
 
   private final Frame keys = new Frame();
   private final Frame frame = new Frame();
 
   /**
-   * Nobody tracks anything yet.
+   * Starts with no tracking clients.
    *
-   * @param call tells whose unit runs
-   * @param keysMax the limit of remembered keys, 0 for none
+   * @param call identifies the current client
+   * @param keysMax the limit on tracked keys; 0 for none
    */
   public Tracking(
       SlabAllocator memory,
@@ -93,35 +93,32 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     this.readers = new ReaderTable(memory, call.keyspace().hashing());
   }
 
-  /** How a client tracks, or null. */
+  /** A client's tracking state; null if tracking is off. */
   public static @Nullable TrackingState of(Client client) {
     return (TrackingState) client.tracking();
   }
 
-  /** Clients that track. */
+  /** The number of clients with tracking on. */
   public int clients() {
     return tracking;
   }
 
-  /** Keys remembered. */
+  /** The number of tracked keys. */
   public long totalKeys() {
     return readers.keys();
   }
 
-  /** Pairs of a key and a client remembered. */
+  /** The number of tracked (key, client) pairs. */
   public long totalItems() {
     return readers.items();
   }
 
-  /** Prefixes of BCAST mode. */
+  /** The number of BCAST prefixes. */
   public int totalPrefixes() {
     return prefixes.size();
   }
 
-  /**
-   * Switches tracking on, or changes how a client that has it on tracks. The caller has checked
-   * that the options go together.
-   */
+  /** Enables tracking or updates its options. The caller has already validated the options. */
   void enable(Client client, TrackingState wanted, List<byte[]> wantedPrefixes) {
     TrackingState state = of(client);
     if (state == null) {
@@ -154,7 +151,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     }
   }
 
-  /** Switches tracking off, also when a client is gone. What it has read is forgotten in time. */
+  /** Disables tracking, also on disconnect. The client's table entries are removed lazily. */
   public void disable(Client client) {
     TrackingState state = of(client);
     if (state == null) {
@@ -198,7 +195,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
       scriptHasRead = true;
       return;
     }
-    // The client that runs a script's commands stands in for the caller, which does the tracking.
+    // Track for the script's caller, not for the script pseudo-client.
     Client caller = call.current();
     TrackingState state = caller == null ? null : of(caller);
     if (caller != null && state != null) {
@@ -228,9 +225,10 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   }
 
   /**
-   * Gives up some keys beyond the limit; there are many only when the limit was lowered.
+   * Evicts a bounded number of keys above the limit. The excess is large only after the limit was
+   * lowered.
    *
-   * @return whether there are more still
+   * @return whether the table is still over the limit
    */
   private boolean keepWithinLimit() {
     long max = keysMax.getAsLong();
@@ -279,13 +277,13 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     }
   }
 
-  /** Null when the keys of this round are too long for the heap together. */
+  /** Copies a key to the heap; null if this round's copies exceed their share of the heap. */
   private byte @Nullable [] copy(long key, int length) {
     copiedBytes += length;
     return HeapShare.holds(copiedBytes) ? Memory.bytes(key, length) : null;
   }
 
-  /** Tells everybody who has read the key of an entry, and frees the entry. */
+  /** Invalidates an entry's key for all its readers, and frees the entry. */
   private void tell(long entry) {
     long key = ReaderTable.keyAddress(entry);
     int length = ReaderTable.keyLength(entry);
@@ -336,7 +334,9 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     send(client, state);
   }
 
-  /** Keys went before a command, to make room: its client hears of them before the reply. */
+  /**
+   * Sends the current client invalidations for keys evicted before its command, ahead of the reply.
+   */
   public void keysEvicted() {
     Client client = call.current();
     if (client != null) {
@@ -348,7 +348,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     if (pending.isEmpty()) {
       return;
     }
-    // It is told even if it has switched tracking off in the same transaction.
+    // Send them even if the client turned tracking off in the same transaction.
     TrackingState told = state == null ? new TrackingState() : state;
     for (byte @Nullable [] key : pending) {
       if (key == null) {
@@ -361,7 +361,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     pending.clear();
   }
 
-  /** A unit is over: its client is told of what it changed itself. */
+  /** Sends a client the invalidations for its own writes at the end of its unit. */
   public void unitEnded(Client client) {
     TrackingState state = of(client);
     tellPending(client, state);
@@ -371,7 +371,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     }
   }
 
-  /** The end of a round: the clients in BCAST mode are told. */
+  /** Sends the BCAST invalidations at the end of a round. */
   public void roundEnded() {
     copiedBytes = 0;
     if (!prefixesChanged) {
@@ -398,7 +398,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     }
   }
 
-  /** Writes the changed keys, but for those changed by {@code except}; false when none are left. */
+  /** Encodes the changed keys, omitting those changed by {@code except}; false if none remain. */
   private boolean collect(PrefixWatch watch, @Nullable Client except) {
     int count = 0;
     for (Client by : watch.changed.values()) {
@@ -413,7 +413,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     return count > 0;
   }
 
-  /** Sends what is in {@link #keys} to a client, or to where it redirects its messages. */
+  /** Sends the contents of {@link #keys} to a client or its redirect target. */
   private void send(Client client, TrackingState state) {
     Client to = client;
     if (state.redirect != 0) {
@@ -432,13 +432,13 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     } else if (to != client && to.isSubscriber()) {
       frame.begin(3).protocol(2).bulk("message").bulk(CHANNEL);
     } else {
-      // RESP2 has no messages a client did not ask for.
+      // RESP2 has no push messages.
       return;
     }
     outbox.send(to, frame.address(), frame.bytes(), keys.address(), keys.bytes());
   }
 
-  /** Whether a prefix and one the client has already cover a key in common; that one, or null. */
+  /** Returns an existing prefix of the client that overlaps {@code prefix}, or null. */
   static byte @Nullable [] overlapping(@Nullable TrackingState state, byte[] prefix) {
     if (state != null) {
       for (PrefixWatch watch : state.prefixes) {
@@ -450,13 +450,13 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     return null;
   }
 
-  /** Whether two prefixes cover a key in common. */
+  /** Whether one prefix starts with the other. */
   static boolean overlap(byte[] one, byte[] other) {
     int shorter = Math.min(one.length, other.length);
     return Arrays.equals(one, 0, shorter, other, 0, shorter);
   }
 
-  /** Frees what a flush or a lower limit made needless, some of it. */
+  /** Incrementally frees entries after a flush or a lowered limit. */
   @Override
   public boolean run(long nowMillis) {
     boolean beyondLimit = keepWithinLimit();

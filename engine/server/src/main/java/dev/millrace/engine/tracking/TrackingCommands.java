@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subcommands of CLIENT about key tracking: TRACKING, CACHING, GETREDIR, TRACKINGINFO.
+ * The CLIENT subcommands for key tracking: TRACKING, CACHING, GETREDIR and TRACKINGINFO.
  *
  * <p>Owned by: executor thread.
  */
@@ -59,7 +59,6 @@ public final class TrackingCommands {
   private final Tracking tracking;
   private final Clients clients;
 
-  /** The commands over what these clients track. */
   public TrackingCommands(Tracking tracking, Clients clients) {
     this.tracking = tracking;
     this.clients = clients;

@@ -4,12 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How one client tracks keys; it exists while tracking is on.
+ * One client's tracking options. Exists only while tracking is on.
  *
  * <p>Owned by: executor thread.
  */
 public final class TrackingState {
-  /** The objects that stand for one prefix. */
+  /** The heap overhead of one prefix. */
   private static final int PREFIX_BYTES = 256;
 
   boolean broadcast;
@@ -17,24 +17,24 @@ public final class TrackingState {
   boolean optOut;
   boolean noLoop;
 
-  /** CLIENT CACHING was given for the command that comes next. */
+  /** Whether CLIENT CACHING applies to the next command. */
   boolean caching;
 
-  /** The client its messages were to go to is gone. */
+  /** Whether the redirect target has disconnected. */
   boolean brokenRedirect;
 
-  /** Number of the client that gets the messages, 0 for the client itself. */
+  /** The client ID of the redirect target; 0 for no redirect. */
   long redirect;
 
-  /** In the order of their bytes. */
+  /** Sorted in byte order. */
   final List<PrefixWatch> prefixes = new ArrayList<>();
 
-  /** Number of the client that gets the messages, 0 for the client itself. */
+  /** The client ID of the redirect target; 0 for no redirect. */
   public long redirect() {
     return redirect;
   }
 
-  /** About the memory of the prefixes it waits for. */
+  /** The approximate memory used by this client's prefixes. */
   public long memoryBytes() {
     long bytes = 0;
     for (int i = 0; i < prefixes.size(); i++) {
@@ -48,7 +48,7 @@ public final class TrackingState {
     return broadcast;
   }
 
-  /** True when messages were to go to a client that is gone. */
+  /** Whether the redirect target has disconnected. */
   public boolean isBroken() {
     return brokenRedirect;
   }

@@ -1,4 +1,4 @@
-/** Tells clients that keep copies of keys which of them are out of date (CLIENT TRACKING). */
+/** Invalidation messages for client-side caching (CLIENT TRACKING). */
 @NullMarked
 package dev.millrace.engine.tracking;
 

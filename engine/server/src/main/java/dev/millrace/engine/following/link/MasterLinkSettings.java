@@ -4,47 +4,49 @@ import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
 import java.nio.file.Path;
 
-/** Settings of a {@link MasterLink}, as they are now. Any thread. */
+/** The current settings of a {@link MasterLink}. Any thread. */
 public interface MasterLinkSettings {
   int timeoutSeconds();
 
   int listeningPort();
 
-  /** What is spoken with a master. */
+  /** The socket layer for connections to a master: plain TCP or TLS. */
   SocketLayer layer();
 
   /** The address to connect from; empty for any. */
   String sourceAddress();
 
-  /** The address to tell the master; empty for none. */
+  /** The address to announce to the master; empty for none. */
   String announcedAddress();
 
-  /** Whether a dataset may come by a connection of its own, and the stream meanwhile. */
+  /** Whether a full sync may use a separate connection for the RDB, in parallel with the stream. */
   boolean rdbChannel();
 
   /** Whether zstd is offered to the master. */
   boolean compresses();
 
-  /** Whether the stream is to do without the dataset before it. */
+  /** Whether to request only the replication stream, without the initial RDB. */
   boolean syncLess();
 
-  /** How many bytes of the stream are kept until the dataset before it is loaded. */
+  /** The maximum number of stream bytes to buffer while the RDB is loading. */
   long streamAheadBytesMax();
 
-  /** Where such bytes may be kept. */
+  /** The directory in which the stream is buffered while the RDB is loading. */
   Path directory();
 
   String user();
 
   byte[] password();
 
-  /** How long to wait before connecting once more, in milliseconds. */
+  /** The delay before reconnecting, in milliseconds. */
   long retryMillis();
 
-  /** Whether the master's commits wait for this replica, which so reports every fsync at once. */
+  /**
+   * Whether the master's commits wait for this replica. If so, it reports every fsync immediately.
+   */
   boolean isSynchronous();
 
-  /** The name by which the master knows whose acknowledgements these are; empty for none. */
+  /** The name that identifies this replica's acknowledgements to the master; empty for none. */
   String nodeName();
 
   /** Verifies the master before each sync. */

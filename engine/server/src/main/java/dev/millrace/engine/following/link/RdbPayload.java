@@ -8,11 +8,11 @@ import java.util.Arrays;
 import java.util.function.LongConsumer;
 
 /**
- * A dataset as a master sends it: {@code $<bytes>} and so many bytes, or {@code $EOF:<mark>}, any
- * number of bytes, and the 40 bytes of the mark again (diskless, where the length is not known).
- * The channel ends where the dataset does, and takes nothing after it from the link.
+ * The RDB payload of a full sync. It is either {@code $<bytes>} followed by that many bytes, or,
+ * for a diskless sync of unknown length, {@code $EOF:<mark>}, the data, and the 40-byte mark again.
+ * The channel reports EOF at the end of the RDB and never reads past it.
  *
- * <p>Owned by: the thread that reads it; {@link #isOpen} is for any.
+ * <p>Owned by: the reading thread; {@link #isOpen} any thread.
  */
 final class RdbPayload implements ReadableByteChannel {
   private static final String MARK_PREFIX = "$EOF:";
@@ -37,9 +37,9 @@ final class RdbPayload implements ReadableByteChannel {
   }
 
   /**
-   * A payload as the line before it announces it.
+   * Creates a payload from its header line.
    *
-   * @param received told after each read how many bytes of it have come
+   * @param received called after each read with the total number of bytes received
    */
   static RdbPayload announcedBy(String line, MasterConnection from, LongConsumer received)
       throws IOException {
@@ -60,7 +60,7 @@ final class RdbPayload implements ReadableByteChannel {
     throw new IOException("the master sent an invalid header for its dataset: " + line);
   }
 
-  /** Its length, or -1 when only its end will tell. */
+  /** The payload length, or -1 if it is delimited by an EOF mark. */
   long bytes() {
     return bytes;
   }
@@ -76,7 +76,7 @@ final class RdbPayload implements ReadableByteChannel {
     return n;
   }
 
-  /** Up to where the buffer is known to be dataset: its last bytes may be the mark. */
+  /** The end of the buffered bytes known to be RDB data; the last bytes may be the EOF mark. */
   private int deliverableEnd() {
     return bytes >= 0 || markSeen ? filled : Math.max(start, filled - MARK_BYTES);
   }
@@ -123,7 +123,7 @@ final class RdbPayload implements ReadableByteChannel {
     return from.isOpen();
   }
 
-  /** The link belongs to others. */
+  /** Does nothing, because the caller owns the connection. */
   @Override
   public void close() {}
 }

@@ -5,10 +5,9 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * How far this replica is, as it tells its master: what it has applied, and what of that is on its
- * disk.
+ * The applied and fsynced offsets that this replica reports to its master.
  *
- * <p>Owned by: executor thread; {@link #ack} any.
+ * <p>Owned by: executor thread; {@link #ack} any thread.
  */
 public final class ReplicaProgress {
   private static final long NOT_AWAITED = Long.MAX_VALUE;
@@ -17,24 +16,24 @@ public final class ReplicaProgress {
   private final BooleanSupplier tellsAll;
   private volatile long appliedOffset;
 
-  // -1 while no start would find anything there.
+  // -1 while a restart would find nothing to load on disk.
   private volatile long durableOffset = -1;
 
-  // What the master is to be told of as soon as it is on disk.
+  // The offset to acknowledge as soon as it is fsynced.
   private long awaited = NOT_AWAITED;
   private boolean asked;
   private volatile boolean isWritable = true;
 
   /**
-   * Nothing is applied yet.
+   * Starts with nothing applied.
    *
-   * @param tellsAll whether the master waits for all that comes to our disk
+   * @param tellsAll whether the master waits for every fsync of this replica
    */
   public ReplicaProgress(BooleanSupplier tellsAll) {
     this.tellsAll = tellsAll;
   }
 
-  /** So much is applied; true when the master has asked for that. */
+  /** Records the applied offset; returns true if the master has requested an ACK. */
   public boolean applied(long offset) {
     appliedOffset = offset;
     boolean wanted = asked;
@@ -42,7 +41,7 @@ public final class ReplicaProgress {
     return wanted;
   }
 
-  /** So much is on disk; true when that is what the master waits for. */
+  /** Records the fsynced offset; returns true if the master is waiting for it. */
   public boolean durable(long offset) {
     boolean isNews = offset > durableOffset && tellsAll.getAsBoolean();
     durableOffset = offset;
@@ -56,14 +55,14 @@ public final class ReplicaProgress {
     return isThere || isNews;
   }
 
-  /** Notes whether it could accept writes as a master; true if that has changed. */
+  /** Records whether this replica could accept writes as a master; returns true on a change. */
   boolean writable(boolean now) {
     boolean before = isWritable;
     isWritable = now;
     return now != before;
   }
 
-  /** The master wants to know, and again when what is applied by now is on disk. */
+  /** Requests an ACK now, and another once the currently applied offset is fsynced. */
   public void asked() {
     asked = true;
     awaited = AS_APPLIED;

@@ -12,17 +12,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stream that comes while the dataset before it is still being loaded, kept in a file until
- * then. The file has no name and goes with the process: after a crash the stream is asked for
- * again, for the dataset it follows is gone too.
+ * Buffers the replication stream in a file while the RDB of a full sync is still loading. The file
+ * is unlinked and disappears with the process: a crash also loses the dataset, so the stream is
+ * requested again.
  *
- * <p>L7: when the file holds as much as it may, nothing more is read, and the master keeps the rest
- * in its log.
+ * <p>L7: when the file reaches its limit, reading stops and the master keeps the rest in its AOF.
  *
- * <p>Threads: its own reads from the master; the link's takes what was read.
+ * <p>Threads: a dedicated thread reads from the master; the link's thread consumes the buffer.
  */
 final class StreamAhead implements AutoCloseable {
-  /** Where bytes come from: at least one, at most {@code length}; -1 at the end. */
+  /** A byte source. Reads between 1 and {@code length} bytes, or returns -1 at EOF. */
   @FunctionalInterface
   interface Source {
     int read(byte[] into, int offset, int length) throws IOException, InterruptedException;
@@ -37,7 +36,7 @@ final class StreamAhead implements AutoCloseable {
   private final Runnable heard;
   private final Thread thread;
 
-  // Guarded by this: positions in the file, which begins anew whenever all was taken.
+  // Guarded by this. File positions, reset to 0 whenever the buffer is drained.
   private long written;
   private long taken;
   private boolean last;
@@ -46,11 +45,11 @@ final class StreamAhead implements AutoCloseable {
   private @Nullable IOException failure;
 
   /**
-   * Nothing kept yet; {@link #start} begins to read.
+   * Creates an empty buffer; {@link #start} starts reading.
    *
-   * @param directory where the file is
-   * @param bytesMax how much of the stream it may hold
-   * @param heard told after each read
+   * @param directory where to create the file
+   * @param bytesMax the maximum number of bytes to buffer
+   * @param heard called after each read
    */
   StreamAhead(Environment environment, Source from, Path directory, long bytesMax, Runnable heard)
       throws IOException {
@@ -61,25 +60,24 @@ final class StreamAhead implements AutoCloseable {
     this.thread = environment.newThread("master-ahead", this::receive);
   }
 
-  /** Begins to read. */
   void start() {
     thread.start();
   }
 
-  /** How much waits to be taken. */
+  /** The number of buffered bytes not yet consumed. */
   synchronized long bytesKept() {
     return written - taken;
   }
 
-  /** The dataset is there: what is being read now is the last that is kept. */
+  /** Stops buffering after the read in progress. Called once the RDB is loaded. */
   synchronized void beLast() {
     last = true;
   }
 
   /**
-   * Takes the next bytes, waiting for them; -1 after the last ones.
+   * Blocks for the next buffered bytes; returns -1 at the end.
    *
-   * @throws IOException after the last ones, when the reading has failed
+   * @throws IOException once the buffer is drained, if reading from the master failed
    */
   synchronized int take(byte[] into, int offset, int length)
       throws IOException, InterruptedException {
@@ -121,9 +119,7 @@ final class StreamAhead implements AutoCloseable {
     }
   }
 
-  /**
-   * The stream begins when the dataset is cut, which may take long; empty lines may come before.
-   */
+  /** Skips newlines until the stream starts at the snapshot point, which may take a long time. */
   private int firstBytes(byte[] chunk) throws IOException, InterruptedException {
     while (!isClosed()) {
       try {
@@ -133,7 +129,7 @@ final class StreamAhead implements AutoCloseable {
           return n;
         }
       } catch (SocketTimeoutException e) {
-        // Whether the master is there still, the other connection tells.
+        // The RDB connection detects a dead master.
         LOG.debug("no replication stream received yet");
       }
     }
@@ -144,7 +140,7 @@ final class StreamAhead implements AutoCloseable {
     return closed;
   }
 
-  /** Keeps what was read, when there is room; whether more is to be read. */
+  /** Buffers a chunk, waiting for space if needed; returns whether to continue reading. */
   private synchronized boolean keep(byte[] chunk, int length)
       throws IOException, InterruptedException {
     while (written > 0 && written + length > bytesMax && !closed) {
@@ -169,7 +165,7 @@ final class StreamAhead implements AutoCloseable {
     }
   }
 
-  /** Forgets what is kept. The source must have been closed, or have ended. */
+  /** Discards the buffer. The source must already be closed or at EOF. */
   @Override
   public void close() {
     synchronized (this) {

@@ -4,11 +4,11 @@ import dev.millrace.engine.value.ValueFormatException;
 import java.io.IOException;
 
 /**
- * The dataset a master sent came whole and cannot be loaded: to ask for it again at once would most
- * likely bring the same bytes.
+ * The master's RDB was received completely but cannot be loaded. An immediate retry would most
+ * likely fetch the same bytes.
  */
 public final class UnloadableCopyException extends IOException {
-  /** What is wrong with it, and where. */
+  /** Creates the exception; the message states the error and its position in the RDB. */
   public UnloadableCopyException(String message, Throwable cause) {
     super(message, cause);
   }

@@ -7,14 +7,14 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes one thread without a lock and without loss: a signal that comes while the thread is at work
- * ends its next wait. Several such signals count as one.
+ * A lock-free wake-up for one thread that loses no signal: a signal sent while the thread is busy
+ * ends its next wait. Multiple signals coalesce.
  *
- * <p>Threads: {@link #signal} any; {@link #await} always the same one.
+ * <p>Threads: {@link #signal} any thread; {@link #await} always the same thread.
  */
 final class Wakeup {
   private final Environment environment;
-  // A park permit alone would not do: any lock that the waiter takes in its work may use it up.
+  // A park permit is not enough: any lock that the waiter acquires may consume it.
   private final AtomicBoolean signalled = new AtomicBoolean();
   private volatile @Nullable Thread waiter;
 

@@ -6,18 +6,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The sockets of one event loop: waits for them, and makes their links receive and send.
+ * Polls the sockets of one event loop and drives their links' receives and sends.
  *
  * <p>Owned by: the event loop, from {@link #start} on; {@link #wake} any thread.
  */
 public abstract class Driver {
-  /** The most that one {@link Endpoint#received} delivers. */
+  /** The maximum size of one {@link Endpoint#received} call. */
   public static final int RECEIVE_BYTES = 64 * 1024;
 
-  /** The most that a link delivers after it was paused. */
+  /** The maximum number of bytes that a link delivers after it was paused. */
   public static final int OVERRUN_BYTES = 96 * 1024;
 
-  /** A poll serves this many sockets, so that replies and the CPU cache get their turn. */
+  /** Limits the sockets served per poll, to keep replies prompt and data in the CPU cache. */
   static final int RECEIVES_PER_POLL = 64;
 
   /** How long a poll waits if no socket is ready. */
@@ -45,7 +45,7 @@ public abstract class Driver {
     return false;
   }
 
-  /** Submits what links have asked for, and reports to their endpoints what has happened. */
+  /** Submits the links' pending operations and dispatches events to their endpoints. */
   public final void poll(Wait wait) {
     pollSockets(released.isEmpty() ? wait : Wait.NEVER);
     for (SocketLink link = released.poll(); link != null; link = released.poll()) {
@@ -72,7 +72,7 @@ public abstract class Driver {
     List.copyOf(links).forEach(Link::close);
   }
 
-  /** Whether an endpoint has yet to hear that its link is closed. */
+  /** Whether any link is open, or closed without its endpoint being notified yet. */
   public final boolean hasLinks() {
     return !links.isEmpty();
   }

@@ -1,7 +1,7 @@
 package dev.millrace.engine.net.transport;
 
 /**
- * The user of a {@link Link}: consumes what arrives and holds what is to be sent.
+ * The user of a {@link Link}: consumes its input and supplies its output.
  *
  * <p>Owned by: the link's event loop.
  */
@@ -9,10 +9,10 @@ public interface Endpoint {
   /** Bytes have arrived. The memory is valid only during the call. */
   void received(long address, int bytes);
 
-  /** The peer has finished sending, or is gone, though some of its bytes may still be unread. */
+  /** The peer has half-closed or disconnected; some of its bytes may still be unread. */
   void hungUp();
 
-  /** The peer's last byte was received. It may still read. */
+  /** EOF was received. The peer may still be reading. */
   void inputEnded();
 
   /**
@@ -20,7 +20,7 @@ public interface Endpoint {
    */
   void unsent(Spans into);
 
-  /** The socket has taken that many of the unsent bytes. */
+  /** Reports that {@code bytes} of the unsent data were written to the socket. */
   void sent(long bytes);
 
   /** The last call: the socket is closed, by {@link Link#close} or after an error. */

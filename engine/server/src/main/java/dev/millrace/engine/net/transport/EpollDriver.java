@@ -23,7 +23,7 @@ final class EpollDriver extends NativeDriver<EpollDriver.EpollLink> {
   private static final int EDGE_TRIGGERED = 1 << 31;
   private static final int BROKEN = Linux.ERR | Linux.HUP;
 
-  /** In struct epoll_event { uint32_t events; uint64_t data; }, which only x86-64 packs. */
+  /** Offset of data in struct epoll_event { uint32_t events; uint64_t data; }; packed on x86-64. */
   private static final int DATA = System.getProperty("os.arch").equals("amd64") ? 4 : 8;
 
   private static final int EVENT_BYTES = DATA + Long.BYTES;
@@ -80,7 +80,9 @@ final class EpollDriver extends NativeDriver<EpollDriver.EpollLink> {
     super.free();
   }
 
-  /** A socket that awaits nothing leaves the epoll set, which would report its errors for ever. */
+  /**
+   * A socket with no events of interest is removed from epoll, which would keep reporting errors.
+   */
   final class EpollLink extends NativeLink {
     private int interest;
 
@@ -125,7 +127,7 @@ final class EpollDriver extends NativeDriver<EpollDriver.EpollLink> {
 
     @Override
     void release() {
-      // Closing does not remove a socket that has another descriptor.
+      // close() does not remove a socket from epoll while a duplicate descriptor exists.
       watch();
       closeDescriptor();
     }

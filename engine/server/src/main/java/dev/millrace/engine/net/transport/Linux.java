@@ -32,7 +32,7 @@ final class Linux {
         && Set.of("amd64", "aarch64").contains(System.getProperty("os.arch"));
   }
 
-  /** The result of a call, if it is not an error. */
+  /** Returns a system call's result, or throws if it is an error. */
   static long require(String function, long result) throws IOException {
     if (result < 0) {
       throw new CallFailedException(function, result);

@@ -10,15 +10,14 @@ import java.util.function.Supplier;
  */
 public interface Listener {
   /**
-   * The timing of TCP keepalive, in Redis's proportions: the probes take as long again as the idle
-   * time.
+   * TCP keepalive timing. As in Redis, the probes together take as long as the idle time.
    *
    * @param idleSeconds {@code tcp-keepalive}; 0 turns it off
    */
   record KeepAlive(int idleSeconds) {
     static final int PROBES = 3;
 
-    /** Linux refuses more. */
+    /** The maximum that Linux accepts. */
     private static final int SECONDS_MAX = Short.MAX_VALUE;
 
     public KeepAlive {
@@ -40,7 +39,7 @@ public interface Listener {
   /**
    * Waits for the next client.
    *
-   * @param keepAlive asked when the client has arrived
+   * @param keepAlive evaluated after the client has connected
    */
   AcceptedSocket accept(Supplier<KeepAlive> keepAlive) throws IOException;
 

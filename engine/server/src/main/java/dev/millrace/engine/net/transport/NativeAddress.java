@@ -43,7 +43,7 @@ final class NativeAddress {
   private static final int SCOPE = 24;
   private static final int PATH_BYTES_MAX = 107;
 
-  /** Of the longest kind, {@code struct sockaddr_un}; the others accept this length too. */
+  /** The size of {@code struct sockaddr_un}, the largest; other families accept this length too. */
   private static final int BYTES = 110;
 
   private final MemorySegment struct = Arena.ofAuto().allocate(BYTES, Long.BYTES);
@@ -79,7 +79,9 @@ final class NativeAddress {
     MemorySegment.copy(bytes, 0, struct, JAVA_BYTE, offset, bytes.length);
   }
 
-  /** For a kernel without IPv6; returns false if the address is not the IPv6 wildcard. */
+  /**
+   * Falls back to IPv4 on a kernel without IPv6; returns false unless this is the IPv6 wildcard.
+   */
   boolean narrowWildcardToIpv4() {
     if (wildcard) {
       struct.set(JAVA_SHORT, 0, AF_INET);

@@ -9,12 +9,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What io_uring and epoll share: links by descriptor, an eventfd to wake the loop, and direct
- * sends.
+ * The base class of the io_uring and epoll drivers: links by descriptor, an eventfd to wake the
+ * loop, and direct sends.
  *
  * <p>Owned by: its event loop.
  *
- * @param <L> the transport's links
+ * @param <L> the transport's link type
  */
 abstract sealed class NativeDriver<L extends NativeLink> extends Driver
     permits EpollDriver, UringDriver {
@@ -32,7 +32,7 @@ abstract sealed class NativeDriver<L extends NativeLink> extends Driver
   /** Where the loop's system calls leave errno. */
   final MemorySegment errno = SystemCall.newCallState();
 
-  /** Watched by its edges and never read, which saves a system call per wake-up. */
+  /** An edge-triggered eventfd that is never read, which saves a system call per wake-up. */
   final int wakeUp;
 
   private final MemorySegment wakersErrno = SystemCall.newCallState();
@@ -63,7 +63,7 @@ abstract sealed class NativeDriver<L extends NativeLink> extends Driver
     return descriptor < links.length ? (L) links[descriptor] : null;
   }
 
-  /** Closes the link's descriptor, which nothing in the kernel may refer to any more. */
+  /** Closes the link's descriptor. No kernel request may still refer to it. */
   final void closeDescriptor(NativeLink link) {
     links[link.descriptor] = null;
     Linux.CLOSE.call(errno, link.descriptor, 0, 0, 0);

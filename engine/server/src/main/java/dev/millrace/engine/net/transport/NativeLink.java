@@ -33,7 +33,7 @@ abstract class NativeLink extends SocketLink {
     return OptionalInt.of((int) Linux.require("dup", FCNTL.call(descriptor, F_DUPFD_CLOEXEC, 0)));
   }
 
-  /** Takes the result of a send: the bytes taken, or a negative errno. */
+  /** Handles the result of a send: the byte count, or a negative errno. */
   final void sendReturned(long result) {
     if (result >= 0 || result == -SystemCall.EAGAIN || result == -SystemCall.EINTR) {
       transmitted(Math.max(0, result));
@@ -42,7 +42,7 @@ abstract class NativeLink extends SocketLink {
     }
   }
 
-  /** Takes the result of a receive into that address: the bytes, or a negative errno. */
+  /** Handles the result of a receive into {@code address}: the byte count, or a negative errno. */
   final void receiveReturned(long address, long result) {
     if (result > 0) {
       endpoint().received(address, (int) result);

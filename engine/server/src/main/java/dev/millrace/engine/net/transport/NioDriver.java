@@ -66,7 +66,7 @@ final class NioDriver extends Driver {
     output.close();
   }
 
-  /** What Netty asks of the event loop that runs its selector. */
+  /** The event loop callbacks that Netty's selector requires. */
   private final class Loop implements ThreadAwareExecutor, IoHandlerContext {
     @Override
     public boolean isExecutorThread(Thread other) {
@@ -117,7 +117,7 @@ final class NioDriver extends Driver {
           registration = selector.register(new Readiness());
         }
         registration.submit(NioIoOps.valueOf(interest));
-      } catch (Exception e) { // as Netty declares it
+      } catch (Exception e) { // Netty declares Exception
         fail(e.toString());
       }
     }

@@ -58,7 +58,7 @@ final class Probe implements Endpoint {
       driver.poll(Driver.Wait.NEVER);
       MemorySegment pair = Arena.ofAuto().allocate(ValueLayout.JAVA_INT, 2);
       int type = SOCK_STREAM | Linux.NONBLOCK | Linux.CLOEXEC;
-      // Where Unix sockets are forbidden, the poll above has to do.
+      // If Unix sockets are forbidden, the poll above is the only check.
       if (SOCKETPAIR.call(AF_UNIX, type, 0, pair.address(), 0, 0) == 0) {
         Probe first = begin(driver, pair.getAtIndex(ValueLayout.JAVA_INT, 0));
         Probe second = begin(driver, pair.getAtIndex(ValueLayout.JAVA_INT, 1));

@@ -154,14 +154,16 @@ final class Ring implements AutoCloseable {
     return entry;
   }
 
-  /** Submits the queued requests, and leaves earlier ones as they are. */
+  /** Submits the queued requests without processing earlier ones. */
   void submit() {
     if (unsubmitted > 0) {
       enter(0, 0);
     }
   }
 
-  /** Submits, lets the kernel continue earlier requests, and waits for that many completions. */
+  /**
+   * Submits, lets the kernel process earlier requests, and waits for {@code awaited} completions.
+   */
   void submitAndWait(int awaited) {
     enter(awaited, ENTER_GETEVENTS);
   }

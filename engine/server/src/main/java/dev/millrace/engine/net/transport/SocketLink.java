@@ -6,15 +6,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a link does on every transport: it tracks what the endpoint wants and what the socket is
- * ready for. A subclass makes the system calls, and reports their results here.
+ * The transport-independent part of a link: tracks the endpoint's demand and the socket's
+ * readiness. Subclasses make the system calls and report their results here.
  *
  * <p>Owned by: its event loop.
  */
 abstract class SocketLink implements Link {
   private static final Logger LOG = LoggerFactory.getLogger(SocketLink.class);
 
-  /** Sends in a row, before the other sockets get their turn. */
+  /** The maximum number of consecutive sends before yielding to other sockets. */
   private static final int SENDS_AT_ONCE = 4;
 
   private enum Input {
@@ -45,7 +45,7 @@ abstract class SocketLink implements Link {
     this.socket = socket;
   }
 
-  /** Asks the system for the events that the {@code awaits…} methods name. */
+  /** Registers interest in the events indicated by the {@code awaits…} methods. */
   abstract void watch();
 
   /**
@@ -132,7 +132,7 @@ abstract class SocketLink implements Link {
     }
   }
 
-  /** The socket took that many bytes, maybe none. */
+  /** Handles a send that wrote {@code bytes}, which may be 0. */
   final void transmitted(long bytes) {
     output = bytes < bytesOffered ? Output.BLOCKED : Output.IDLE;
     if (output == Output.BLOCKED) {
@@ -161,7 +161,7 @@ abstract class SocketLink implements Link {
     watchIfOpen();
   }
 
-  /** The connection is broken, as a rule because the peer reset it. */
+  /** Closes a broken connection, typically after a reset by the peer. */
   final void fail(String reason) {
     LOG.debug("Closing the connection of {}: {}", socket.remote(), reason);
     close();

@@ -21,7 +21,6 @@ public final class Spans {
   private int count;
   private int bytes;
 
-  /** Forgets the ranges. */
   public void clear() {
     count = 0;
     bytes = 0;

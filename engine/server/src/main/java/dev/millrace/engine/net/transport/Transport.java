@@ -37,7 +37,7 @@ public record Transport(TransportChoice kind, List<Driver> drivers, Binder binde
       if (choice == TransportChoice.IO_URING
           && e instanceof Linux.CallFailedException call
           && call.errno() == Linux.EINVAL) {
-        // Configurations name io_uring on kernels that have it without the features we need.
+        // Existing configurations may specify io_uring on kernels that lack the features we need.
         LOG.warn("io-transport io_uring needs Linux 6.1 or later; using epoll");
         return openExactly(TransportChoice.EPOLL, loops);
       }
@@ -93,7 +93,7 @@ public record Transport(TransportChoice kind, List<Driver> drivers, Binder binde
     return listen(address, false, backlog);
   }
 
-  /** The same; with {@code ipv6Only} the IPv6 wildcard leaves IPv4 to other sockets. */
+  /** Binds and listens. With {@code ipv6Only}, the IPv6 wildcard excludes IPv4. */
   public Listener listen(SocketAddress address, boolean ipv6Only, int backlog) throws IOException {
     return binder.bind(address, ipv6Only, backlog);
   }

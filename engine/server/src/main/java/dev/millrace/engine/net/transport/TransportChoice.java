@@ -10,7 +10,7 @@ public enum TransportChoice {
   EPOLL,
   NIO;
 
-  /** As the configuration and INFO spell it. */
+  /** The name used in the configuration and INFO. */
   public String text() {
     return name().toLowerCase(Locale.ROOT);
   }

@@ -26,7 +26,7 @@ final class UringDriver extends NativeDriver<UringLink> {
   private static final long MILLISECOND_NANOS = 1_000_000;
   private static final Request[] REQUESTS = Request.values();
 
-  /** What a completion is for. A socket has at most one request of each kind in the kernel. */
+  /** The kind of an io_uring request. A socket has at most one of each kind in flight. */
   enum Request {
     RECEIVE,
     SEND,
@@ -45,8 +45,8 @@ final class UringDriver extends NativeDriver<UringLink> {
   /** How long a receive stays in the kernel. */
   enum Receives {
     /**
-     * For {@link UringLink#RECEIVE_QUOTA_BYTES}. Linux 6.17 added that limit; without it a
-     * multishot receive could not hold a client back (L7).
+     * Until {@link UringLink#RECEIVE_QUOTA_BYTES} are received. Linux 6.17 added that limit;
+     * without it a multishot receive could not apply backpressure (L7).
      */
     MULTISHOT,
     SINGLE
@@ -57,9 +57,9 @@ final class UringDriver extends NativeDriver<UringLink> {
   private final Ring ring;
 
   /**
-   * Links that have used up their quota or found no free buffer, in the order in which they may
-   * receive again. The kernel looks at waiting sockets only in {@link #enter}, which is due when no
-   * completion is left. Receives that were renewed at once would never let that happen.
+   * FIFO of links waiting to receive again, after using up their quota or finding no free buffer.
+   * The kernel checks waiting sockets only in {@link #enter}, which runs when no completions are
+   * left. Resubmitting receives immediately would starve those sockets.
    */
   private final ArrayDeque<UringLink> turns = new ArrayDeque<>();
 
@@ -110,7 +110,7 @@ final class UringDriver extends NativeDriver<UringLink> {
   @Override
   void pollSockets(Wait wait) {
     if (ring.hasCompletion()) {
-      // Receive nothing more before what has arrived is served.
+      // Process the pending completions before receiving more.
       ring.submit();
     } else {
       enter(wait);
@@ -177,7 +177,9 @@ final class UringDriver extends NativeDriver<UringLink> {
     return (long) request.number() << 32 | Integer.toUnsignedLong(descriptor);
   }
 
-  /** Ends a request, if it is still in the kernel. A later one for the descriptor is not hit. */
+  /**
+   * Cancels a request if it is still in flight. Later requests on the descriptor are unaffected.
+   */
   void cancel(Request request, int descriptor) {
     long entry = submit(Request.CANCEL, OP_ASYNC_CANCEL, -1);
     Memory.putLong(entry + Ring.SQE_ADDR, userData(request, descriptor));

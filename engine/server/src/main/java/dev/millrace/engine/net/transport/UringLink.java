@@ -15,8 +15,8 @@ final class UringLink extends NativeLink {
   static final int RECEIVE_QUOTA_BYTES = Driver.OVERRUN_BYTES - ProvidedBuffers.BYTES;
 
   /**
-   * Of {@link Driver#RECEIVES_PER_POLL}, for a link that is likely to use its quota again. Such
-   * links must leave buffers to the others, which would otherwise have to queue behind them.
+   * The share of {@link Driver#RECEIVES_PER_POLL} charged to a link that is likely to use its full
+   * quota again. This leaves buffers for other links, which would otherwise queue behind it.
    */
   private static final int BULK_TURN_COST = 4;
 
@@ -54,7 +54,7 @@ final class UringLink extends NativeLink {
   void watch() {
     if (awaitsInput() && !awaitsTurn && !isInFlight(Request.RECEIVE)) {
       if (driver.receives() == Receives.MULTISHOT) {
-        // It would take what the socket holds at once, ahead of the sockets that have waited.
+        // An immediate receive would drain this socket ahead of the sockets already waiting.
         awaitTurn();
       } else {
         submitReceive();
@@ -76,7 +76,7 @@ final class UringLink extends NativeLink {
     driver.enqueue(this);
   }
 
-  /** It is this link's turn to renew its receive; returns how much of a poll that takes. */
+  /** Resubmits this link's receive; returns its cost against the poll's budget. */
   int takeTurn() {
     awaitsTurn = false;
     if (awaitsInput()) {
@@ -101,7 +101,7 @@ final class UringLink extends NativeLink {
   @Override
   void transmit(Spans ranges) {
     if (ranges.count() > 1) {
-      // Copying so much costs far more than a system call of its own.
+      // With this much data, the copy costs far more than a separate system call.
       sendReturned(driver.sendNow(descriptor, ranges));
       return;
     }
@@ -121,7 +121,8 @@ final class UringLink extends NativeLink {
     } else if (result > 0 || !isClosing()) {
       receiveReturned(address, result);
     }
-    // Only now, so that a pause or a close by the endpoint is seen before the receive is renewed.
+    // Retire last, so that a pause or close by the endpoint is seen before the receive is
+    // resubmitted.
     if ((flags & UringDriver.CQE_F_MORE) == 0) {
       usedQuota = result > 0 && lastReceive == Receives.MULTISHOT;
       retire(Request.RECEIVE);
@@ -133,7 +134,7 @@ final class UringLink extends NativeLink {
   /** The completion of a request other than the receive. */
   void completed(Request request, int result, int flags) {
     if ((flags & UringDriver.CQE_F_MORE) != 0) {
-      // The multishot poll below. Its last completion, after the cancellation, reports the room.
+      // From the multishot poll below. Its final completion, after the cancel, signals writability.
       if (result != Linux.RDHUP || isClosing()) {
         driver.cancel(request, descriptor);
       }

@@ -11,13 +11,14 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base that a full sync sends. Its receiver closes it, whether it was sent or not.
+ * A base to send in a full sync. Its owner must close it, whether or not it was sent.
  *
- * @param offset replication offset of the dataset in it; the stream follows from there
+ * @param offset replication offset of its dataset; the stream follows from there
  * @param bytes its length
- * @param crc32c null if it could not be sent again, as a snapshot in memory cannot
- * @param start what the replica is told in {@code +BASE}; null if it is sent all of it without that
- * @param pin keeps the AOF from that offset on until the transfer has a pin of its own (L4)
+ * @param crc32c null if the transfer cannot be resumed, as for an in-memory snapshot
+ * @param start the position announced in {@code +BASE}; null if the whole file is sent without
+ *     {@code +BASE}
+ * @param pin retains the AOF from that offset until the transfer has its own pin (L4)
  */
 public record BaseFile(
     long offset,
@@ -26,18 +27,18 @@ public record BaseFile(
     @Nullable BasePart start,
     Pin pin,
     Content content) {
-  /** Where the bytes are. */
+  /** The source of the base's bytes. */
   @FunctionalInterface
   public interface Content {
     /** Does I/O. */
     SegmentFile open() throws IOException;
 
-    /** The same for a replica that was told this checksum. */
+    /** Opens the base after this checksum was announced to the replica. */
     default SegmentFile openAnnounced(int crc32c) throws IOException {
       return open();
     }
 
-    /** This full sync will not open it any more. Any thread; may be repeated. */
+    /** Releases this full sync's reference. Idempotent; any thread. */
     default void release() {}
   }
 
@@ -69,7 +70,7 @@ public record BaseFile(
     return crc32c == null ? null : new BaseIdentity(id, offset, bytes, crc32c);
   }
 
-  /** The same base as it is announced to a replica that holds this part of it. */
+  /** Returns a copy that resumes after the part that the replica already has. */
   public BaseFile after(BasePart part) {
     return new BaseFile(offset, bytes, crc32c, part, pin, content);
   }

@@ -7,8 +7,8 @@ import dev.millrace.engine.snapshot.ValkeyRdb;
 import java.io.IOException;
 
 /**
- * Sends the base of a full sync, or its rest: as it is or converted for Valkey, and plain or
- * compressed.
+ * Sends the base of a full sync, or its remainder after a resume. It may be converted for Valkey,
+ * and may be compressed.
  *
  * <p>Owned by: one transfer thread.
  */

@@ -2,13 +2,13 @@ package dev.millrace.engine.replication.transfer;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What was negotiated for one compressed link, and how many bytes it has carried. Any thread. */
+/** The negotiated format and byte counts of one compressed link. Any thread. */
 public final class LinkCompression {
   /** How a base is sent on the link. */
   public enum BaseFormat {
-    /** The replica must be told the length first, which compression would not know yet. */
+    /** Uncompressed, because the replica needs the length in advance. */
     PLAIN,
-    /** Valkey reads no second frame. */
+    /** A single frame, because Valkey reads only one. */
     ONE_FRAME,
     /** Frames like those of the stream, each verified when it arrives. */
     FRAMES
@@ -34,7 +34,7 @@ public final class LinkCompression {
     totals.compressed(plain, sent);
   }
 
-  /** The same for frames that were stored compressed. */
+  /** Like {@link #count}, for frames that were already compressed on disk. */
   void countStored(long plain, long sent) {
     count(plain, sent);
     totals.sentStoredFrames(sent);

@@ -3,8 +3,8 @@ package dev.millrace.engine.replication.transfer;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What was sent to replicas, from where, and what came from a master; counted by event loops,
- * transfer threads and the link's thread alike.
+ * Replication traffic counters: bytes sent to replicas by source, and bytes received from a master.
+ * Updated by event loops, transfer threads and the link's thread.
  */
 public final class ReplicationCounters {
   private final LongAdder backlogBytes = new LongAdder();
@@ -82,12 +82,12 @@ public final class ReplicationCounters {
     return baseBytes.sum();
   }
 
-  /** What the three above came to on the network, after any compression. */
+  /** The network bytes sent from the backlog, segments and bases, after any compression. */
   public long outputBytes() {
     return outputBytes.sum();
   }
 
-  /** The part of {@link #outputBytes} that no event loop has counted. */
+  /** The part of {@link #outputBytes} sent by sendfile, which the event loops do not count. */
   public long sendfileBytes() {
     return sendfileBytes.sum();
   }
@@ -112,22 +112,22 @@ public final class ReplicationCounters {
     return receivedBytes.sum();
   }
 
-  /** How often a replica fed from memory fell behind and went on from files. */
+  /** How often a replica fell behind the backlog and switched to segment files. */
   public long demotions() {
     return demotions.sum();
   }
 
-  /** How often a replica was sent the rest of a base. */
+  /** The number of resumed base transfers. */
   public long resumedBases() {
     return resumedBases.sum();
   }
 
-  /** Transfers from files that ended, well or not. */
+  /** The number of finished file transfers, successful or not. */
   public long transfers() {
     return transfers.sum();
   }
 
-  /** Time spent in them. */
+  /** The total duration of those {@link #transfers}. */
   public long transferNanos() {
     return transferNanos.sum();
   }

@@ -17,18 +17,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a replica files until memory holds what it needs next: a base first when it is a full sync,
- * then segments. Ends by giving the replica back to its sender at the exact offset.
+ * Sends a replica files until its next offset is in the backlog: first a base for a full sync, then
+ * segments. It then hands the replica back to its sender at exactly that offset.
  *
- * <p>A slow replica costs this thread and disk space, and no memory. {@link TransferSocket} says
- * when it is disconnected.
+ * <p>A slow replica costs this thread and disk space, but no memory. {@link TransferSocket} decides
+ * when to disconnect it.
  *
  * <p>Owned by: one transfer thread.
  */
 public final class Transfer implements Runnable {
   private static final int VERIFYING_IS_CHEAPER = 4;
 
-  /** The link is silent meanwhile: under any limit, 64 MB are verified in 2 s. */
+  /** The link is silent during verification, so 64 MB take at most 2 s under any rate limit. */
   private static final long VERIFYING_NANOS_PER_BYTE_MAX = 30;
 
   private static final long ACK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -135,7 +135,8 @@ public final class Transfer implements Runnable {
   }
 
   private void beginStream(TransferSocket out) throws IOException {
-    // A replica finds the mark after a base only at the end of a read, so nothing may follow yet.
+    // A replica detects the EOF mark only at the end of a read, so send nothing until its first
+    // ACK.
     while (sender.compressesBase() && !sender.hasAcknowledged()) {
       out.requireOpen();
       environment.parkNanos(ACK_WAIT_NANOS);
@@ -145,7 +146,7 @@ public final class Transfer implements Runnable {
     }
   }
 
-  /** Waits until the stream up to there may be sent. */
+  /** Waits until the stream up to {@code end} may be sent. */
   private void awaitCommit(long end, TransferSocket out) throws IOException {
     while (sender.shownUpTo() < end) {
       out.requireOpen();
@@ -169,13 +170,13 @@ public final class Transfer implements Runnable {
         sender.progressed(source.offset());
         continue;
       }
-      // Everything written is sent, and what is only in memory is too much to hand over yet.
+      // The AOF is exhausted, so hand over to the backlog regardless of the remaining lag.
       reader = source.handOver(backlog, Long.MAX_VALUE);
       if (reader != null) {
         return reader;
       }
       if (!sender.isWrittenTo(log)) {
-        // The replica asks again, and gets it from there.
+        // The replica reconnects and continues from the new AOF.
         throw new IOException(
             "the replication stream continues in a new AOF at offset " + source.offset());
       }

@@ -55,7 +55,7 @@ final class TransferEncoder implements AutoCloseable {
     socket.send(Envelope.RDB.bytes());
   }
 
-  /** Adds some of {@code bytes} bytes of a file to the base; returns how many. */
+  /** Appends up to {@code bytes} bytes of a file to the base; returns the number appended. */
   int append(SegmentFile file, long position, long bytes) throws IOException {
     int count = read(file, position, bytes);
     appendToBase();

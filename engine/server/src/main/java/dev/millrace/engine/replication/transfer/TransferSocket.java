@@ -16,9 +16,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica's socket during a transfer. Writes block, are counted, and keep to {@code
- * repl-transfer-max-rate}. They throw when the replica is gone, when it has neither read nor sent
- * anything for {@code repl-timeout}, or when the volume needs its segments.
+ * A replica's socket during a transfer. Writes block, are counted, and are throttled to {@code
+ * repl-transfer-max-rate}. They throw if the replica disconnects, if it neither reads nor sends for
+ * {@code repl-timeout}, or if its segments are reclaimed for disk space.
  *
  * <p>Owned by: one transfer thread.
  */
@@ -134,8 +134,8 @@ final class TransferSocket implements Wire {
   }
 
   /**
-   * Measures how long nothing moves in either direction. A replica that loads as it reads may take
-   * nothing for a while, and sends empty lines meanwhile.
+   * An inactivity timeout over both directions. A replica that loads while it reads may pause
+   * reading, but it sends newlines meanwhile.
    */
   private final class Patience {
     private long heard = sender.bytesHeard();

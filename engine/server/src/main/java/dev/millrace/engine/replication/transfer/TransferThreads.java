@@ -12,15 +12,14 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * The threads that send files to replicas, one per transfer under way and at most {@value
- * #TRANSFERS_MAX}: a slow replica holds up only itself, and many replicas that return at once wait
- * for a place instead of crowding the disk.
+ * The threads that send files to replicas: one per transfer, up to {@value #TRANSFERS_MAX}. A slow
+ * replica delays only itself, and a burst of reconnects queues up instead of overloading the disk.
  */
 public final class TransferThreads implements AutoCloseable {
   static final int TRANSFERS_MAX = 16;
   private static final int COMPRESSORS_MAX = 4;
 
-  // Behind the executor and the event loops whenever they have work, but never without a share.
+  // Lower priority than the executor and the event loops, but never starved.
   private static final int NICE = 10;
 
   private final Environment environment;
@@ -31,22 +30,22 @@ public final class TransferThreads implements AutoCloseable {
   private final Terms terms;
 
   /**
-   * What holds for every transfer.
+   * The settings shared by all transfers.
    *
-   * @param pace how fast they may go together
+   * @param pace their combined rate limit
    */
   record Terms(RateLimit pace, IntSupplier timeout) {
-    /** How long a replica may give no sign of life, as it is set now. */
+    /** The current inactivity timeout for replicas. */
     int timeoutSeconds() {
       return timeout.getAsInt();
     }
   }
 
   /**
-   * No thread yet: they begin with the transfers.
+   * Threads start on demand.
    *
-   * @param bytesPerSecond what all transfers may send together, as it is at each step; 0: no limit
-   * @param timeoutSeconds how long a replica may give no sign of life
+   * @param bytesPerSecond the combined rate limit, evaluated at each step; 0 for none
+   * @param timeoutSeconds the inactivity timeout for replicas
    */
   public TransferThreads(
       Environment environment, LongSupplier bytesPerSecond, IntSupplier timeoutSeconds) {
@@ -77,7 +76,7 @@ public final class TransferThreads implements AutoCloseable {
     threads.execute(transfer);
   }
 
-  /** Looks something up in the log, which takes no longer than that and waits for no replica. */
+  /** Runs a short task, such as an AOF lookup, on a thread that never waits for a replica. */
   public void look(Runnable work) {
     looks.execute(work);
   }
@@ -87,19 +86,19 @@ public final class TransferThreads implements AutoCloseable {
     try {
       compressors.execute(round);
     } catch (RejectedExecutionException e) {
-      // The executor has ended, and the sender has yet to release its blocks.
+      // The server is stopping; run inline so that the sender still releases its blocks.
       round.run();
     }
   }
 
-  /** Interrupts nothing: transfers look for their end between two pieces. */
+  /** Does not interrupt transfers; they check for cancellation between pieces. */
   @Override
   public void close() {
     threads.shutdown();
     looks.shutdown();
     compressors.shutdown();
     try {
-      // They read the backlog, whose memory is freed next.
+      // The compressors read the backlog, which is freed next.
       boolean _ = environment.awaitTermination(compressors, TimeUnit.MINUTES.toNanos(1));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

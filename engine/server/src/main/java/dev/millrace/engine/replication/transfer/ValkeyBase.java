@@ -44,7 +44,7 @@ final class ValkeyBase {
     out.flush();
   }
 
-  /** A replica that waits for the length takes a newline as a sign of life. */
+  /** Sends newlines as keepalives while the replica waits for the length. */
   private void keepAlive() throws IOException {
     if (environment.nanoTime() - keepaliveNanos > KEEPALIVE_NANOS) {
       wire.send("\n");

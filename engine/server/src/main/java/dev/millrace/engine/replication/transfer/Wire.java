@@ -3,10 +3,10 @@ package dev.millrace.engine.replication.transfer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
-/** A replica's connection, as a transfer thread writes to it from memory. */
+/** A blocking byte sink through which a transfer thread writes to a replica. */
 @FunctionalInterface
 interface Wire {
-  /** Returns when the socket has taken the bytes. */
+  /** Blocks until the bytes are written to the socket. */
   void send(byte[] bytes, int offset, int length) throws IOException;
 
   default void send(byte[] bytes) throws IOException {
