@@ -161,7 +161,7 @@ public final class BloomCommands implements CommandGroup {
         .complexity(complexity);
   }
 
-  private void byDefault() {
+  private void resetOptions() {
     error = BloomType.DEFAULT_ERROR;
     capacity = BloomType.DEFAULT_CAPACITY;
     expansion = BloomType.DEFAULT_GROWTH;
@@ -173,7 +173,7 @@ public final class BloomCommands implements CommandGroup {
     if (call.argc() > 7) {
       throw new CommandError("ERR wrong number of arguments for 'bf.reserve' command");
     }
-    byDefault();
+    resetOptions();
     error = real(call, 2, BAD_ERROR);
     if (!(error > 0 && error < 1)) {
       throw ERROR_RANGE;
@@ -259,7 +259,7 @@ public final class BloomCommands implements CommandGroup {
   }
 
   private void insert(Call call) {
-    byDefault();
+    resetOptions();
     int items = 0;
     for (int i = 2; i < call.argc() && items == 0; i++) {
       boolean hasValue = i + 1 < call.argc();
@@ -299,7 +299,7 @@ public final class BloomCommands implements CommandGroup {
   }
 
   private void add(Call call, int firstItem, boolean many) {
-    byDefault();
+    resetOptions();
     addAll(call, firstItem, many);
   }
 

@@ -60,7 +60,7 @@ final class BloomDump {
         || filters > BloomChain.FILTERS_MAX
         || bytes != headerBytes(filters)
         || !isSupported(options, growth)
-        || !areSound(header, filters)) {
+        || !areValid(header, filters)) {
       return 0;
     }
     long chain = BloomChain.create(memory, options, growth);
@@ -89,7 +89,7 @@ final class BloomDump {
         && growth <= Integer.MAX_VALUE;
   }
 
-  private static boolean areSound(long header, int filters) {
+  private static boolean areValid(long header, int filters) {
     long items = 0;
     long bytes = 0;
     for (int i = 0; i < filters; i++) {

@@ -44,8 +44,8 @@ final class BloomType implements ModuleType {
   private static final long PIECE_BYTES = 256 * 1024;
 
   // The sizes of RedisBloom's structs, which BF.INFO includes in the reported size.
-  private static final int TOLD_CHAIN_BYTES = 32;
-  private static final int TOLD_FILTER_BYTES = 64;
+  private static final int REPORTED_CHAIN_BYTES = 32;
+  private static final int REPORTED_FILTER_BYTES = 64;
 
   private final int entryType;
   private final SlabAllocator memory;
@@ -182,9 +182,9 @@ final class BloomType implements ModuleType {
   /** The size in bytes as RedisBloom would report it. */
   long toldBytes(long entry) {
     long chain = chain(entry);
-    long bytes = TOLD_CHAIN_BYTES;
+    long bytes = REPORTED_CHAIN_BYTES;
     for (int i = 0; i < BloomChain.filters(chain); i++) {
-      bytes += TOLD_FILTER_BYTES + BloomChain.arrayBytes(chain, i);
+      bytes += REPORTED_FILTER_BYTES + BloomChain.arrayBytes(chain, i);
     }
     return bytes;
   }

@@ -16,7 +16,7 @@ import java.util.TreeSet;
  */
 final class Preparation {
   /** XAUTOCLAIM examines this many pending entries for each that it may claim. */
-  private static final int LOOKS_PER_CLAIM = 10;
+  private static final int ATTEMPTS_PER_CLAIM = 10;
 
   private static final int DEFAULT_CLAIMS = 100;
 
@@ -41,8 +41,8 @@ final class Preparation {
   private final Snapshots snapshots;
   private final HistoryTags tags;
   private final long end;
-  private final List<byte[]> words;
-  private final Words about;
+  private final List<byte[]> arguments;
+  private final Words options;
 
   /**
    * A request.
@@ -58,17 +58,17 @@ final class Preparation {
     snapshots = parts.snapshots();
     this.tags = tags;
     this.end = end;
-    words = new ArrayList<>(request);
-    about = Words.of(request);
+    arguments = new ArrayList<>(request);
+    options = Words.of(request);
   }
 
   /** Returns the command to run. */
   List<byte[]> run() throws IOException, RefusedException, NotReadyException {
-    switch (about.name()) {
+    switch (options.name()) {
       case "xread" -> read();
       case "xreadgroup" -> readGroup();
-      case "xrange" -> requireAll(layout.layFrom(lowerBound(2), upperBound(3), about.count()));
-      case "xrevrange" -> requireAll(layout.layLast(lowerBound(3), upperBound(2), about.count()));
+      case "xrange" -> requireAll(layout.layFrom(lowerBound(2), upperBound(3), options.count()));
+      case "xrevrange" -> requireAll(layout.layLast(lowerBound(3), upperBound(2), options.count()));
       case "xack" -> {
         NavigableSet<ChangeId> _ = resolve(FIRST_ACKNOWLEDGED);
       }
@@ -79,22 +79,22 @@ final class Preparation {
         // Other commands need no entries.
       }
     }
-    return words;
+    return arguments;
   }
 
   private byte[] word(int index) {
-    return index < words.size() ? words.get(index) : new byte[0];
+    return index < arguments.size() ? arguments.get(index) : new byte[0];
   }
 
   private void read() throws IOException, RefusedException, NotReadyException {
-    int index = about.streams() + 2;
-    ChangeId id = ChangeId.parse(Words.at(words, index));
+    int index = options.streams() + 2;
+    ChangeId id = ChangeId.parse(Words.at(arguments, index));
     if (id != null) {
       tags.requireReached(id, end);
       layAfter(id, "the ID");
       // Only the entries after the ID are materialized, so read them all, whatever their tags.
-      words.set(index, Words.bytes(ChangeId.BEGINNING));
-    } else if (Words.at(words, index).equals("+")) {
+      arguments.set(index, Words.bytes(ChangeId.BEGINNING));
+    } else if (Words.at(arguments, index).equals("+")) {
       boolean _ = layout.layLast(0, Long.MAX_VALUE, 1);
     }
   }
@@ -104,12 +104,12 @@ final class Preparation {
     if (id.isInSnapshot()) {
       Snapshot snapshot = snapshots.of(id);
       requireHeld(snapshot.offset(), "the snapshot");
-      layout.laySnapshot(snapshot, snapshot.after(id.sequence()), about.count());
+      layout.laySnapshot(snapshot, snapshot.after(id.sequence()), options.count());
       return;
     }
     Snapshot snapshot = id.isBeginning() ? snapshots.forNewReader() : null;
     if (snapshot != null) {
-      layout.laySnapshot(snapshot, snapshot.first(), about.count());
+      layout.laySnapshot(snapshot, snapshot.first(), options.count());
       return;
     }
     long first = id.firstAfter();
@@ -117,7 +117,7 @@ final class Preparation {
       first = quiet.next(first - 1);
       requireHeld(first, subject);
     }
-    boolean _ = layout.layFrom(first, Long.MAX_VALUE, about.count());
+    boolean _ = layout.layFrom(first, Long.MAX_VALUE, options.count());
     if (layout.end() - layout.readTo() <= NEAR_END_BYTES) {
       quiet.add(Math.max(first - 1, layout.lastLaid()), layout.readTo());
     }
@@ -139,11 +139,11 @@ final class Preparation {
   }
 
   private void readGroup() throws IOException, RefusedException, NotReadyException {
-    if (about.claims()) {
+    if (options.claims()) {
       throw new RefusedException("the change stream does not support CLAIM: use XAUTOCLAIM");
     }
-    byte[] group = word(about.group());
-    String text = Words.at(words, about.streams() + 2);
+    byte[] group = word(options.group());
+    String text = Words.at(arguments, options.streams() + 2);
     ChangeId last = groups.last(group);
     ChangeId id = ChangeId.parse(text);
     if (last != null && text.equals(">")) {
@@ -155,37 +155,37 @@ final class Preparation {
       }
       layAfter(last, "the group's last delivered ID");
     } else if (last != null && id != null) {
-      long most = about.count() == 0 ? Layout.ENTRIES_MAX : about.count();
-      NavigableSet<ChangeId> pending = groups.pending(group, word(about.group() + 1), id, most);
+      long most = options.count() == 0 ? Layout.ENTRIES_MAX : options.count();
+      NavigableSet<ChangeId> pending = groups.pending(group, word(options.group() + 1), id, most);
       int laid = layOnly(pending);
       if (laid < pending.size() || laid == Layout.ENTRIES_MAX) {
         // Limit COUNT, because an entry that is not materialized would appear to be deleted.
-        words.addAll(about.streams(), List.of(Words.bytes("COUNT"), Words.bytes(laid)));
+        arguments.addAll(options.streams(), List.of(Words.bytes("COUNT"), Words.bytes(laid)));
       }
     }
   }
 
   private void autoClaim() throws IOException, RefusedException {
-    String text = Words.at(words, FIRST_CLAIMED);
+    String text = Words.at(arguments, FIRST_CLAIMED);
     ChangeId id = ChangeId.parse(text.equals("-") ? "0" : text.replaceFirst("^\\(", ""));
     if (id != null) {
-      long count = about.count() == 0 ? DEFAULT_CLAIMS : about.count();
+      long count = options.count() == 0 ? DEFAULT_CLAIMS : options.count();
       ChangeId from = text.startsWith("(") ? new ChangeId(id.offset(), id.sequence() + 1) : id;
-      long most = LOOKS_PER_CLAIM * Math.min(count, Layout.ENTRIES_MAX);
+      long most = ATTEMPTS_PER_CLAIM * Math.min(count, Layout.ENTRIES_MAX);
       layAll(groups.pending(word(GROUP), from, most));
     }
   }
 
   private void positionGroup() throws IOException, RefusedException {
-    ChangeId id = ChangeId.parse(Words.at(words, Words.GROUP_POSITION));
-    if (id == null || !Words.positionsGroup(words)) {
+    ChangeId id = ChangeId.parse(Words.at(arguments, Words.GROUP_POSITION));
+    if (id == null || !Words.positionsGroup(arguments)) {
       return;
     }
     tags.requireReached(id, end);
     if (id.isInSnapshot()) {
       Snapshot _ = snapshots.of(id);
     }
-    if (Words.at(words, 1).equals("setid")) {
+    if (Words.at(arguments, 1).equals("setid")) {
       byte[] group = word(Words.GROUP_POSITION - 1);
       ChangeId oldest = groups.pendingAt(group, 0);
       if (oldest != null && oldest.isInSnapshot() && !snapshots.contains(oldest)) {
@@ -198,8 +198,8 @@ final class Preparation {
   private NavigableSet<ChangeId> resolve(int first) throws IOException {
     NavigableSet<ChangeId> found = new TreeSet<>();
     byte[] group = word(GROUP);
-    for (int i = first; i < words.size(); i++) {
-      ChangeId id = ChangeId.parse(Words.at(words, i));
+    for (int i = first; i < arguments.size(); i++) {
+      ChangeId id = ChangeId.parse(Words.at(arguments, i));
       if (id == null) {
         break;
       }
@@ -209,7 +209,7 @@ final class Preparation {
         ChangeId pending = groups.pendingAt(group, id.offset());
         ChangeId real =
             pending == null ? new ChangeId(id.offset(), tags.tagAt(id.offset())) : pending;
-        words.set(i, Words.bytes(real));
+        arguments.set(i, Words.bytes(real));
         found.add(real);
       }
     }
@@ -217,7 +217,7 @@ final class Preparation {
   }
 
   private long lowerBound(int index) throws RefusedException {
-    String text = Words.at(words, index);
+    String text = Words.at(arguments, index);
     boolean exclusive = text.startsWith("(");
     ChangeId id = ChangeId.parse(text.substring(exclusive ? 1 : 0));
     if (id == null) {
@@ -225,12 +225,12 @@ final class Preparation {
     }
     tags.require(id);
     long first = exclusive ? id.firstAfter() : id.firstFrom();
-    words.set(index, Words.bytes(first));
+    arguments.set(index, Words.bytes(first));
     return first;
   }
 
   private long upperBound(int index) throws RefusedException {
-    String text = Words.at(words, index);
+    String text = Words.at(arguments, index);
     boolean exclusive = text.startsWith("(");
     ChangeId id = ChangeId.parse(text.substring(exclusive ? 1 : 0));
     if (id == null) {
@@ -239,7 +239,7 @@ final class Preparation {
     tags.require(id);
     long last = (exclusive ? id.firstFrom() : id.firstAfter()) - 1;
     if (last >= 0) {
-      words.set(index, Words.bytes(last));
+      arguments.set(index, Words.bytes(last));
     }
     return last;
   }
@@ -265,7 +265,7 @@ final class Preparation {
           "this range exceeds the limit of "
               + Layout.ENTRIES_MAX
               + " changes or 16 MB per reply: "
-              + (about.count() == 0 ? "use COUNT" : "use a lower COUNT"));
+              + (options.count() == 0 ? "use COUNT" : "use a lower COUNT"));
     }
   }
 }

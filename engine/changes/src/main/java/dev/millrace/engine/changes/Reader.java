@@ -37,7 +37,7 @@ final class Reader implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reader.class);
 
   /** The polling interval while a client is blocked waiting for changes. */
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -45,7 +45,7 @@ final class Reader implements AutoCloseable {
    * A blocked reader triggers an early fsync only for up to this many unsynced bytes. Under heavier
    * writes, fsyncs follow {@code appendfsync}.
    */
-  private static final long FORCED_BYTES_MAX = 1 << 20;
+  private static final long EARLY_FSYNC_BYTES_MAX = 1 << 20;
 
   /** Saving the groups and refreshing positions each use at most 1 / SAVING_PARTS of the time. */
   private static final int SAVING_PARTS = 10;
@@ -67,7 +67,7 @@ final class Reader implements AutoCloseable {
   private final LongSupplier retentionBytes;
   private final GroupsFile file;
   private final GroupsShown shown;
-  private final Queue<Question> asked = new ConcurrentLinkedQueue<>();
+  private final Queue<Question> requests = new ConcurrentLinkedQueue<>();
   private final List<Waiting> waiting = new ArrayList<>();
   private final Thread thread = Thread.ofPlatform().daemon().name("changes").unstarted(this::run);
   private volatile boolean closed;
@@ -81,7 +81,7 @@ final class Reader implements AutoCloseable {
   private int savedPositions;
   private long refreshDueNanos = System.nanoTime();
   private long seenEnd;
-  private long forcedTo;
+  private long fsyncRequestedTo;
   private boolean unsaved;
 
   /** The time spent reading since the last pause, and the retention limit for that reader. */
@@ -134,7 +134,7 @@ final class Reader implements AutoCloseable {
 
   /** Queues a request, which is answered asynchronously. Any thread. */
   void ask(Question question) {
-    asked.add(question);
+    requests.add(question);
     LockSupport.unpark(thread);
   }
 
@@ -150,7 +150,7 @@ final class Reader implements AutoCloseable {
         round();
       } catch (IOException | RuntimeException e) {
         LOG.error("Cannot serve the change stream", e);
-        for (Question next = asked.poll(); next != null; next = asked.poll()) {
+        for (Question next = requests.poll(); next != null; next = requests.poll()) {
           refuse(next, "ERR cannot serve the change stream: " + FileTrouble.of(e));
         }
         LockSupport.parkNanos(IDLE_NANOS);
@@ -176,9 +176,9 @@ final class Reader implements AutoCloseable {
       readNanos = 0;
     }
     // The sleep above may have consumed the unpark permit of a request or of close().
-    if (asked.isEmpty() && !closed) {
+    if (requests.isEmpty() && !closed) {
       long idle = session != null && session.hasGroups() ? REFRESH_NANOS : IDLE_NANOS;
-      LockSupport.parkNanos(this, waiting.isEmpty() ? idle : LOOK_NANOS);
+      LockSupport.parkNanos(this, waiting.isEmpty() ? idle : POLL_NANOS);
     }
   }
 
@@ -189,9 +189,9 @@ final class Reader implements AutoCloseable {
     }
     now.noteTime();
     followMaster(now);
-    for (Question next = asked.peek(); next != null && isCurrent(now); next = asked.peek()) {
+    for (Question next = requests.peek(); next != null && isCurrent(now); next = requests.peek()) {
       followMaster(now);
-      asked.remove();
+      requests.remove();
       long block = Words.of(next.words()).blockMillis();
       long until = block == 0 ? 0 : System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(block);
       Outcome outcome = answer(now, next, block >= 0);
@@ -313,7 +313,7 @@ final class Reader implements AutoCloseable {
       refuse(question, "ERR cannot serve the change stream: see the server log");
       throw e;
     }
-    if (waits && isNothing(reply)) {
+    if (waits && isNullReply(reply)) {
       reply.discardChain();
       return Outcome.AWAITS_CHANGES;
     }
@@ -341,7 +341,7 @@ final class Reader implements AutoCloseable {
       shown.set(now.refresh(), now::end);
       save(now);
       replication.send(now.state());
-    } else if (!isNothing(reply)) {
+    } else if (!isNullReply(reply)) {
       replication.changed();
       replication.sendIfDue(now::state);
       journal(now, question.words());
@@ -367,7 +367,7 @@ final class Reader implements AutoCloseable {
   }
 
   /** Whether this is the null reply of XREAD and related commands when there is no data. */
-  private static boolean isNothing(ReplyBuffer reply) {
+  private static boolean isNullReply(ReplyBuffer reply) {
     return Memory.getByte(reply.address()) == '_'
         || (reply.length() == 5 && Memory.getByte(reply.address() + 1) == '-');
   }
@@ -397,9 +397,9 @@ final class Reader implements AutoCloseable {
   private void force(SegmentedLog log) {
     long written = log.writtenOffset();
     if (log.options().fsync() == FsyncPolicy.EVERYSEC
-        && written > Math.max(forcedTo, log.durableOffset())
-        && written - log.durableOffset() <= FORCED_BYTES_MAX) {
-      forcedTo = written;
+        && written > Math.max(fsyncRequestedTo, log.durableOffset())
+        && written - log.durableOffset() <= EARLY_FSYNC_BYTES_MAX) {
+      fsyncRequestedTo = written;
       server
           .executor()
           .execute(() -> {

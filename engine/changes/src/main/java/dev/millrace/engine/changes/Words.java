@@ -21,7 +21,7 @@ record Words(String name, int streams, int group, long count, long blockMillis, 
   /** The index of the ID in XGROUP CREATE and XGROUP SETID. */
   static final int GROUP_POSITION = 4;
 
-  private static final long NOT_AT_ALL = -1;
+  private static final long NON_BLOCKING = -1;
 
   /** Parses the options of XREAD and XREADGROUP, and the COUNT option of other commands. */
   static Words of(List<byte[]> all) {
@@ -29,13 +29,13 @@ record Words(String name, int streams, int group, long count, long blockMillis, 
     int streams = 0;
     int group = 0;
     long count = 0;
-    long block = NOT_AT_ALL;
+    long block = NON_BLOCKING;
     boolean claims = false;
     boolean isRead = name.equals("xread") || name.equals("xreadgroup");
     for (int i = isRead ? 1 : all.size(); i < all.size() && streams == 0; i++) {
       switch (at(all, i)) {
         case "count" -> count = Math.max(0, number(all, ++i, 0));
-        case "block" -> block = number(all, ++i, NOT_AT_ALL);
+        case "block" -> block = number(all, ++i, NON_BLOCKING);
         case "group" -> {
           group = i + 1;
           i += 2;

@@ -25,24 +25,24 @@ final class WritersFirst {
    */
   private static final double RELIEVED_LOAD = 0.7;
 
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
   private final DoubleSupplier load;
-  private final int processors;
+  private final int cores;
   private boolean busy;
-  private long lookedNanos;
-  private long offsetThen;
+  private long sampledNanos;
+  private long sampledOffset;
 
   /**
    * Starts unthrottled.
    *
    * @param load the CPU utilization of all cores since the last call, from 0 to 1
    */
-  WritersFirst(DoubleSupplier load, int processors, long nowNanos) {
+  WritersFirst(DoubleSupplier load, int cores, long nowNanos) {
     this.load = load;
-    this.processors = processors;
-    this.lookedNanos = nowNanos;
+    this.cores = cores;
+    this.sampledNanos = nowNanos;
   }
 
   /**
@@ -54,15 +54,15 @@ final class WritersFirst {
    * @param keptBytes the retention limit for that reader
    */
   long pauseNanos(long workedNanos, long nowNanos, long offset, long behindBytes, long keptBytes) {
-    if (nowNanos - lookedNanos >= LOOK_NANOS) {
-      long millis = TimeUnit.NANOSECONDS.toMillis(nowNanos - lookedNanos);
+    if (nowNanos - sampledNanos >= SAMPLE_NANOS) {
+      long millis = TimeUnit.NANOSECONDS.toMillis(nowNanos - sampledNanos);
       double threshold = busy ? RELIEVED_LOAD : BUSY_LOAD;
-      busy = offset - offsetThen > BUSY_BYTES_PER_MILLI * millis && load.getAsDouble() > threshold;
-      lookedNanos = nowNanos;
-      offsetThen = offset;
+      busy = offset - sampledOffset > BUSY_BYTES_PER_MILLI * millis && load.getAsDouble() > threshold;
+      sampledNanos = nowNanos;
+      sampledOffset = offset;
     }
     return busy && behindBytes < keptBytes / 2
-        ? Math.min(PAUSE_NANOS_MAX, workedNanos * PART / processors)
+        ? Math.min(PAUSE_NANOS_MAX, workedNanos * PART / cores)
         : 0;
   }
 }

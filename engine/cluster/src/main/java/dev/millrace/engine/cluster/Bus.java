@@ -37,7 +37,7 @@ final class Bus implements AutoCloseable {
   private final NodeLayers layers;
   private final BusInbox inbox;
   private final Cluster cluster;
-  private final List<ServerSocket> entrances = new ArrayList<>();
+  private final List<ServerSocket> serverSockets = new ArrayList<>();
   private final Set<BusConnection> open = ConcurrentHashMap.newKeySet();
 
   Bus(Config config, NodeLayers layers, Executor executor, Cluster cluster) {
@@ -55,7 +55,7 @@ final class Bus implements AutoCloseable {
   void listen(int port) throws IOException {
     for (BindName name : BindName.of(config.network.bind.value())) {
       try {
-        entrances.add(name.listen(port).socket());
+        serverSockets.add(name.listen(port).socket());
       } catch (IOException e) {
         if (!name.maySkip()) {
           throw new IOException(
@@ -63,7 +63,7 @@ final class Bus implements AutoCloseable {
         }
       }
     }
-    if (entrances.isEmpty()) {
+    if (serverSockets.isEmpty()) {
       throw new BindException(
           "none of the bind addresses is available on this host for the cluster bus port");
     }
@@ -71,7 +71,7 @@ final class Bus implements AutoCloseable {
 
   /** Starts accepting connections. */
   void open() {
-    for (ServerSocket entrance : entrances) {
+    for (ServerSocket entrance : serverSockets) {
       Thread.ofVirtual().name("bus entrance").start(() -> accept(entrance));
     }
   }
@@ -190,7 +190,7 @@ final class Bus implements AutoCloseable {
 
   @Override
   public void close() {
-    for (ServerSocket entrance : entrances) {
+    for (ServerSocket entrance : serverSockets) {
       try {
         entrance.close();
       } catch (IOException e) {

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ClusterNode implements Membership, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
-  private static final int TICKS_PER_LOOK = 10;
+  private static final int TICKS_PER_REDIRECT_CHECK = 10;
 
   private final Config config;
   private final Directives settings;
@@ -51,7 +51,7 @@ final class ClusterNode implements Membership, AutoCloseable {
   private final Redirects redirects;
   private final Answers answers;
   private final Orders orders;
-  private final Request waited = new Request();
+  private final Request blockedRequest = new Request();
   private @Nullable Joined joined;
   private long ticks;
 
@@ -152,7 +152,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     joined().bus.inbox().drain();
     cluster.tick();
     joined().openSlots.tick();
-    if (ticks % TICKS_PER_LOOK == 0 && server().clients().blockedCount() > 0) {
+    if (ticks % TICKS_PER_REDIRECT_CHECK == 0 && server().clients().blockedCount() > 0) {
       redirectWaiting();
     }
   }
@@ -174,8 +174,8 @@ final class ClusterNode implements Membership, AutoCloseable {
   private void redirectWaiting() {
     for (Client client : List.copyOf(server().clients().all())) {
       if (client.blocker() instanceof KeyWait wait) {
-        client.selectBlocked(waited);
-        String elsewhere = redirects.whileWaiting(client, waited, wait.command());
+        client.selectBlocked(blockedRequest);
+        String elsewhere = redirects.whileWaiting(client, blockedRequest, wait.command());
         if (elsewhere != null) {
           server().clients().endWait(client, elsewhere);
         }

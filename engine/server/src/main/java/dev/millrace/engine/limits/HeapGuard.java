@@ -36,16 +36,16 @@ final class HeapGuard implements Gatekeeper, Periodic {
   /**
    * Heap thresholds in percent: usage that triggers a GC, then high and critical usage after it.
    */
-  private static final int LOOKED_AT = 80;
+  private static final int CHECK_PERCENT = 80;
 
-  private static final int MUCH = 70;
-  private static final int TOO_MUCH = 85;
+  private static final int HIGH_PERCENT = 70;
+  private static final int CRITICAL_PERCENT = 85;
 
   /** Rate-limits the GCs, each of which takes a fraction of a second on a nearly full heap. */
-  private static final long LOOK_AGAIN_MILLIS = 10_000;
+  private static final long RECHECK_MILLIS = 10_000;
 
   /** Full names of the commands that retain heap state, in addition to the blocking commands. */
-  private static final Set<String> REMEMBERED =
+  private static final Set<String> HEAP_GROWING_COMMANDS =
       Set.of(
           "subscribe",
           "psubscribe",
@@ -64,7 +64,7 @@ final class HeapGuard implements Gatekeeper, Periodic {
 
   private final ProcessMemory heap;
   private Room room = Room.ENOUGH;
-  private final Cooldown collection = new Cooldown(LOOK_AGAIN_MILLIS);
+  private final Cooldown collection = new Cooldown(RECHECK_MILLIS);
 
   HeapGuard(ProcessMemory heap) {
     this.heap = heap;
@@ -79,7 +79,7 @@ final class HeapGuard implements Gatekeeper, Periodic {
     boolean grows =
         asked == Asked.TO_QUEUE
             || command.has(CommandFlag.BLOCKING)
-            || REMEMBERED.contains(command.fullName());
+            || HEAP_GROWING_COMMANDS.contains(command.fullName());
     return grows ? REFUSAL : null;
   }
 
@@ -92,7 +92,7 @@ final class HeapGuard implements Gatekeeper, Periodic {
   @Override
   public void tick(long nowMillis) {
     long max = heap.heapMaxBytes();
-    if (heap.heapUsedBytes() < max / 100 * LOOKED_AT && room == Room.ENOUGH) {
+    if (heap.heapUsedBytes() < max / 100 * CHECK_PERCENT && room == Room.ENOUGH) {
       return;
     }
     if (!collection.isOver(nowMillis) && room != Room.ENOUGH) {
@@ -102,7 +102,7 @@ final class HeapGuard implements Gatekeeper, Periodic {
     collection.start(nowMillis);
     long keptPercent = heap.heapUsedBytes() / Math.max(1, max / 100);
     Room before = room;
-    room = keptPercent < MUCH ? Room.ENOUGH : keptPercent < TOO_MUCH ? Room.LITTLE : Room.NONE;
+    room = keptPercent < HIGH_PERCENT ? Room.ENOUGH : keptPercent < CRITICAL_PERCENT ? Room.LITTLE : Room.NONE;
     if (room != before) {
       LOG.warn(
           room == Room.ENOUGH

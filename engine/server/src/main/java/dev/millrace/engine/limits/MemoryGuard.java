@@ -24,7 +24,7 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
       "OOM command not allowed when used memory > 'maxmemory'.";
   private static final long QUEUE_BYTES_MAX_WHEN_FULL = 16 << 20;
   private static final long EVICTION_NANOS_MAX = 500_000;
-  private static final int EVICTIONS_BETWEEN_LOOKS = 16;
+  private static final int EVICTIONS_PER_TIME_CHECK = 16;
 
   private final Environment environment;
   private final Dataset dataset;
@@ -151,7 +151,7 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
         return false;
       } else {
         evicted++;
-        unfinished = evicted % EVICTIONS_BETWEEN_LOOKS == 0 && environment.nanoTime() > deadline;
+        unfinished = evicted % EVICTIONS_PER_TIME_CHECK == 0 && environment.nanoTime() > deadline;
       }
       if (unfinished) {
         return true;

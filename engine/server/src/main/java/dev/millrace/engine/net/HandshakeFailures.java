@@ -15,26 +15,26 @@ final class HandshakeFailures {
   static final String HUNG_UP = "the peer closed the connection during the handshake";
 
   private static final Logger LOG = LoggerFactory.getLogger(HandshakeFailures.class);
-  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private long toldNanos = System.nanoTime() - SILENCE_NANOS;
-  private long untold;
+  private long loggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
+  private long suppressed;
 
   /** Reports a handshake that was rejected, or abandoned by the client. */
   synchronized void report(AcceptedSocket socket, String reason) {
     long now = System.nanoTime();
-    if (now - toldNanos < SILENCE_NANOS) {
-      untold++;
+    if (now - loggedNanos < LOG_INTERVAL_NANOS) {
+      suppressed++;
       return;
     }
-    String others = untold == 0 ? "" : " (" + untold + " earlier failures were not logged)";
+    String others = suppressed == 0 ? "" : " (" + suppressed + " earlier failures were not logged)";
     LOG.warn(
         "TLS handshake with {} failed: {}{}",
         Connection.text(socket.remote(), "?"),
         reason,
         others);
-    toldNanos = now;
-    untold = 0;
+    loggedNanos = now;
+    suppressed = 0;
   }
 
   /** The message of the root cause, which is where certificate errors are described. */

@@ -118,7 +118,7 @@ final class Intake implements Endpoint {
 
   private void fail(Throwable cause) {
     LOG.error("Closing {} after an unexpected error", connection, cause);
-    cutOff(Closing.AT_ONCE);
+    abort(Closing.AT_ONCE);
   }
 
   /** Returns the nanoseconds since the previous call; called once per batch. */
@@ -319,33 +319,33 @@ final class Intake implements Endpoint {
   }
 
   void closeNow() {
-    cutOff(Closing.AT_ONCE);
+    abort(Closing.AT_ONCE);
     advance();
   }
 
   /** Closes at once and logs why; {@code where} says what the requests waited for. */
   void closeForInputLimit(String where) {
-    if (!isCutOff()) {
+    if (!isAborted()) {
       LOG.warn(
           "Closing client that reached max query buffer length: addr={} has {} bytes of requests"
               + " {}, more than client-query-buffer-limit",
           connection.remoteAddress(),
           requests.bytes(),
           where);
-      cutOff(Closing.FOR_INPUT_LIMIT);
+      abort(Closing.FOR_INPUT_LIMIT);
       mailbox.run(this::advance);
     }
   }
 
-  private void cutOff(Closing how) {
-    if (!isCutOff()) {
+  private void abort(Closing how) {
+    if (!isAborted()) {
       closing = how;
     }
     requests.discard();
     link.close();
   }
 
-  private boolean isCutOff() {
+  private boolean isAborted() {
     return closing == Closing.AT_ONCE || closing == Closing.FOR_INPUT_LIMIT;
   }
 
@@ -374,7 +374,7 @@ final class Intake implements Endpoint {
       return true;
     }
     if (announced == Announced.CONNECTED) {
-      if (!isCutOff() && connection.waitsFor() != Wait.EVENT) {
+      if (!isAborted() && connection.waitsFor() != Wait.EVENT) {
         if (requests.hasUnfinished()) {
           return true;
         }

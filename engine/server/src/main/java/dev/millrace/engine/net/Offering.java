@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
  * <p>Owned by: its event loop.
  */
 final class Offering {
-  /** Like {@link #commandsUntoldMax}, in bytes. Reply size is estimated from the last reply. */
-  private static final int BYTES_UNTOLD = 64 * 1024;
+  /** Like {@link #pendingCommandsMax}, in bytes. Reply size is estimated from the last reply. */
+  private static final int PENDING_BYTES_MAX = 64 * 1024;
 
   /** Above this, running the commands takes longer than waking another core. */
   static final int COMMANDS_ON_THIS_CORE = 63;
@@ -44,7 +44,7 @@ final class Offering {
    * Wakes the executor before the poll ends once this many commands are pending. An early start
    * pays off only if the executor has its own core.
    */
-  private final int commandsUntoldMax;
+  private final int pendingCommandsMax;
 
   private final RequestSink sink;
   private final LongSupplier pollNanos;
@@ -54,10 +54,10 @@ final class Offering {
   private final Polling polling;
   private final Backoff lending;
 
-  private int commandsUntold;
-  private long bytesUntold;
-  private int clientsHeard;
-  private long firstHeardAt;
+  private int pendingCommands;
+  private long pendingBytes;
+  private int clientsInPoll;
+  private long firstRequestAt;
   private long largePollAt;
 
   /**
@@ -72,7 +72,7 @@ final class Offering {
       LongSupplier pollNanos,
       BooleanSupplier mayLendCore) {
     this.environment = environment;
-    this.commandsUntoldMax = environment.cores() > 2 ? 64 : 1024;
+    this.pendingCommandsMax = environment.cores() > 2 ? 64 : 1024;
     this.sink = sink;
     this.pollNanos = pollNanos;
     this.mayLendCore = mayLendCore;
@@ -90,48 +90,48 @@ final class Offering {
     if (!sink.offer(batch)) {
       return false;
     }
-    long now = clientsHeard == 0 ? environment.nanoTime() : firstHeardAt;
+    long now = clientsInPoll == 0 ? environment.nanoTime() : firstRequestAt;
     offered(commands, bytes + intake.lastReplyBytes(), intake.sinceLastRequest(now), now);
     return true;
   }
 
   /** Counts a batch that the sink has taken. */
   void offered(int commands, long bytes, long nanosSinceClientsLast, long polledAt) {
-    firstHeardAt = polledAt;
-    commandsUntold += commands;
-    bytesUntold += bytes;
-    clientsHeard++;
+    firstRequestAt = polledAt;
+    pendingCommands += commands;
+    pendingBytes += bytes;
+    clientsInPoll++;
     rate.request(nanosSinceClientsLast);
-    if (commandsUntold >= commandsUntoldMax || bytesUntold >= BYTES_UNTOLD) {
+    if (pendingCommands >= pendingCommandsMax || pendingBytes >= PENDING_BYTES_MAX) {
       largePollAt = polledAt;
-      commandsUntold = 0;
-      bytesUntold = 0;
+      pendingCommands = 0;
+      pendingBytes = 0;
       sink.offered();
     }
   }
 
   /** Wakes the executor for all batches offered since the last call. */
   void handOver() {
-    if (clientsHeard == 0) {
+    if (clientsInPoll == 0) {
       return;
     }
     long now = environment.nanoTime();
-    rate.polled(firstHeardAt, clientsHeard);
+    rate.polled(firstRequestAt, clientsInPoll);
     long nanos = pollNanos.getAsLong();
-    boolean isLarge = commandsUntold > COMMANDS_ON_THIS_CORE || largePollAt == firstHeardAt;
+    boolean isLarge = pendingCommands > COMMANDS_ON_THIS_CORE || largePollAt == firstRequestAt;
     // With a deep pipeline or a large value, a wake-up is cheaper than busy-polling.
     boolean polls =
-        !isLarge && rate.areFewAndQuick(nanos) && polling.begin(firstHeardAt, now + nanos);
+        !isLarge && rate.areFewAndQuick(nanos) && polling.begin(firstRequestAt, now + nanos);
     if (polls) {
       sink.expectMore(now + nanos);
     }
-    if (commandsUntold > COMMANDS_ON_THIS_CORE) {
+    if (pendingCommands > COMMANDS_ON_THIS_CORE) {
       largePollAt = now;
     }
     boolean isLight = !polls && now - largePollAt >= AFTER_LARGE_POLL_NANOS;
-    clientsHeard = 0;
-    commandsUntold = 0;
-    bytesUntold = 0;
+    clientsInPoll = 0;
+    pendingCommands = 0;
+    pendingBytes = 0;
 
     if (isLight && mayLendCore.getAsBoolean() && !lending.isResting(now)) {
       lendCore(now);
@@ -155,7 +155,7 @@ final class Offering {
 
   /** Whether the loop must stay awake, because it has batches to hand over or is busy-polling. */
   boolean staysAwake() {
-    if (clientsHeard > 0) {
+    if (clientsInPoll > 0) {
       return true;
     }
     boolean polls = polling.goesOn(environment.nanoTime());

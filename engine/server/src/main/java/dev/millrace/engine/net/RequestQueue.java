@@ -46,7 +46,7 @@ final class RequestQueue {
   private final RequestDecoder decoder;
   private final ReadAhead ahead = new ReadAhead();
   private @Nullable RequestBatch filling;
-  private @Nullable RequestBatch away;
+  private @Nullable RequestBatch inFlight;
   private Decoding decoding = Decoding.CURRENT;
 
   RequestQueue(Connection connection, LoopMailbox mailbox, RequestLimits limits) {
@@ -104,7 +104,7 @@ final class RequestQueue {
       return;
     }
     boolean restricted = connection.restricted();
-    if (restricted && away != null) {
+    if (restricted && inFlight != null) {
       decoding = Decoding.POSTPONED;
       return;
     }
@@ -161,19 +161,19 @@ final class RequestQueue {
   /** Returns the next ready batch and marks it in flight; null if there is none. */
   @Nullable RequestBatch next() {
     RequestBatch ready = filling;
-    if (away != null || ready == null || (ready.count() == 0 && ready.error() == null)) {
+    if (inFlight != null || ready == null || (ready.count() == 0 && ready.error() == null)) {
       return null;
     }
     carryTail(ready);
-    away = ready;
+    inFlight = ready;
     decode();
     return ready;
   }
 
   /** Called when the executor has finished the batch. */
   void returned(RequestBatch batch) {
-    assert batch == away : "a batch given back twice";
-    away = null;
+    assert batch == inFlight : "a batch given back twice";
+    inFlight = null;
     mailbox.giveBatch(batch);
     if (decoding == Decoding.POSTPONED) {
       decode();
@@ -182,7 +182,7 @@ final class RequestQueue {
 
   /** Whether a batch is in flight or read-ahead data remains. */
   boolean hasUnfinished() {
-    return away != null || !ahead.isEmpty();
+    return inFlight != null || !ahead.isEmpty();
   }
 
   /** Drops everything except the in-flight batch, and ignores further input. */

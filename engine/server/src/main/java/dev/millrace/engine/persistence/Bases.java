@@ -75,8 +75,8 @@ public final class Bases {
   private @Nullable BaseInfo lastAdopted;
   private long bytesDuringLast;
   private boolean taking;
-  private boolean apart;
-  private boolean givenUp;
+  private boolean standalone;
+  private boolean cancelled;
   private RdbHeader.@Nullable ReplicationPoint lastPoint;
   private long failuresInARow;
   private long startedMillis;
@@ -107,12 +107,12 @@ public final class Bases {
 
   /** True while a base is being written that others may {@link #join}. */
   public boolean isTaking() {
-    return isUnderWay() && !apart;
+    return isUnderWay() && !standalone;
   }
 
   /** True while any base is being written, including a {@link #takeApart standalone} one. */
   public boolean isUnderWay() {
-    return taking && !givenUp;
+    return taking && !cancelled;
   }
 
   /** The offset of the most recently started base, which may still be incomplete. */
@@ -225,8 +225,8 @@ public final class Bases {
   private long begin(long nowMillis, boolean alone) {
     assert !taking && canBegin();
     taking = true;
-    apart = alone;
-    givenUp = false;
+    standalone = alone;
+    cancelled = false;
     startedMillis = nowMillis;
     cutOffset = cut.getAsLong();
     return cutOffset;
@@ -245,7 +245,7 @@ public final class Bases {
     if (!isUnderWay() || listeners.stream().anyMatch(Listener::isForReplica)) {
       return false;
     }
-    givenUp = true;
+    cancelled = true;
     snapshots.cancel();
     return true;
   }

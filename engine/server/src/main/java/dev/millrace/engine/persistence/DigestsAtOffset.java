@@ -95,12 +95,12 @@ public final class DigestsAtOffset {
    */
   public void request(long offset, int part, Listener listener) {
     // L7: bounds the queue by the number of clients.
-    forgetGone();
+    removeAbandoned();
     waiting.add(new Wanted(offset, part, listener));
     next = Math.min(next, offset);
   }
 
-  private void forgetGone() {
+  private void removeAbandoned() {
     waiting.removeIf(each -> each.listener().isGone());
     next = waiting.isEmpty() ? Long.MAX_VALUE : waiting.element().offset();
   }
@@ -113,7 +113,7 @@ public final class DigestsAtOffset {
   }
 
   private void take() {
-    forgetGone();
+    removeAbandoned();
     long offset = datasetOffset.getAsLong();
     List<Wanted> reached = new ArrayList<>();
     while (!waiting.isEmpty() && waiting.element().offset() <= offset) {
@@ -138,7 +138,7 @@ public final class DigestsAtOffset {
         file,
         header.apply(offset),
         () -> digest.set(read(file, parts)),
-        outcome -> tell(reached, offset, digest.get(), outcome));
+        outcome -> notifyListeners(reached, offset, digest.get(), outcome));
   }
 
   private RdbDigest read(Path file, Set<Integer> parts) throws IOException {
@@ -149,7 +149,7 @@ public final class DigestsAtOffset {
     }
   }
 
-  private static void tell(
+  private static void notifyListeners(
       List<Wanted> reached, long offset, @Nullable RdbDigest digest, SnapshotOutcome outcome) {
     if (digest != null && outcome.result() == SnapshotOutcome.Result.DONE) {
       reached.forEach(each -> each.listener().taken(offset, digest));

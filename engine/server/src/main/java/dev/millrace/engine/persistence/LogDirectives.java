@@ -59,7 +59,7 @@ final class LogDirectives {
 
   /** Registers the change listeners. The AOF was already opened with the current settings. */
   void watch() {
-    settings.appendonly.onChange(this::turn);
+    settings.appendonly.onChange(this::appendonlyChanged);
     settings.appendfsync.onChange(this::configure);
     settings.aofRetentionSize.onChange(this::configure);
     settings.aofRetentionTime.onChange(this::configure);
@@ -90,7 +90,7 @@ final class LogDirectives {
    * Handles a change of {@code appendonly}. Turning it on starts the AOF with a base of the current
    * dataset. After turning it off, the AOF is still written for replicas until the next restart.
    */
-  private void turn() throws ConfigException {
+  private void appendonlyChanged() throws ConfigException {
     if (!settings.appendonly.value()) {
       if (position.isDelayed()) {
         throw new ConfigException(

@@ -30,7 +30,7 @@ final class SaveRequests {
   private final Call call;
   private final Snapshots snapshots;
   private final RdbSaves saves;
-  private final Deque<Request> toCome = new ArrayDeque<>();
+  private final Deque<Request> queued = new ArrayDeque<>();
   private long count;
 
   /** The number of FLUSHALL commands since startup that require a save. */
@@ -51,14 +51,14 @@ final class SaveRequests {
   /** See {@link dev.millrace.engine.admin.Persistence#save}. */
   Answer add(boolean mayWait, Request request, long nowMillis) {
     boolean inTransaction = call.client().isExecuting();
-    if (isAsked()) {
+    if (isSaveRequested()) {
       return Answer.ALREADY;
     }
     if (snapshots.isRunning() && !mayWait && !inTransaction && !isSavingFlush()) {
       return Answer.BUSY;
     }
     boolean atOnce = !snapshots.isRunning() && !inTransaction;
-    toCome.add(request);
+    queued.add(request);
     if (atOnce) {
       startNext(nowMillis);
     }
@@ -67,8 +67,8 @@ final class SaveRequests {
 
   /** Cancels a requested save, but never the one that follows a FLUSHALL. */
   Cancelled cancel() {
-    if (!toCome.isEmpty()) {
-      toCome.removeLast().ended().accept(false);
+    if (!queued.isEmpty()) {
+      queued.removeLast().ended().accept(false);
       return Cancelled.SCHEDULED;
     }
     if (!isRequestedSaveRunning()) {
@@ -79,8 +79,8 @@ final class SaveRequests {
   }
 
   /** Whether a save is running or queued, other than the one for a FLUSHALL. */
-  private boolean isAsked() {
-    return !toCome.isEmpty() || isRequestedSaveRunning();
+  private boolean isSaveRequested() {
+    return !queued.isEmpty() || isRequestedSaveRunning();
   }
 
   private boolean isRequestedSaveRunning() {
@@ -98,7 +98,7 @@ final class SaveRequests {
       saves.start(call.changesTotal(), nowMillis, _ -> flushesEnded = flushesBegun);
       return true;
     }
-    Request next = toCome.poll();
+    Request next = queued.poll();
     if (next == null) {
       return false;
     }
@@ -143,7 +143,7 @@ final class SaveRequests {
 
   /** Whether INFO should report a save in progress; excludes the save after a FLUSHALL. */
   boolean isSaving() {
-    return isSavingFlush() ? isAsked() : saves.isSaving();
+    return isSavingFlush() ? isSaveRequested() : saves.isSaving();
   }
 
   /** The number of changes since the last successful save. */

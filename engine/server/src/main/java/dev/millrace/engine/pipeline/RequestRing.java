@@ -59,7 +59,7 @@ public final class RequestRing {
   private final Sequence consumed = new Sequence(Sequencer.INITIAL_CURSOR_VALUE);
   private final MpscUnboundedVarHandleArrayQueue<Runnable> control =
       new MpscUnboundedVarHandleArrayQueue<>(CONTROL_CHUNK);
-  private final MpscUnboundedVarHandleArrayQueue<Runnable> comings =
+  private final MpscUnboundedVarHandleArrayQueue<Runnable> connectionTasks =
       new MpscUnboundedVarHandleArrayQueue<>(CONTROL_CHUNK);
   private final BooleanSupplier somethingToDo = this::hasWork;
   private final BooleanSupplier controlToDo = this::hasControl;
@@ -134,7 +134,7 @@ public final class RequestRing {
    * busy script. Any thread.
    */
   public void submitConnection(Runnable task) {
-    comings.offer(task);
+    connectionTasks.offer(task);
     doorbell.ring();
   }
 
@@ -149,7 +149,7 @@ public final class RequestRing {
   }
 
   private boolean hasControl() {
-    return woken || !control.isEmpty() || !comings.isEmpty();
+    return woken || !control.isEmpty() || !connectionTasks.isEmpty();
   }
 
   /**
@@ -198,7 +198,7 @@ public final class RequestRing {
 
   /** Runs the tasks queued by {@link #submitConnection}. Executor thread. */
   public void runConnections() {
-    for (Runnable task = comings.poll(); task != null; task = comings.poll()) {
+    for (Runnable task = connectionTasks.poll(); task != null; task = connectionTasks.poll()) {
       task.run();
     }
   }

@@ -22,7 +22,7 @@ public final class OomScore {
   /** The procfs file. Writing it involves no disk I/O and does not block. */
   public static final Path OF_THIS_PROCESS = Path.of("/proc/self/oom_score_adj");
 
-  private static final int MOST = 1000;
+  private static final int SCORE_MAX = 1000;
   private static final Logger LOG = LoggerFactory.getLogger(OomScore.class);
 
   private final Path file;
@@ -30,7 +30,7 @@ public final class OomScore {
   private final BooleanSupplier isReplica;
 
   /** The original value; null while it is not overridden. */
-  private @Nullable Integer found;
+  private @Nullable Integer original;
 
   public OomScore(Path file, ServerSettings settings, BooleanSupplier isReplica) {
     this.file = file;
@@ -53,7 +53,7 @@ public final class OomScore {
   void apply() throws ConfigException {
     try {
       if (settings.oomScoreAdj.value() == OomScoreAdj.NO) {
-        putBack();
+        restore();
       } else {
         write();
       }
@@ -72,21 +72,21 @@ public final class OomScore {
     }
   }
 
-  private void putBack() throws IOException {
-    if (found != null) {
-      Files.writeString(file, found.toString());
-      found = null;
+  private void restore() throws IOException {
+    if (original != null) {
+      Files.writeString(file, original.toString());
+      original = null;
     }
   }
 
   private void write() throws IOException {
-    if (found == null) {
-      found = Integer.valueOf(Files.readString(file).strip());
+    if (original == null) {
+      original = Integer.valueOf(Files.readString(file).strip());
     }
     int value = settings.oomScoreAdjValues.value().get(isReplica.getAsBoolean() ? 1 : 0);
     if (settings.oomScoreAdj.value() != OomScoreAdj.ABSOLUTE) {
-      value += found;
+      value += original;
     }
-    Files.writeString(file, Integer.toString(Math.clamp(value, -MOST, MOST)));
+    Files.writeString(file, Integer.toString(Math.clamp(value, -SCORE_MAX, SCORE_MAX)));
   }
 }

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StopSignals {
   private static final Logger LOG = LoggerFactory.getLogger(StopSignals.class);
-  private static final Duration LOG_PATIENCE = Duration.ofMillis(500);
+  private static final Duration LOG_TIMEOUT = Duration.ofMillis(500);
 
   /** Hands a cluster master's slots to a replica, and waits for the outcome. */
   @FunctionalInterface
@@ -37,7 +37,7 @@ public final class StopSignals {
   private final Consumer<Boolean> ending;
 
   /** True from a signal until its shutdown fails or is aborted. */
-  private final AtomicBoolean asked = new AtomicBoolean();
+  private final AtomicBoolean shutdownRequested = new AtomicBoolean();
 
   /**
    * Creates the handlers.
@@ -75,7 +75,7 @@ public final class StopSignals {
     ProcessSignal.heed(
         "INT",
         () -> {
-          if (asked.get()) {
+          if (shutdownRequested.get()) {
             lifecycle.forcing();
             announce("You insist... exiting now.");
 
@@ -87,7 +87,7 @@ public final class StopSignals {
 
   /** Handles a stop signal: logs it, fails over if configured, and requests a shutdown. */
   public void end(String signal, Set<ShutdownMode> modes) {
-    asked.set(true);
+    shutdownRequested.set(true);
     announce("Received " + signal + " scheduling shutdown...");
 
     if (modes.contains(ShutdownMode.FAILOVER)) {
@@ -97,7 +97,7 @@ public final class StopSignals {
         Thread.currentThread().interrupt();
       }
     }
-    end(modes, () -> asked.set(false));
+    end(modes, () -> shutdownRequested.set(false));
   }
 
   /** Waits only briefly for the server log, which may be on a disk that hangs. */
@@ -105,7 +105,7 @@ public final class StopSignals {
     Thread logging = environment.newThread("signal-log", () -> LOG.warn("{}", message));
     logging.start();
     try {
-      environment.join(logging, LOG_PATIENCE.toNanos());
+      environment.join(logging, LOG_TIMEOUT.toNanos());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

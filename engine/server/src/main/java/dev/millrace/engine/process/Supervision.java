@@ -25,7 +25,7 @@ public final class Supervision {
 
   private static final Logger LOG = LoggerFactory.getLogger(Supervision.class);
   private static final int SIGSTOP = 19;
-  private static final int LOOK_SECONDS = 1;
+  private static final int POLL_SECONDS = 1;
   private static final int EXTEND_EVERY_SECONDS = 10;
   private static final String MORE_TIME =
       "EXTEND_TIMEOUT_USEC=" + TimeUnit.SECONDS.toMicros(3L * EXTEND_EVERY_SECONDS);
@@ -110,18 +110,18 @@ public final class Supervision {
       LOG.info("supervised by upstart, will stop to signal readiness.");
       SystemCall.returningInt("kill").call(ProcessHandle.current().pid(), SIGSTOP);
     } else if (isReplica) {
-      tell(
+      sendAsync(
           "READY=1\nSTATUS=Ready to accept connections in read-only mode. Waiting for MASTER <->"
               + " REPLICA sync");
       awaitSync(isLinked);
     } else {
-      tell("READY=1\nSTATUS=Ready to accept connections");
+      sendAsync("READY=1\nSTATUS=Ready to accept connections");
     }
   }
 
   private void awaitSync(BooleanSupplier isLinked) {
     if (thread != null) {
-      var _ = thread.schedule(() -> synced(isLinked), LOOK_SECONDS, TimeUnit.SECONDS);
+      var _ = thread.schedule(() -> synced(isLinked), POLL_SECONDS, TimeUnit.SECONDS);
     }
   }
 
@@ -129,7 +129,7 @@ public final class Supervision {
     if (!isLinked.getAsBoolean()) {
       awaitSync(isLinked);
     } else if (!busy) {
-      tell(
+      sendAsync(
           "STATUS=MASTER <-> REPLICA sync: Finished with success. Ready to accept connections in"
               + " read-write mode.");
     }
@@ -146,7 +146,7 @@ public final class Supervision {
     if (saveAnnounced) {
       saveAnnounced = false;
       busy = false;
-      tell("STATUS=Error trying to save the DB, can't exit.");
+      sendAsync("STATUS=Error trying to save the DB, can't exit.");
     }
   }
 
@@ -157,7 +157,7 @@ public final class Supervision {
 
   private void takesTime(String first) {
     busy = true;
-    tell(first + "\n" + MORE_TIME);
+    sendAsync(first + "\n" + MORE_TIME);
   }
 
   private void extend() {
@@ -166,7 +166,7 @@ public final class Supervision {
     }
   }
 
-  private void tell(String lines) {
+  private void sendAsync(String lines) {
     if (thread != null) {
       thread.execute(() -> send(lines));
     }

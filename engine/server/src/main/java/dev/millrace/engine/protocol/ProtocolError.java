@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
  * is sent and the connection is closed. The messages match Redis 7.0.
  */
 public final class ProtocolError {
-  static final ProtocolError BIG_INLINE = says("too big inline request");
-  static final ProtocolError UNBALANCED_QUOTES = says("unbalanced quotes in request");
-  static final ProtocolError BIG_COUNT_LINE = says("too big mbulk count string");
-  static final ProtocolError BIG_LENGTH_LINE = says("too big bulk count string");
-  static final ProtocolError INLINE_IN_LOG = says("unexpected inline command");
-  static final ProtocolError INVALID_COUNT = says("invalid multibulk length");
-  static final ProtocolError INVALID_LENGTH = says("invalid bulk length");
-  static final ProtocolError UNAUTHENTICATED_COUNT = says("unauthenticated multibulk length");
-  static final ProtocolError UNAUTHENTICATED_LENGTH = says("unauthenticated bulk length");
+  static final ProtocolError BIG_INLINE = withReply("too big inline request");
+  static final ProtocolError UNBALANCED_QUOTES = withReply("unbalanced quotes in request");
+  static final ProtocolError BIG_COUNT_LINE = withReply("too big mbulk count string");
+  static final ProtocolError BIG_LENGTH_LINE = withReply("too big bulk count string");
+  static final ProtocolError INLINE_IN_LOG = withReply("unexpected inline command");
+  static final ProtocolError INVALID_COUNT = withReply("invalid multibulk length");
+  static final ProtocolError INVALID_LENGTH = withReply("invalid bulk length");
+  static final ProtocolError UNAUTHENTICATED_COUNT = withReply("unauthenticated multibulk length");
+  static final ProtocolError UNAUTHENTICATED_LENGTH = withReply("unauthenticated bulk length");
 
   /** The query buffer limit was exceeded. As in Redis, the connection closes without a reply. */
   static final ProtocolError BUFFER_LIMIT =
@@ -30,7 +30,7 @@ public final class ProtocolError {
     this.reply = reply;
   }
 
-  private static ProtocolError says(String reason) {
+  private static ProtocolError withReply(String reason) {
     return new ProtocolError(
         reason, ("-ERR Protocol error: " + reason + "\r\n").getBytes(StandardCharsets.ISO_8859_1));
   }
@@ -39,7 +39,7 @@ public final class ProtocolError {
   static ProtocolError expectedDollar(byte got) {
     // An error reply is one line, so show a line break as a space.
     char shown = got == '\r' || got == '\n' ? ' ' : (char) (got & 0xff);
-    return says("expected '$', got '" + shown + "'");
+    return withReply("expected '$', got '" + shown + "'");
   }
 
   /** Whether the client exceeded {@code client-query-buffer-limit}. */

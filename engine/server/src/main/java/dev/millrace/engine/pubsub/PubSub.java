@@ -76,7 +76,7 @@ public final class PubSub implements AutoCloseable {
       topic.add(subscription);
       subscriber.add(kind, subscription);
     }
-    tell(client, kind, kind.subscribed(), name, length);
+    confirm(client, kind, kind.subscribed(), name, length);
   }
 
   /**
@@ -90,9 +90,9 @@ public final class PubSub implements AutoCloseable {
     if (ended != null) {
       ended.topic.remove(ended);
     }
-    tell(client, kind, kind.unsubscribed(), name, length);
+    confirm(client, kind, kind.unsubscribed(), name, length);
     if (ended != null) {
-      dropIfSilent(kind, ended.topic);
+      removeIfUnused(kind, ended.topic);
     }
   }
 
@@ -100,15 +100,15 @@ public final class PubSub implements AutoCloseable {
   void unsubscribeAll(Client client, Kind kind) {
     Subscriber subscriber = (Subscriber) client.subscriptions();
     if (subscriber == null || subscriber.of(kind).isEmpty()) {
-      tell(client, kind, kind.unsubscribed(), 0, -1);
+      confirm(client, kind, kind.unsubscribed(), 0, -1);
       return;
     }
     List<Subscription> all = new ArrayList<>(subscriber.of(kind).values());
     for (Subscription ended : all) {
       subscriber.remove(kind, ended.topic);
       ended.topic.remove(ended);
-      tell(client, kind, kind.unsubscribed(), ended.topic.name, ended.topic.length);
-      dropIfSilent(kind, ended.topic);
+      confirm(client, kind, kind.unsubscribed(), ended.topic.name, ended.topic.length);
+      removeIfUnused(kind, ended.topic);
     }
   }
 
@@ -150,14 +150,14 @@ public final class PubSub implements AutoCloseable {
         topic.remove(ended);
         ended.subscriber.remove(Kind.SHARD_CHANNEL, topic);
         Client client = ended.subscriber.client;
-        tell(
+        confirm(
             client,
             Kind.SHARD_CHANNEL,
             Kind.SHARD_CHANNEL.unsubscribed(),
             topic.name,
             topic.length);
       }
-      dropIfSilent(Kind.SHARD_CHANNEL, topic);
+      removeIfUnused(Kind.SHARD_CHANNEL, topic);
     }
   }
 
@@ -170,20 +170,20 @@ public final class PubSub implements AutoCloseable {
     for (Kind kind : Kind.values()) {
       for (Subscription ended : subscriber.of(kind).values()) {
         ended.topic.remove(ended);
-        dropIfSilent(kind, ended.topic);
+        removeIfUnused(kind, ended.topic);
       }
     }
     client.subscriptions(null);
   }
 
-  private void dropIfSilent(Kind kind, Topic topic) {
+  private void removeIfUnused(Kind kind, Topic topic) {
     if (topic.listeners() == 0) {
       table(kind).remove(topic);
     }
   }
 
   /** Sends a subscribe or unsubscribe confirmation; a negative length means a null channel. */
-  private void tell(Client client, Kind kind, String what, long name, int length) {
+  private void confirm(Client client, Kind kind, String what, long name, int length) {
     int protocol = client.reply().protocol();
     head.begin(3).protocol(protocol).bulk(what);
     if (length < 0) {
@@ -191,12 +191,12 @@ public final class PubSub implements AutoCloseable {
     } else {
       head.bulk(name, length);
     }
-    head.integer(listensTo(client, kind));
+    head.integer(subscriptionCount(client, kind));
     outbox.send(client, head.address(), head.bytes());
   }
 
   /** Channels and patterns are counted together, and shard channels separately. */
-  private static int listensTo(Client client, Kind kind) {
+  private static int subscriptionCount(Client client, Kind kind) {
     Subscriptions all = client.subscriptions();
     if (all == null) {
       return 0;

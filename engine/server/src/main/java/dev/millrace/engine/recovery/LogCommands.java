@@ -18,7 +18,7 @@ import java.util.List;
  */
 final class LogCommands {
   /** Commands that matter only to live replicas and subscribers. */
-  private static final List<String> UNHEARD = List.of("ping", "replconf", "publish", "spublish");
+  private static final List<String> IGNORED = List.of("ping", "replconf", "publish", "spublish");
 
   private LogCommands() {}
 
@@ -39,10 +39,10 @@ final class LogCommands {
             DataCommands.values(config, dataset, () -> {}),
             DataCommands.units(config, dataset, scripts),
             plugins.commandsOn(dataset),
-            between());
+            controlCommands());
   }
 
-  private static CommandGroup between() {
+  private static CommandGroup controlCommands() {
     return table -> {
       table.add(named("select").arity(2).handledBy(LogCommands::select));
       table.add(
@@ -51,7 +51,7 @@ final class LogCommands {
               .subcommand(named("setslot").arity(-4).handledBy(call -> {}))
               .subcommand(named("syncslots").arity(-3).handledBy(call -> {}))
               .subcommand(named("flushslot").arity(-3).handledBy(SlotDeletion::flushSlot)));
-      UNHEARD.forEach(name -> table.add(named(name).arity(-1).handledBy(call -> {})));
+      IGNORED.forEach(name -> table.add(named(name).arity(-1).handledBy(call -> {})));
     };
   }
 

@@ -260,7 +260,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
             e);
       }
       if (end < size) {
-        cut(file, end, size - end, last);
+        handleTruncatedTail(file, end, size - end, last);
       }
       before += size;
     }
@@ -283,7 +283,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
       }
     }
 
-    private void cut(Path file, long end, long lost, boolean last) throws IOException {
+    private void handleTruncatedTail(Path file, long end, long lost, boolean last) throws IOException {
       if (last && config.persistence.aofLoadTruncated.value()) {
         LOG.warn(
             "the append only file {} ends in the middle of a command or transaction:"

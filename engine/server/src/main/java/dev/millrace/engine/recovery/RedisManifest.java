@@ -36,7 +36,7 @@ public record RedisManifest(List<String> files) {
     // File names may contain arbitrary bytes.
     String text = Files.readString(manifest, StandardCharsets.ISO_8859_1);
     if (text.isEmpty()) {
-      throw damaged(manifest, "Found an empty AOF manifest");
+      throw corrupt(manifest, "Found an empty AOF manifest");
     }
     Reading reading = new Reading();
     int number = 0;
@@ -44,16 +44,16 @@ public record RedisManifest(List<String> files) {
       number++;
       String mistake = line.startsWith("#") ? null : reading.add(line);
       if (mistake != null) {
-        throw damaged(manifest, mistake + ", at line " + number + ": '" + line + "'");
+        throw corrupt(manifest, mistake + ", at line " + number + ": '" + line + "'");
       }
     }
     if (!text.endsWith("\n")) {
-      throw damaged(manifest, "Invalid AOF manifest file format, its last line is truncated");
+      throw corrupt(manifest, "Invalid AOF manifest file format, its last line is truncated");
     }
     return reading.result();
   }
 
-  private static IOException damaged(Path manifest, String how) {
+  private static IOException corrupt(Path manifest, String how) {
     return new IOException(
         "Reading the manifest file " + manifest + ": " + how + ". Restore it from a backup");
   }

@@ -165,7 +165,7 @@ public final class FullSyncs implements Slice {
       return false;
     }
     if (bases.isTaking()) {
-      joinWhoMay();
+      joinRunningBase();
     } else if (serveNewest(queue.getFirst().waiting, false)) {
       queue.removeFirst();
     } else if (mayTakeBase.getAsBoolean()) {
@@ -203,7 +203,7 @@ public final class FullSyncs implements Slice {
     }
   }
 
-  private void joinWhoMay() {
+  private void joinRunningBase() {
     long cut = bases.cutOffset();
     for (Asked asked : List.copyOf(queue)) {
       long missing = asked.offset - cut;

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on: executor thread.
  */
 public final class MillraceCommand implements CommandGroup {
-  private static final int RESYNCS_UNLESS_SAID = 10;
+  private static final int DEFAULT_RESYNC_COUNT = 10;
   private static final int FIELDS = 13;
   private static final CommandError NO_VOTERS =
       new CommandError("ERR consensus-voters is not set: consensus is disabled on this server");
@@ -259,7 +259,7 @@ public final class MillraceCommand implements CommandGroup {
     if (call.argc() > 3) {
       throw new CommandError("ERR wrong number of arguments for 'millrace|resyncs' command");
     }
-    long wanted = call.argc() == 2 ? RESYNCS_UNLESS_SAID : call.longArgument(2, BAD_COUNT);
+    long wanted = call.argc() == 2 ? DEFAULT_RESYNC_COUNT : call.longArgument(2, BAD_COUNT);
     if (wanted < -1) {
       throw BAD_COUNT;
     }

@@ -120,13 +120,13 @@ final class RdbChannels {
       throw new CommandError("ERR Unrecognized RDB client id " + channelClientId);
     }
     channel.secondOf(main);
-    hearFirst(channel);
+    linkToMain(channel);
     main.resync(channel.resync());
     channel.resync(null);
   }
 
   /** Makes input on the main connection count as a keepalive for the RDB connection. */
-  private static void hearFirst(Replica channel) {
+  private static void linkToMain(Replica channel) {
     Replica main = channel.main();
     ReplicaSender sender = channel.sender();
     if (main != null && sender != null) {
@@ -148,7 +148,7 @@ final class RdbChannels {
   void serve(
       Replica channel, ReplicaSender sender, Announcement announcement, @Nullable BaseFile rest) {
     replicas.attachChannel(channel);
-    hearFirst(channel);
+    linkToMain(channel);
     if (!channel.request().hasStream() && channel.wantedPart() != Replica.Part.ALL) {
       sendWithoutKeys(channel, sender, announcement);
       return;

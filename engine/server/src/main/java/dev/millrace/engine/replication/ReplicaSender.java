@@ -281,12 +281,12 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     if (closed && from != null) {
       leaveMemory(from);
     } else if (from != null) {
-      give(from);
+      sendFromBacklog(from);
     }
     return rounds.addAndGet(-done);
   }
 
-  private void give(BacklogReader from) {
+  private void sendFromBacklog(BacklogReader from) {
     long end = shownUpTo.applyAsLong(feeds.feeder().limit());
     while (connection.isBelow(feeds.windowBytes())) {
       long most = Math.min(SLICE_BYTES_MAX, end - from.offset());
@@ -314,7 +314,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     } else if (!connection.isBelow(feeds.windowBytes()) && !waitsForSocket && connection.isOpen()) {
       // A closed connection calls back at once, and its event loop would pump for ever.
       waitsForSocket = true;
-      connection.whenBelow(feeds.windowBytes() / 2, this::socketTookSome);
+      connection.whenBelow(feeds.windowBytes() / 2, this::onWritable);
     }
   }
 
@@ -342,7 +342,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     }
   }
 
-  private void socketTookSome() {
+  private void onWritable() {
     waitsForSocket = false;
     pump();
   }

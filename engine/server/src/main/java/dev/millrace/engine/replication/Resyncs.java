@@ -140,7 +140,7 @@ final class Resyncs {
     if (!psync.asked().equals("?")) {
       partialErrorCount++;
     }
-    if (isForTwoByValkey(replica)) {
+    if (usesValkeyDualChannel(replica)) {
       // The decision is recorded when the second connection asks for the dataset.
       replica.client().reply().simple("DUALCHANNELSYNC");
       return;
@@ -184,7 +184,7 @@ final class Resyncs {
     sender.start(isInMemory ? feeds.backlog().openReader(start) : null, start);
   }
 
-  private boolean isForTwoByValkey(Replica replica) {
+  private boolean usesValkeyDualChannel(Replica replica) {
     return replica.has(Capability.DUAL_CHANNEL)
         && !replica.has(Capability.RDB_CHANNEL_REPL)
         && replica.request() == Replica.Request.DATASET_AND_STREAM

@@ -24,7 +24,7 @@ final class WriteWaits {
   private final KeptLog log;
   private final Clients clients;
   private final List<Wait> waits = new ArrayList<>();
-  private int waitsForOwnLog;
+  private int localWaits;
   private boolean begun;
 
   WriteWaits(Replicas replicas, KeptLog log, Clients clients) {
@@ -84,37 +84,37 @@ final class WriteWaits {
   }
 
   private final class DurableWait extends Wait {
-    private final boolean onOwn;
+    private final boolean needsLocal;
     private final long wanted;
 
-    DurableWait(Client client, boolean onOwn, long wanted) {
+    DurableWait(Client client, boolean needsLocal, long wanted) {
       super(client);
-      this.onOwn = onOwn;
+      this.needsLocal = needsLocal;
       this.wanted = wanted;
     }
 
-    private boolean isOnOwn() {
+    private boolean isLocallyDurable() {
       return log.durableOffset() >= offset;
     }
 
     @Override
     boolean isForOwnLog() {
-      return onOwn;
+      return needsLocal;
     }
 
     @Override
     boolean isOver() {
-      return (!onOwn || !log.isWanted() || isOnOwn()) && replicas.durable(offset) >= wanted;
+      return (!needsLocal || !log.isWanted() || isLocallyDurable()) && replicas.durable(offset) >= wanted;
     }
 
     @Override
     void answer(ReplyWriter reply) {
-      if (onOwn && !log.isWanted()) {
+      if (needsLocal && !log.isWanted()) {
         reply.error(NO_LOG.reply());
         return;
       }
       reply.array(2);
-      reply.integer(isOnOwn() ? 1 : 0);
+      reply.integer(isLocallyDurable() ? 1 : 0);
       reply.integer(replicas.durable(offset));
     }
   }
@@ -127,14 +127,14 @@ final class WriteWaits {
   /**
    * WAITAOF.
    *
-   * @param onOwn whether a local fsync is required
+   * @param needsLocal whether a local fsync is required
    * @param wanted the number of replicas that must fsync
    */
-  void untilDurable(Call call, boolean onOwn, long wanted, long timeoutMillis) {
-    if (onOwn && !log.isWanted()) {
+  void untilDurable(Call call, boolean needsLocal, long wanted, long timeoutMillis) {
+    if (needsLocal && !log.isWanted()) {
       throw NO_LOG;
     }
-    begin(call, new DurableWait(call.client(), onOwn, wanted), timeoutMillis);
+    begin(call, new DurableWait(call.client(), needsLocal, wanted), timeoutMillis);
   }
 
   /** Blocks the client, or replies immediately if the condition is met or it may not block. */
@@ -144,14 +144,14 @@ final class WriteWaits {
       return;
     }
     waits.add(wait);
-    waitsForOwnLog += wait.isForOwnLog() ? 1 : 0;
+    localWaits += wait.isForOwnLog() ? 1 : 0;
     begun = true;
     clients.block(wait.client, wait, timeoutMillis == 0 ? 0 : call.serverMillis() + timeoutMillis);
   }
 
   private void forget(Wait wait) {
     if (waits.remove(wait)) {
-      waitsForOwnLog -= wait.isForOwnLog() ? 1 : 0;
+      localWaits -= wait.isForOwnLog() ? 1 : 0;
     }
   }
 
@@ -164,7 +164,7 @@ final class WriteWaits {
 
   /** Called after each round, because the local durable offset may have advanced. */
   void logMayHaveAdvanced() {
-    if (waitsForOwnLog > 0) {
+    if (localWaits > 0) {
       answer();
     }
   }

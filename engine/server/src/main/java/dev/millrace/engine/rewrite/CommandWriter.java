@@ -29,7 +29,7 @@ public final class CommandWriter implements AutoCloseable {
   private final CommandLookup lookup;
   private final UnaryOperator<RequestBuffer> taker;
   private final Region text = new Region(NUMBER_BYTES);
-  private RequestBuffer portion;
+  private RequestBuffer batch;
   private int arguments;
   private int commandBytes;
   private int commandArguments;
@@ -44,7 +44,7 @@ public final class CommandWriter implements AutoCloseable {
   public CommandWriter(
       CommandLookup lookup, RequestBuffer first, UnaryOperator<RequestBuffer> taker) {
     this.lookup = lookup;
-    this.portion = first;
+    this.batch = first;
     this.taker = taker;
   }
 
@@ -54,12 +54,12 @@ public final class CommandWriter implements AutoCloseable {
   }
 
   public CommandWriter word(byte[] word) {
-    portion.argument(word);
+    batch.argument(word);
     return added(word.length);
   }
 
   public CommandWriter bytes(long address, int length) {
-    portion.argument(address, length);
+    batch.argument(address, length);
     return added(length);
   }
 
@@ -99,13 +99,13 @@ public final class CommandWriter implements AutoCloseable {
 
   /** Completes the current command. */
   public void end() {
-    portion.endMade(lookup);
+    batch.endMade(lookup);
     ended();
   }
 
   /** Appends a verbatim copy of a command. */
   public void copy(Request request) {
-    portion.add(request);
+    batch.add(request);
     commandArguments = request.argc();
     ended();
   }
@@ -114,7 +114,7 @@ public final class CommandWriter implements AutoCloseable {
     arguments += commandArguments;
     commandArguments = 0;
     commandBytes = 0;
-    if (!inTransaction && (portion.filled() >= BYTES || arguments >= ARGUMENTS)) {
+    if (!inTransaction && (batch.filled() >= BYTES || arguments >= ARGUMENTS)) {
       flush();
     }
   }
@@ -130,20 +130,20 @@ public final class CommandWriter implements AutoCloseable {
 
   /** Submits the collected commands. */
   public void flush() {
-    if (portion.count() > 0) {
-      portion = taker.apply(portion);
+    if (batch.count() > 0) {
+      batch = taker.apply(batch);
     }
-    forget();
+    reset();
   }
 
   /** Restarts with a new buffer, discarding unsubmitted commands. */
   public void begin(RequestBuffer first) {
-    portion = first;
-    forget();
+    batch = first;
+    reset();
   }
 
-  private void forget() {
-    portion.clear();
+  private void reset() {
+    batch.clear();
     arguments = 0;
     commandArguments = 0;
     commandBytes = 0;

@@ -287,10 +287,10 @@ final class ServerLifecycle implements Lifecycle {
 
   private void fail() {
     LOG.error("Errors trying to shut down the server. Check the logs for more information.");
-    giveUp();
+    cancelShutdown();
   }
 
-  private void giveUp() {
+  private void cancelShutdown() {
     ending.forced.disarm();
     supervision.staysOn();
     progress.enter(Stage.SERVING);
@@ -310,7 +310,7 @@ final class ServerLifecycle implements Lifecycle {
       return false;
     }
     LOG.info("Shutdown manually aborted.");
-    giveUp();
+    cancelShutdown();
     return true;
   }
 }

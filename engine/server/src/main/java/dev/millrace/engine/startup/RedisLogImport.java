@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RedisLogImport {
   private static final Logger LOG = LoggerFactory.getLogger(RedisLogImport.class);
-  private static final String IN_THE_MAKING = ".import";
+  private static final String IMPORT_SUFFIX = ".import";
   private static final long REST_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   private final Environment environment;
@@ -73,7 +73,7 @@ final class RedisLogImport {
    */
   void run(RedisLog found, boolean isComplete, Runnable between) throws IOException {
     Path aside = OldLogs.aside(environment, found.place(), OldLogs.OF_REDIS);
-    Path made = aside.resolveSibling(aside.getFileName() + IN_THE_MAKING);
+    Path made = aside.resolveSibling(aside.getFileName() + IMPORT_SUFFIX);
     write(made, between);
     Path directory = config.persistence.logDirectory();
     if (!found.place().equals(directory) && !RedisLog.isEmpty(directory)) {
@@ -81,8 +81,8 @@ final class RedisLogImport {
       OldLogs.putAside(environment, directory, config.persistence.appendfilename.value());
     }
     Files.move(found.place(), aside, StandardCopyOption.ATOMIC_MOVE);
-    force(aside);
-    takePlace(made, directory);
+    fsyncParent(aside);
+    moveIntoPlace(made, directory);
     LOG.warn(
         "imported the redis-server AOF. It was renamed to {}, unchanged, and {}",
         aside,
@@ -109,25 +109,25 @@ final class RedisLogImport {
     }
   }
 
-  private static void takePlace(Path made, Path directory) throws IOException {
+  private static void moveIntoPlace(Path made, Path directory) throws IOException {
     // The directory may exist, but is empty.
     Files.deleteIfExists(directory);
     Files.move(made, directory, StandardCopyOption.ATOMIC_MOVE);
-    force(directory);
+    fsyncParent(directory);
   }
 
-  private static void force(Path renamed) throws IOException {
+  private static void fsyncParent(Path renamed) throws IOException {
     FileSegmentStore.syncDirectory(renamed.resolveSibling(""));
   }
 
   /** Completes or cleans up an import that a crash interrupted. */
   static void finishInterrupted(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();
-    for (Path made : inTheMaking(config.persistence.directory())) {
+    for (Path made : unfinishedImports(config.persistence.directory())) {
       String name = String.valueOf(made.getFileName());
-      Path aside = made.resolveSibling(name.substring(0, name.length() - IN_THE_MAKING.length()));
+      Path aside = made.resolveSibling(name.substring(0, name.length() - IMPORT_SUFFIX.length()));
       if (Files.exists(aside) && RedisLog.isEmpty(directory)) {
-        takePlace(made, directory);
+        moveIntoPlace(made, directory);
         LOG.warn(
             "the redis-server AOF was imported before a crash. It was renamed to {},"
                 + " unchanged, and can be deleted unless INFO persistence lists skipped data",
@@ -139,12 +139,12 @@ final class RedisLogImport {
     }
   }
 
-  private static List<Path> inTheMaking(Path directory) throws IOException {
+  private static List<Path> unfinishedImports(Path directory) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files
           .filter(file ->
               String.valueOf(file.getFileName())
-                  .matches(".*" + OldLogs.OF_REDIS + "\\d+\\" + IN_THE_MAKING))
+                  .matches(".*" + OldLogs.OF_REDIS + "\\d+\\" + IMPORT_SUFFIX))
           .toList();
     }
   }

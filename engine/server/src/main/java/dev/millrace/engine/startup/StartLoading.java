@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
  * thread.
  */
 public final class StartLoading implements LoadProgress {
-  private static final long BETWEEN_LOOKS_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-  private static final int STEPS_BETWEEN_LOOKS = 64;
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final int STEPS_PER_POLL = 64;
 
   private final Environment environment;
   private final Config config;
@@ -39,7 +39,7 @@ public final class StartLoading implements LoadProgress {
   private final Runnable serveOthers;
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();
   private volatile boolean abandoned;
-  private long lastLookNanos;
+  private long lastPollNanos;
   private int steps;
 
   /** Aborts the load because the server is stopping. */
@@ -137,7 +137,7 @@ public final class StartLoading implements LoadProgress {
       return;
     }
     steps++;
-    if (steps % STEPS_BETWEEN_LOOKS == 0) {
+    if (steps % STEPS_PER_POLL == 0) {
       look();
     }
   }
@@ -147,9 +147,9 @@ public final class StartLoading implements LoadProgress {
       throw new AbandonedException();
     }
     long now = environment.nanoTime();
-    if (now - lastLookNanos >= BETWEEN_LOOKS_NANOS) {
+    if (now - lastPollNanos >= POLL_INTERVAL_NANOS) {
       serveOthers.run();
-      lastLookNanos = environment.nanoTime();
+      lastPollNanos = environment.nanoTime();
     }
   }
 }

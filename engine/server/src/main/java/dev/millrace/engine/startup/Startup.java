@@ -73,7 +73,7 @@ public record Startup(
       throws IOException {
     boolean found = false;
     try {
-      Startup startup = look(environment, config, directories);
+      Startup startup = inspect(environment, config, directories);
       found = true;
       return startup;
     } finally {
@@ -103,7 +103,7 @@ public record Startup(
     return new StartLoading(core, this, storage, following, pausedExpiry, serveOthers);
   }
 
-  private static Startup look(Environment environment, Config config, LogDirectories directories)
+  private static Startup inspect(Environment environment, Config config, LogDirectories directories)
       throws IOException {
     LeftoverFiles.delete(config);
     if (!config.mode().keepsData()) {

@@ -91,7 +91,7 @@ public final class Tls implements SocketLayer, AutoCloseable {
     X509TrustManager trusted = new PeerVerifier(() -> authorities, this::admitted);
     server = context(ours, trusted);
     client = context(asClient, trusted);
-    remember(server.getServerSessionContext(), settings);
+    configureSessions(server.getServerSessionContext(), settings);
     parameters = server.getDefaultSSLParameters();
     parameters.setProtocols(protocols(settings.protocols.value()));
     parameters.setCipherSuites(
@@ -204,7 +204,7 @@ public final class Tls implements SocketLayer, AutoCloseable {
   }
 
   /** Java's engine cannot turn resumption off; it can only make sessions short. */
-  private static void remember(@Nullable SSLSessionContext sessions, TlsSettings settings) {
+  private static void configureSessions(@Nullable SSLSessionContext sessions, TlsSettings settings) {
     if (sessions != null) {
       boolean caching = settings.sessionCaching.value();
       sessions.setSessionCacheSize(caching ? settings.sessionCacheSize.intValue() : 1);

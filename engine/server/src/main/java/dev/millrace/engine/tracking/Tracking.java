@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
 public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoCloseable {
   private static final String CHANNEL = "__redis__:invalidate";
   private static final int BUCKETS_PER_SLICE = 256;
-  private static final int GIVEN_UP_PER_SLICE = 100;
+  private static final int EVICTIONS_PER_SLICE = 100;
 
   private final SlabAllocator memory;
   private final Clients clients;
@@ -235,8 +235,8 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     if (max == 0) {
       return false;
     }
-    for (int i = 0; i < GIVEN_UP_PER_SLICE && readers.keys() > max; i++) {
-      tell(readers.takeAny(random));
+    for (int i = 0; i < EVICTIONS_PER_SLICE && readers.keys() > max; i++) {
+      invalidate(readers.takeAny(random));
     }
     return readers.keys() > max;
   }
@@ -254,7 +254,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     if (readers.keys() > 0) {
       long entry = readers.take(keyAddress, keyLength, hash);
       if (entry != 0) {
-        tell(entry);
+        invalidate(entry);
       }
     }
   }
@@ -284,7 +284,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   }
 
   /** Invalidates an entry's key for all its readers, and frees the entry. */
-  private void tell(long entry) {
+  private void invalidate(long entry) {
     long key = ReaderTable.keyAddress(entry);
     int length = ReaderTable.keyLength(entry);
     Client current = call.current();
@@ -340,11 +340,11 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   public void keysEvicted() {
     Client client = call.current();
     if (client != null) {
-      tellPending(client, of(client));
+      sendPending(client, of(client));
     }
   }
 
-  private void tellPending(Client client, @Nullable TrackingState state) {
+  private void sendPending(Client client, @Nullable TrackingState state) {
     if (pending.isEmpty()) {
       return;
     }
@@ -364,7 +364,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   /** Sends a client the invalidations for its own writes at the end of its unit. */
   public void unitEnded(Client client) {
     TrackingState state = of(client);
-    tellPending(client, state);
+    sendPending(client, state);
     if (state != null && state.caching && !client.transaction().isOpen()) {
       Command last = client.lastCommand();
       state.caching = last != null && last.fullName().startsWith("client|");

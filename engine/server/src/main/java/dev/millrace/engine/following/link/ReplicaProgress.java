@@ -13,7 +13,7 @@ public final class ReplicaProgress {
   private static final long NOT_AWAITED = Long.MAX_VALUE;
   private static final long AS_APPLIED = -2;
 
-  private final BooleanSupplier tellsAll;
+  private final BooleanSupplier acksEveryFsync;
   private volatile long appliedOffset;
 
   // -1 while a restart would find nothing to load on disk.
@@ -27,10 +27,10 @@ public final class ReplicaProgress {
   /**
    * Starts with nothing applied.
    *
-   * @param tellsAll whether the master waits for every fsync of this replica
+   * @param acksEveryFsync whether the master waits for every fsync of this replica
    */
-  public ReplicaProgress(BooleanSupplier tellsAll) {
-    this.tellsAll = tellsAll;
+  public ReplicaProgress(BooleanSupplier acksEveryFsync) {
+    this.acksEveryFsync = acksEveryFsync;
   }
 
   /** Records the applied offset; returns true if the master has requested an ACK. */
@@ -43,7 +43,7 @@ public final class ReplicaProgress {
 
   /** Records the fsynced offset; returns true if the master is waiting for it. */
   public boolean durable(long offset) {
-    boolean isNews = offset > durableOffset && tellsAll.getAsBoolean();
+    boolean isNews = offset > durableOffset && acksEveryFsync.getAsBoolean();
     durableOffset = offset;
     if (awaited == AS_APPLIED) {
       awaited = appliedOffset;

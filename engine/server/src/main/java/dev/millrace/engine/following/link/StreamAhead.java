@@ -33,7 +33,7 @@ final class StreamAhead implements AutoCloseable {
   private final Source from;
   private final FileChannel file;
   private final long bytesMax;
-  private final Runnable heard;
+  private final Runnable onRead;
   private final Thread thread;
 
   // Guarded by this. File positions, reset to 0 whenever the buffer is drained.
@@ -49,13 +49,13 @@ final class StreamAhead implements AutoCloseable {
    *
    * @param directory where to create the file
    * @param bytesMax the maximum number of bytes to buffer
-   * @param heard called after each read
+   * @param onRead called after each read
    */
-  StreamAhead(Environment environment, Source from, Path directory, long bytesMax, Runnable heard)
+  StreamAhead(Environment environment, Source from, Path directory, long bytesMax, Runnable onRead)
       throws IOException {
     this.from = from;
     this.bytesMax = Math.max(bytesMax, CHUNK_BYTES);
-    this.heard = heard;
+    this.onRead = onRead;
     this.file = ScratchFile.open(directory);
     this.thread = environment.newThread("master-ahead", this::receive);
   }
@@ -107,7 +107,7 @@ final class StreamAhead implements AutoCloseable {
       int n = firstBytes(chunk);
       while (keep(chunk, n)) {
         n = from.read(chunk, 0, chunk.length);
-        heard.run();
+        onRead.run();
       }
     } catch (IOException e) {
       LOG.debug("stopped buffering the replication stream during the full sync: {}", e.toString());
@@ -124,7 +124,7 @@ final class StreamAhead implements AutoCloseable {
     while (!isClosed()) {
       try {
         int n = from.read(chunk, 0, 1);
-        heard.run();
+        onRead.run();
         if (chunk[0] != '\n' && chunk[0] != '\r') {
           return n;
         }

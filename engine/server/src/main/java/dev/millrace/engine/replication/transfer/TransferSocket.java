@@ -138,14 +138,14 @@ final class TransferSocket implements Wire {
    * reading, but it sends newlines meanwhile.
    */
   private final class Patience {
-    private long heard = sender.bytesHeard();
+    private long bytesSeen = sender.bytesHeard();
     private long sinceNanos = environment.nanoTime();
 
     void check() throws IOException {
       long nowNanos = environment.nanoTime();
       long heardNow = sender.bytesHeard();
-      if (heardNow != heard) {
-        heard = heardNow;
+      if (heardNow != bytesSeen) {
+        bytesSeen = heardNow;
         sinceNanos = nowNanos;
       } else if (nowNanos - sinceNanos > TimeUnit.SECONDS.toNanos(terms.timeoutSeconds())) {
         throw new IOException(

@@ -25,7 +25,7 @@ public final class TransferThreads implements AutoCloseable {
   private final Environment environment;
   private final AtomicInteger number = new AtomicInteger();
   private final ExecutorService threads;
-  private final ExecutorService looks;
+  private final ExecutorService lookups;
   private final ExecutorService compressors;
   private final Terms terms;
 
@@ -59,7 +59,7 @@ public final class TransferThreads implements AutoCloseable {
             work ->
                 ThreadPriority.threadGivingWay(
                     environment, "transfer-" + number.incrementAndGet(), NICE, work));
-    this.looks = environment.newWorker("transfer-look");
+    this.lookups = environment.newWorker("transfer-look");
     this.compressors =
         environment.newPool(
             COMPRESSORS_MAX,
@@ -78,7 +78,7 @@ public final class TransferThreads implements AutoCloseable {
 
   /** Runs a short task, such as an AOF lookup, on a thread that never waits for a replica. */
   public void look(Runnable work) {
-    looks.execute(work);
+    lookups.execute(work);
   }
 
   /** Runs a round of a compressed link's pump, which never waits. Any thread. */
@@ -95,7 +95,7 @@ public final class TransferThreads implements AutoCloseable {
   @Override
   public void close() {
     threads.shutdown();
-    looks.shutdown();
+    lookups.shutdown();
     compressors.shutdown();
     try {
       // The compressors read the backlog, which is freed next.
