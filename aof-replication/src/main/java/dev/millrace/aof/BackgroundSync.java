@@ -8,8 +8,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the cycles of a {@link LogSyncer}, and the deletion of old segments, beside the journal
- * thread.
+ * Runs {@link LogSyncer} cycles and deletes old segments, off the journal thread.
  *
  * <p>Owned by: journal thread; the cycles run on the thread {@code journal-sync}, one at a time.
  */
@@ -51,7 +50,7 @@ final class BackgroundSync {
   }
 
   private void runScheduled() {
-    // Before the cycle takes its requests, so that one that comes later schedules another.
+    // Clear the flag before the cycle collects requests, so a later request schedules a new cycle.
     scheduled.set(false);
     runCycle();
   }
@@ -78,7 +77,7 @@ final class BackgroundSync {
     requireSound();
   }
 
-  /** Throws what a cycle has failed with, if one has. */
+  /** Rethrows the failure of an earlier cycle, if any. */
   void requireSound() throws IOException {
     switch (failure) {
       case null -> {}
@@ -87,7 +86,7 @@ final class BackgroundSync {
     }
   }
 
-  /** Waits for the cycle under way, runs no other, and closes the files. */
+  /** Waits for the running cycle, prevents further cycles, and closes the files. */
   void close() {
     working.lock();
     try {

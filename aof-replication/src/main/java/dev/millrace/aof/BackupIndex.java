@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * The index next to a segment or base of a backup. A backup has these in place of a ledger: they
- * are only appended to, so any prefix of one is valid, and a backup can be copied while it runs.
+ * The index file next to a segment or base of a backup. Backups use indexes instead of a ledger: an
+ * index is append-only, so every prefix is valid and a running backup can be copied.
  *
  * <pre>
  *   type (4)  a (8)  b (8)  c (8)  d (4)  CRC-32C of these 32 bytes (4)
@@ -28,9 +28,9 @@ import java.util.zip.CRC32C;
  *   3 checksum  a: from, b: to, d: CRC-32C
  * </pre>
  *
- * @param branch identifies the history that the file belongs to; a later history has a greater one
- * @param ownFrom the offset before which the branch only repeats an earlier one
- * @param ids the replication IDs, each by the offset from which the stream was received under it
+ * @param branch identifies the history that the file belongs to; later histories have higher values
+ * @param ownFrom the offset before which the branch is identical to an earlier branch
+ * @param ids the replication IDs, keyed by the offset at which each took effect
  * @param validBytes the length of the index without a torn last record
  */
 public record BackupIndex(
@@ -41,7 +41,7 @@ public record BackupIndex(
     List<TimeMark> marks,
     boolean sealed,
     long validBytes) {
-  /** What is added to the name of the indexed file. */
+  /** Appended to the name of the indexed file. */
   public static final String SUFFIX = ".index";
 
   private static final int RECORD_BYTES = 36;
@@ -57,17 +57,17 @@ public record BackupIndex(
     return finish(begin(HEADER, branch).putLong(ownFrom));
   }
 
-  /** The record of a replication ID. */
+  /** Encodes a replication ID record. */
   public static byte[] of(long offset, ReplicationId id) {
     return finish(begin(ID, offset).put(HexFormat.of().parseHex(id.hex())));
   }
 
-  /** The record of a checksum. */
+  /** Encodes a checksum record. */
   public static byte[] of(Checksum sum) {
     return finish(begin(CHECKSUM, sum.from()).putLong(sum.to()).putLong(0).putInt(sum.crc32c()));
   }
 
-  /** The record of a time. */
+  /** Encodes a timestamp record. */
   public static byte[] of(TimeMark mark) {
     int origin = mark.origin() == TimeMark.Origin.MASTER ? 0 : 1;
     return finish(begin(TIME, mark.offset()).putLong(mark.millis()).putLong(0).putInt(origin));
@@ -96,9 +96,9 @@ public record BackupIndex(
   }
 
   /**
-   * Reads the index of the file of this name.
+   * Reads the index of the named file.
    *
-   * @throws IOException also when it is missing or corrupt
+   * @throws IOException if the index is unreadable, missing or corrupt
    */
   public static BackupIndex read(SegmentStore store, String indexed) throws IOException {
     String name = indexed + SUFFIX;
@@ -125,7 +125,7 @@ public record BackupIndex(
     for (; at + RECORD_BYTES <= content.length; at += RECORD_BYTES) {
       if (bytes.getInt(at + BODY_BYTES) != crc(content, at)) {
         if (isZeroFrom(content, at + BODY_BYTES)) {
-          // A power cut leaves zeros where the last records were to go.
+          // A power cut can leave zeros in place of the last records.
           break;
         }
         throw new IOException(name + " is corrupt: checksum mismatch at byte " + at);
@@ -161,7 +161,7 @@ public record BackupIndex(
     return true;
   }
 
-  /** The checksums of a backup as a ledger has them, for a server that starts from the backup. */
+  /** Converts a backup's checksums to ledger records, for a server that starts from the backup. */
   static List<LedgerRecord> asLedger(SegmentStore store) throws IOException {
     List<LedgerRecord> records = new ArrayList<>();
     for (SegmentName name : LogFiles.list(store).segments()) {

@@ -4,7 +4,7 @@ import dev.millrace.aof.files.FileStamp;
 import dev.millrace.aof.format.BaseName;
 import org.jspecify.annotations.Nullable;
 
-/** One base of an open log, with the checksum of its file. Threads: any. */
+/** A base of an open AOF, with its file checksum. Thread-safe. */
 final class Base extends CheckedFile {
   private final BaseInfo info;
   private volatile Content content;
@@ -19,12 +19,12 @@ final class Base extends CheckedFile {
     this.content = new Content(info.bytes(), crc32c, true);
   }
 
-  /** The same for a file that has just been written or is about to be loaded, which verifies it. */
+  /** Creates a base that needs no verification: it was just written, or loading will verify it. */
   static Base trusted(
       BaseInfo info, @Nullable Integer crc32c, @Nullable FileStamp stamp, long nowMillis) {
     Base base = new Base(info, crc32c);
     base.stamp(stamp);
-    // Without a checksum it is read soon, to learn one while the file is still as it was loaded.
+    // Without a checksum, leave it unverified so that one is computed soon after loading.
     if (crc32c != null) {
       base.verified(nowMillis);
     }

@@ -16,12 +16,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A base being written, in a temporary file that a crash leaves behind as a leftover and nothing
- * else. Write the dataset through the channel, then {@link #adopt}; closing without that removes
- * it. Holds the log from its offset on (L4). Owned by: the snapshot thread.
+ * A base being written to a temporary file, which is harmless if a crash leaves it behind. Write
+ * the dataset through the channel, then call {@link #adopt}; closing without adopting deletes the
+ * file. Pins the AOF from its offset on (L4). Owned by: the snapshot thread.
  */
 public final class BaseDraft implements WritableByteChannel {
-  /** Left on the volume beside the base, for manifest and ledger. */
+  /** Disk space reserved for the manifest and ledger, in addition to the base. */
   static final long ROOM_BESIDE_BYTES = 16L << 20;
 
   static final String RENEWAL = "renewal-";
@@ -35,14 +35,14 @@ public final class BaseDraft implements WritableByteChannel {
   private final String temporaryName;
   private final CRC32C crc = new CRC32C();
   private final @Nullable BaseIdentity received;
-  // Written by the snapshot thread alone; the journal looks how far it is.
+  // Written only by the snapshot thread; the journal reads the progress.
   private volatile @Nullable SegmentFile file;
   private volatile long position;
   private volatile boolean over;
   private volatile @Nullable FileStamp stamp;
 
   /**
-   * Takes over the pin, also if it throws. Two drafts at one offset can be open at once, so each
+   * Takes ownership of the pin, even on failure. Two drafts can be open at the same offset, so each
    * kind has its own {@code prefix}.
    */
   BaseDraft(SegmentedLog log, String prefix, long offset, Pin pin, long expectedBytes)
@@ -74,12 +74,12 @@ public final class BaseDraft implements WritableByteChannel {
     this.position = received.bytes();
   }
 
-  /** Where the dataset stands. */
+  /** The replication offset of the snapshot. */
   public long offset() {
     return offset;
   }
 
-  /** The temporary file, for those who read back what they wrote. */
+  /** The path of the temporary file, for reading it back. */
   public Path path() throws IOException {
     return log.store().path(temporaryName);
   }
@@ -90,17 +90,17 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   /**
-   * Whether the volume is too short for this base, its place in the manifest, and more of the log.
-   * The base comes first: once it stands, all of the log before it may go, and without it a full
-   * volume would stay full.
+   * Whether free space is too low to finish this base and its manifest entry while the AOF keeps
+   * growing. The base has priority, because adopting it allows all earlier segments to be deleted;
+   * without it a full volume would stay full.
    *
-   * @param written how far the log is: what comes before the base it must have in any case
+   * @param written the AOF's written offset; bytes before the base must be written regardless
    */
   boolean isShortOfRoom(long written) throws IOException {
     return !over && written >= offset && log.store().usableBytes() < missingBytes();
   }
 
-  /** The free space that it still needs for its dataset, for which readers give way. */
+  /** Free space still needed to finish this base. Readers' pins may be revoked to provide it. */
   long reservedBytes() {
     return over || file == null || position >= expectedBytes ? 0 : missingBytes();
   }
@@ -109,7 +109,7 @@ public final class BaseDraft implements WritableByteChannel {
     return Math.max(0, expectedBytes - position) + ROOM_BESIDE_BYTES;
   }
 
-  /** Whether it holds the dataset that the log had, and not another server's. */
+  /** Whether this is a snapshot of the local dataset rather than another server's. */
   boolean isRenewal() {
     return temporaryName.startsWith(LogFiles.TEMPORARY_PREFIX + RENEWAL);
   }
@@ -123,9 +123,9 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   /**
-   * Adds all remaining bytes.
+   * Writes all remaining bytes.
    *
-   * @throws DiskFullException when there is no room: close the draft
+   * @throws DiskFullException if the disk is full; the caller must close the draft
    */
   @Override
   public int write(ByteBuffer bytes) throws IOException {
@@ -144,15 +144,15 @@ public final class BaseDraft implements WritableByteChannel {
       throws IOException {
     if ((position + bytes) / CHECK_EVERY_BYTES > position / CHECK_EVERY_BYTES
         && store.usableBytes() < bytes + 2 * CHECK_EVERY_BYTES) {
-      // Had it taken the last byte, the journal would find none, and writes would be refused.
+      // Leave some space for the journal, or client writes would be refused.
       throw new DiskFullException(
           "not enough disk space for " + name, new IOException("No space left on device"));
     }
   }
 
   /**
-   * Makes it the base of the log: from now on a restart begins with it. Waits until the journal has
-   * begun the segment at its offset.
+   * Installs the draft as the base that a restart loads. Waits until the journal has started the
+   * segment at its offset.
    */
   public void adopt() throws IOException {
     finish();
@@ -161,12 +161,12 @@ public final class BaseDraft implements WritableByteChannel {
     pin.close();
   }
 
-  /** Forces what was written so far, so that never much of it waits for the disk at once. */
+  /** Fsyncs the bytes written so far, to limit the amount of dirty data. */
   public void force() throws IOException {
     openFile().sync();
   }
 
-  /** Forces what was written and closes the file. */
+  /** Fsyncs and closes the file. */
   void finish() throws IOException {
     SegmentFile open = openFile();
     open.sync();
@@ -175,7 +175,7 @@ public final class BaseDraft implements WritableByteChannel {
     stamp = log.store().stamp(temporaryName);
   }
 
-  /** Of the finished file, before it has the name under which another program could change it. */
+  /** The finished file's stamp, taken before the rename exposes it to other programs. */
   @Nullable FileStamp stamp() {
     return stamp;
   }
@@ -193,7 +193,7 @@ public final class BaseDraft implements WritableByteChannel {
     return file != null;
   }
 
-  /** Gives up the draft when it was not adopted; afterwards does nothing. */
+  /** Deletes the draft unless it was adopted. Idempotent. */
   @Override
   public void close() throws IOException {
     if (over) {

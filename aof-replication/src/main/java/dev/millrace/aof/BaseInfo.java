@@ -5,7 +5,7 @@ import java.nio.file.Path;
 /**
  * A base on disk.
  *
- * @param offset where its dataset stands
+ * @param offset replication offset of the snapshot
  * @param path its file
  * @param bytes length of the file
  */

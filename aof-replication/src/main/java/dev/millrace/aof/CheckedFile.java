@@ -7,17 +7,17 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A segment or a base: what its file must contain, and what {@link FileChecks} has found of it.
+ * A segment or base, with its expected content and the results of {@link FileChecks}.
  *
- * <p>Threads: any. The findings are written by the threads that check.
+ * <p>Thread-safe. The results are written by the checking threads.
  */
 abstract sealed class CheckedFile permits Segment, Base {
   static final long NEVER = Long.MIN_VALUE;
 
   /**
-   * The beginning of a file, as it was written.
+   * The expected length and checksum of a file or its prefix.
    *
-   * @param crc32c of its first {@code bytes} bytes; null if the ledger does not have it
+   * @param crc32c checksum of the first {@code bytes} bytes; null if the ledger does not have it
    * @param isWhole false for the open segment, which may be longer
    */
   record Content(long bytes, @Nullable Integer crc32c, boolean isWhole) {}
@@ -28,25 +28,25 @@ abstract sealed class CheckedFile permits Segment, Base {
 
   abstract String fileName();
 
-  /** The replication offset of its first byte, or of its dataset. */
+  /** The replication offset of a segment's first byte, or of a base's snapshot. */
   abstract long start();
 
   abstract Content content();
 
-  /** By how much its file is shorter than its content. */
+  /** Bytes saved by compression. */
   long savedBytes() {
     return 0;
   }
 
-  /** Opens it to read its content. */
+  /** Opens the file for reading. */
   SegmentFile open(SegmentStore store) throws IOException {
     return store.openToRead(fileName());
   }
 
-  /** Its checksum was unknown, and has been computed from the file. */
+  /** Records a previously unknown checksum that was computed from the file. */
   abstract void learn(int crc32c);
 
-  /** The stamp that the whole file had when it was last seen; null before that. */
+  /** The last observed stamp of the complete file; null before the first check. */
   final @Nullable FileStamp stamp() {
     return stamp;
   }
@@ -64,12 +64,12 @@ abstract sealed class CheckedFile permits Segment, Base {
     verifiedMillis = nowMillis;
   }
 
-  /** Whether it was found missing or corrupt. That is final, even if the file is put back. */
+  /** Whether the file was found missing or corrupt. Stays true even if the file is restored. */
   final boolean isBad() {
     return problem != null;
   }
 
-  /** What is wrong with it, such as "is missing"; null if nothing is known to be. */
+  /** The detected problem, such as "is missing", or null. */
   final @Nullable String problem() {
     return problem;
   }

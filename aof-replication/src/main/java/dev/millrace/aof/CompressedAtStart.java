@@ -14,11 +14,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a start does with compressed segments: it keeps those before the base, expands those that
- * the dataset is loaded from, and deletes the rest.
+ * Handles compressed segments at startup: keeps those before the base, decompresses those needed to
+ * load the dataset, and deletes the rest.
  *
- * <p>A release that does not know compressed segments leaves them in place, even when it replaces
- * the AOF with another history. So a file counts only if the ledger has its checksum (L5).
+ * <p>A release without compression support leaves these files in place even when it replaces the
+ * AOF with another history, so a file is accepted only if the ledger has its checksum (L5).
  *
  * <p>Owned by: the thread that starts the server.
  */
@@ -38,10 +38,10 @@ final class CompressedAtStart {
   }
 
   /**
-   * Decides for each file.
+   * Keeps, decompresses or deletes each compressed segment.
    *
    * @param from the offset of the base
-   * @param ledger null if it is lost
+   * @param ledger null if the ledger is lost
    */
   void settle(LogFiles files, boolean hasManifest, long from, @Nullable LedgerState ledger)
       throws IOException {
@@ -103,7 +103,7 @@ final class CompressedAtStart {
     }
   }
 
-  /** Deletes those behind a gap, which retention would never reach. */
+  /** Deletes compressed segments that precede a gap, which retention would never reach. */
   void removeBefore(long offset) throws IOException {
     for (SegmentName name : older.keySet().stream().sorted().toList()) {
       if (name.startOffset() < offset) {

@@ -48,7 +48,7 @@ final class CompressedSegment implements SegmentFile {
     return index;
   }
 
-  /** Decodes the frame that contains {@code position}; returns how much of it begins there. */
+  /** Decodes the frame containing {@code position}; returns the bytes from there to its end. */
   long decodeFrameAt(long position) throws IOException {
     read(ByteBuffer.allocate(0), position);
     return table.plainOffset(table.frameAt(position) + 1) - position;
@@ -74,7 +74,9 @@ final class CompressedSegment implements SegmentFile {
             stored, table.position(first), storedBytes, table.plainOffset(end) - position);
   }
 
-  /** Otherwise a replica would reject a decayed frame and ask for it again, endlessly. */
+  /**
+   * Verifies a frame before sending; a replica would reject and re-request a corrupt one forever.
+   */
   private void verifyStored(int frame) throws IOException {
     ByteBuffer bytes = storedFrame;
     if (bytes == null) {

@@ -64,7 +64,7 @@ final class Conversion {
 
   /** Returns false if it was cancelled. */
   boolean run() throws IOException {
-    // Open until the end: freeing a large file takes time, and so is not done under the lock.
+    // Keep the file open so that the slow freeing of its blocks happens outside the lock.
     try (SegmentFile plain = segment.open(store)) {
       if (isWorthIt(sample(plain)) && compress(plain)) {
         install();
@@ -75,7 +75,7 @@ final class Conversion {
     } catch (CancelledException | DiskFullException e) {
       return false;
     } catch (IOException e) {
-      // The plain file may be the cause, and is then reported like any other corrupt one.
+      // If the plain file is corrupt, report it like any other corrupt file.
       log.checks().verify(segment, bytes -> {});
       if (log.isClosed() || log.held().start() > segment.start()) {
         return false;
@@ -90,7 +90,7 @@ final class Conversion {
     return compressedBytes * 100 < plainBytes * STORED_PERCENT_MAX;
   }
 
-  /** Estimates the compressed size from a few frames, because every start tries again. */
+  /** Estimates the compressed size from a few frames. Must be cheap: it is repeated on restart. */
   private long sample(SegmentFile plain) throws IOException {
     long step = Math.max(SeekTable.FRAME_BYTES, Math.ceilDiv(plainBytes, SAMPLED_FRAMES));
     try (SeekableWriter writer = new SeekableWriter((_, _) -> {})) {
@@ -145,7 +145,7 @@ final class Conversion {
     }
   }
 
-  /** Writes come first: beside what a new base needs, this takes at most half of the free space. */
+  /** Leaves space for writes: uses at most half of the free space not reserved for a new base. */
   private void requireSpace(long bytes) throws IOException {
     if (store.usableBytes() - log.drafts().reservedBytes() - bytes < storedBytes) {
       throw new CancelledException();
@@ -170,7 +170,7 @@ final class Conversion {
   private void install() throws IOException {
     Segment compressed = segment.compressed(storedBytes);
     change(() -> {
-      // A start accepts the file only if the ledger has its checksum.
+      // Recovery accepts the file only if the ledger has its checksum.
       log.ledger().sync();
       store.rename(TEMPORARY, compressed.fileName());
     });

@@ -1,6 +1,6 @@
 package dev.millrace.aof;
 
-/** Told that stream bytes are on the disk for good, as the reply gate is. */
+/** Notified when stream bytes become durable. The reply gate is one such listener. */
 @FunctionalInterface
 public interface DurableListener {
   /**

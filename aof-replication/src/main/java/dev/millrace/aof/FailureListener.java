@@ -1,13 +1,13 @@
 package dev.millrace.aof;
 
-/** Told how the journal fares, so that the server can refuse writes, resume, or stop. */
+/** Notified of journal state changes, so that the server can refuse writes, resume, or stop. */
 @FunctionalInterface
 public interface FailureListener {
   /**
-   * The journal went into another state.
+   * Called when the journal changes state.
    *
-   * @param state the new one
-   * @param why one line for the log; empty when all is well again
+   * @param state the new state
+   * @param why a one-line reason for the server log; empty after recovery
    */
   void journalIs(JournalState state, String why);
 }

@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  * and is for any thread but the executor.
  */
 public final class FileChecks {
-  /** From {@link #repairOffset}: a restart needs no bad file. */
+  /** Returned by {@link #repairOffset} when all files needed for a restart are intact. */
   public static final long NO_REPAIR = -1;
 
-  /** How much a shutdown reads at most, apart from the rest of a segment. */
+  /** Maximum bytes verified at shutdown, rounded up to whole segments. */
   private static final long RECENT_BYTES = 128L << 20;
 
   private final SegmentedLog log;
@@ -61,7 +61,7 @@ public final class FileChecks {
     return doubts.size();
   }
 
-  /** Learns which doubts remain. */
+  /** Reloads the doubt markers, which flag commands that a power cut may have corrupted. */
   void readDoubts() throws IOException {
     doubts = Doubts.in(store);
   }
@@ -84,7 +84,7 @@ public final class FileChecks {
     return repairOffset() != NO_REPAIR;
   }
 
-  /** The CRC-32C of a base; null if it is gone or bad, or if that is not known. Never blocks. */
+  /** The CRC-32C of a base; null if unknown, or if the base is deleted or corrupt. Never blocks. */
   public @Nullable Integer checksumOf(BaseInfo base) {
     for (Base file : bases.files()) {
       if (file.info().equals(base) && !file.isBad()) {
@@ -110,7 +110,7 @@ public final class FileChecks {
     return opened.getFirst();
   }
 
-  /** Checks the segments that a replica at {@code offset} needs, before it is promised them. */
+  /** Checks the segments that a replica at {@code offset} needs, before its resync is accepted. */
   public void checkFrom(long offset) throws IOException {
     for (Segment segment : segments.all()) {
       if (segment.end(Long.MAX_VALUE) > offset) {
@@ -119,7 +119,7 @@ public final class FileChecks {
     }
   }
 
-  /** Returns if the segments from {@code offset} on may be replayed. */
+  /** Throws unless all segments from {@code offset} on are intact. */
   public void requireIntactFrom(long offset) throws IOException {
     for (Segment segment : segments.all()) {
       if (segment.end(Long.MAX_VALUE) > offset) {
@@ -128,15 +128,16 @@ public final class FileChecks {
     }
   }
 
-  /** Checks what a restart needs. */
+  /** Checks the base, segments and manifest that a restart needs. */
   public void checkForRestart() throws IOException {
     checkSegmentsForRestart();
     log.restoreManifest();
   }
 
   /**
-   * The same without the manifest. Of the files that have not changed it reads only the newest
-   * segments that were never verified: a change while one was open has left no trace in its stamp.
+   * Checks the base and segments that a restart needs. Files with unchanged stamps are not read,
+   * except for recent unverified segments: a stamp does not reveal changes made while the segment
+   * was open.
    */
   public void checkSegmentsForRestart() throws IOException {
     checkStampsForRestart();
@@ -171,7 +172,7 @@ public final class FileChecks {
     if (file.isBad()) {
       return;
     }
-    // In this order: the open segment may grow or be sealed meanwhile.
+    // Read the offset first: the open segment may grow or be sealed concurrently.
     long written = log.writtenOffset();
     CheckedFile.Content content = file.content();
     long bytes =
@@ -194,15 +195,15 @@ public final class FileChecks {
   }
 
   /**
-   * Returns if the file may be sent. The open segment is read only if {@code evenIfOpen}, because
-   * its stamp cannot tell whether an earlier verification still holds.
+   * Throws unless the file is intact. The open segment is verified only if {@code evenIfOpen},
+   * because its stamp cannot show whether an earlier verification is still valid.
    *
-   * @param pace called with the size of each piece that is read, and may wait
+   * @param pace called with the size of each chunk read; may block
    */
   void requireIntact(CheckedFile file, boolean evenIfOpen, LongConsumer pace) throws IOException {
     check(file);
     if (file.content().isWhole()) {
-      // Replicas that return together wait for one verification.
+      // Replicas that reconnect at the same time share one verification.
       synchronized (file) {
         if (file.verifiedMillis() == CheckedFile.NEVER) {
           verify(file, pace);
@@ -216,7 +217,7 @@ public final class FileChecks {
     }
   }
 
-  /** Returns if the base may be sent. */
+  /** Throws unless the base is intact. */
   void requireIntact(BaseInfo base) throws IOException {
     for (Base file : bases.files()) {
       if (file.start() == base.offset()) {
@@ -225,7 +226,7 @@ public final class FileChecks {
     }
   }
 
-  /** Reads the whole file now. */
+  /** Verifies the whole file synchronously. */
   void verify(CheckedFile file, LongConsumer pace) throws IOException {
     if (!file.isBad() && file.content().bytes() > 0) {
       Verification verification = new Verification(store, file);
@@ -234,7 +235,7 @@ public final class FileChecks {
     }
   }
 
-  /** Acts on a verification that is done. */
+  /** Records the result of a completed verification. */
   void conclude(Verification done) throws IOException {
     CheckedFile file = done.file();
     CheckedFile.Content content = done.content();
@@ -278,7 +279,7 @@ public final class FileChecks {
     return null;
   }
 
-  /** Under the lock, because the server itself may have deleted or replaced the file meanwhile. */
+  /** Marks a file as bad. Takes the lock, because the server may have deleted or replaced it. */
   void condemn(CheckedFile file, String problem) throws IOException {
     log.whileUnchanged(() -> {
       if (file.isBad() || !files().contains(file)) {
@@ -304,7 +305,7 @@ public final class FileChecks {
         : "A restart does not need it, but a rollback to before the newest base needs a full sync.";
   }
 
-  /** An empty segment has lost nothing, and a new base at its offset would not end it. */
+  /** Recreates a missing empty segment: no data was lost, and a new base would not replace it. */
   private void recreate(Segment empty) throws IOException {
     log.whileUnchanged(() -> {
       if (empty == segments.open() && !store.exists(empty.fileName())) {

@@ -1,11 +1,11 @@
 package dev.millrace.aof;
 
-/** When written stream bytes are forced to the disk: Redis's {@code appendfsync}. */
+/** When the AOF is fsynced: Redis's {@code appendfsync}. */
 public enum FsyncPolicy {
-  /** Once per ring batch, before the replies of that batch leave. */
+  /** Once per ring batch, before that batch's replies are sent. */
   ALWAYS,
   /** About once a second. */
   EVERYSEC,
-  /** Only when a segment is sealed; otherwise the system decides. */
+  /** Only when a segment is sealed; otherwise the OS decides when to flush. */
   NO
 }

@@ -5,9 +5,9 @@ import dev.millrace.backlog.Environment;
 import java.io.IOException;
 
 /**
- * How long the fsyncs of an AOF's segments take.
+ * Tracks the fsync latency of AOF segments.
  *
- * <p>Threads: written by the one that runs the fsyncs; read by any.
+ * <p>Written by the fsync thread; read by any thread.
  */
 public final class FsyncTimes {
   private final Environment environment;
@@ -44,7 +44,7 @@ public final class FsyncTimes {
     return environment.nanoTime() - started;
   }
 
-  /** How long the last one took; 0 before the first. */
+  /** Duration of the last fsync; 0 before the first. */
   public long lastNanos() {
     return lastNanos;
   }

@@ -14,10 +14,10 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * The bases of an open log, newest first, at most one per offset. A base is added only after its
+ * The bases of an open AOF, newest first, at most one per offset. A base is added only after its
  * file is durable and the manifest lists it.
  *
- * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #all} is for any thread.
+ * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #all} is thread-safe.
  */
 final class HeldBases {
   private final SegmentStore store;
@@ -56,21 +56,22 @@ final class HeldBases {
     return files;
   }
 
-  /** Continues with these bases, as when another log has replaced this one on disk. */
+  /** Replaces the list of bases, for example after the AOF was replaced on disk. */
   void replace(List<Base> found) {
     files = List.copyOf(found);
     bases = found.stream().map(Base::info).toList();
   }
 
   /**
-   * Makes a finished draft the base.
+   * Installs a finished draft as the current base.
    *
    * <pre>
-   * 1. the draft is fsynced          crash: a leftover temporary file, removed at start
-   * 2. unlearn one of that offset    crash: the old one stands; its length is not known any more
-   * 3. rename, fsync the directory   crash: a base that the manifest does not list, removed at start
-   * 4. replace the manifest          crash: the new base stands; the older one is retired at start
-   * 5. note it in the ledger         crash: its length is not known, so not compared
+   * 1. the draft is fsynced          crash: a leftover temporary file, removed at startup
+   * 2. retire the ledger record of   crash: the old base stays valid; its length is unknown
+   *    any base at the same offset
+   * 3. rename, fsync the directory   crash: a base missing from the manifest, removed at startup
+   * 4. replace the manifest          crash: the new base is valid; startup retires the old one
+   * 5. record it in the ledger       crash: its length is unknown, so it is not checked
    * 6. the caller retires older bases, then segments
    * </pre>
    */
@@ -78,7 +79,7 @@ final class HeldBases {
     long offset = draft.offset();
     BaseName name = new BaseName(offset);
     if (bases.stream().anyMatch(b -> b.offset() == offset)) {
-      // The draft replaces that file, so the length that the ledger has for it must go first.
+      // The draft overwrites that file, so first invalidate its length in the ledger.
       ledger.append(new LedgerRecord.BaseRetired(offset, clockMillis.getAsLong()));
       ledger.sync();
     }
@@ -101,7 +102,7 @@ final class HeldBases {
     replace(all);
   }
 
-  /** Deletes the former bases up to a missing or corrupt one; returns the bytes that they had. */
+  /** Deletes any missing or corrupt former base and all older ones; returns the bytes freed. */
   long deleteBadFormer() throws IOException {
     long bytes = 0;
     while (files.stream().skip(1).anyMatch(Base::isBad)) {
@@ -123,8 +124,8 @@ final class HeldBases {
   }
 
   /**
-   * The newest {@code count} offsets, and a few claimed ones. Of those the oldest are preferred, so
-   * that a later transfer never takes the base from an earlier one.
+   * Returns the newest {@code count} offsets plus a few claimed ones. Older claims are preferred,
+   * so that a new transfer never evicts the base of an earlier transfer.
    */
   static List<Long> kept(List<Long> newestFirst, int count, Set<Long> claimed) {
     return Stream.concat(
@@ -160,8 +161,8 @@ final class HeldBases {
   }
 
   /**
-   * For a log in memory: deletes the bases before the least pinned offset. No replica asks for one
-   * later, because a replica that needs a base has pinned its offset since before it was written.
+   * For an in-memory AOF: deletes the bases before the lowest pinned offset. This is safe because a
+   * replica that needs a base pins its offset before the base is written.
    */
   void forgetBefore(long pinnedOffset) throws IOException {
     for (BaseInfo base : bases) {

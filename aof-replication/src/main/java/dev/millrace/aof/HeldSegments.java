@@ -22,14 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The segments of an open log, oldest first, and the pins that keep them (L3).
+ * The segments of an open AOF, oldest first, and their pins (L3).
  *
- * <p>Pinning takes no lock. {@link #retire} first raises {@code firstHeld} and then checks the
- * pins; {@link #pin} first adds its pin and then checks {@code firstHeld}. So at least one of the
- * two sees the other, and no pin is granted on a segment that is being deleted.
+ * <p>Pinning is lock-free. {@link #retire} raises {@code firstHeld} and then checks the pins;
+ * {@link #pin} adds its pin and then checks {@code firstHeld}. At least one side sees the other, so
+ * no pin is granted on a segment that is being deleted.
  *
  * <p>Owned by: the holder of {@link SegmentedLog}'s lock, for {@link #replace}, {@link #holdAll},
- * {@link #exchange} and {@link #retire}. Everything else never blocks and is for any thread.
+ * {@link #exchange} and {@link #retire}. The other methods are thread-safe and never block.
  */
 final class HeldSegments {
   private static final Logger LOG = LoggerFactory.getLogger(HeldSegments.class);
@@ -44,7 +44,7 @@ final class HeldSegments {
   private volatile Segment[] segments;
   private volatile long followedFrom = Long.MAX_VALUE;
   private volatile List<Claim> claims = List.of();
-  // Written before a segment is deleted; the room after it.
+  // firstHeld is updated before a segment is deleted, roomBytes afterwards.
   private volatile long firstHeld;
   private volatile long roomBytes = Long.MAX_VALUE;
   private volatile RetentionLimit lastLimit = RetentionLimit.SIZE;
@@ -85,7 +85,7 @@ final class HeldSegments {
     return null;
   }
 
-  /** What may be served of a log written up to {@code end}: nothing before a bad segment. */
+  /** The range up to {@code end} that can be served. It starts after the last bad segment. */
   OffsetRange held(long end) {
     long start = firstHeld;
     for (Segment segment : segments) {
@@ -124,7 +124,7 @@ final class HeldSegments {
             segment, segments, bases.all(), end, roomBytes, options, clockMillis.getAsLong());
   }
 
-  /** The same for a claim. */
+  /** Returns the headroom of a replica's claim. */
   @Nullable Headroom headroom(Claim claim, long end, LogOptions options) {
     if (store.isInMemory()) {
       return claim.isConnected() ? Retention.headroomInMemory(claim.offset(), end) : null;
@@ -171,7 +171,7 @@ final class HeldSegments {
     segments = all;
   }
 
-  /** Like {@link #find}; the segment is not compressed until its reader is removed. */
+  /** Finds a segment and registers a reader, which prevents compression until it is removed. */
   synchronized @Nullable Segment addReader(long offset) {
     Segment segment = find(offset);
     if (segment != null) {
@@ -180,12 +180,12 @@ final class HeldSegments {
     return segment;
   }
 
-  /** Continues with another form of the same segment. */
+  /** Replaces a segment with its compressed or plain form. */
   synchronized void exchange(Segment old, Segment other) {
     segments = Arrays.stream(segments).map(s -> s.equals(old) ? other : s).toArray(Segment[]::new);
   }
 
-  /** The same, unless the segment has a reader; returns whether it was done. */
+  /** Like {@link #exchange}, but does nothing and returns false if the segment has a reader. */
   synchronized boolean exchangeUnlessRead(Segment old, Segment other) {
     if (old.hasReaders()) {
       return false;
@@ -199,8 +199,8 @@ final class HeldSegments {
   }
 
   /**
-   * Continues with the segments of a log that has replaced this one on disk. The caller publishes
-   * the new log's offsets and then calls {@link #holdAll}.
+   * Replaces the segment list after the AOF was replaced on disk. The caller publishes the new
+   * offsets and then calls {@link #holdAll}.
    */
   void replace(List<Segment> found) {
     segments = found.toArray(Segment[]::new);
@@ -212,18 +212,18 @@ final class HeldSegments {
   }
 
   /**
-   * Deletes the oldest segments, and the bases that need them, while {@link Retention} gives a
-   * reason and no pin forbids it.
+   * Deletes the oldest segments, and the bases that depend on them, as long as {@link Retention}
+   * requires it and no pin prevents it.
    *
-   * @param written where the log ends; the journal may advance it meanwhile
-   * @param options the retention limits; CONFIG SET may change them meanwhile
-   * @param reservedBytes free space that a base under way still needs
+   * @param written the AOF's end offset; the journal may advance it concurrently
+   * @param options the retention limits; CONFIG SET may change them concurrently
+   * @param reservedBytes free space still needed by a base being written
    * @return whether a file was deleted
    */
   boolean retire(LongSupplier written, Supplier<LogOptions> options, long reservedBytes)
       throws IOException {
-    // Read once, because some file systems return space only a while after a deletion. Capped,
-    // because what is deleted is added to it.
+    // Read once, because some file systems report freed space with a delay. Capped so that adding
+    // the freed bytes cannot overflow.
     long freeAtFirst = Math.min(store.usableBytes(), Long.MAX_VALUE >> 1);
     long free = freeAtFirst + bases.deleteBadFormer();
     if (store.isInMemory()) {
@@ -242,8 +242,8 @@ final class HeldSegments {
       if (reason == null) {
         break;
       }
-      // A former base only serves a rollback or a resumed full sync, so it goes before a segment
-      // that a reader needs.
+      // A former base is only needed for a rollback or a resumed full sync, so delete it in
+      // preference to a segment that a reader needs.
       if (!store.isInMemory()
           && (Retention.isBaseFirst(reason, end, bases.all(), now, limits)
               || (end > neededFrom && bases.all().size() > 1))) {
@@ -299,7 +299,7 @@ final class HeldSegments {
             segments, bases.all(), written, neededFrom, freeBytes, options, nowMillis);
   }
 
-  /** Stops granting pins on the oldest segment; false if a pin on it stays in force. */
+  /** Stops granting pins on the oldest segment; returns false if a pin on it cannot be revoked. */
   private boolean release(Segment oldest, long end, long written, RetentionLimit limit) {
     firstHeld = end;
     if (pins.leastOffset() >= end) {
@@ -315,7 +315,9 @@ final class HeldSegments {
     return true;
   }
 
-  /** After a crash the file is gone or back; before the first listed segment both are valid. */
+  /**
+   * A crash may undo the deletion, which is harmless because the manifest does not list the file.
+   */
   private void delete(Segment oldest, long end, Retention.Reason reason) throws IOException {
     dropOldest();
     lastLimit = reason.limit();

@@ -14,25 +14,24 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
- * Writes the stream from the backlog to the segments, and decides when they are fsynced. The
- * fsyncs, seals, ledger and manifest are the work of a second thread ({@link BackgroundSync}), so a
- * slow fsync delays the durable offset and not the written one. Under {@code always} the journal
- * thread does that work itself.
+ * Writes the stream from the backlog to the segments, and schedules fsyncs. A second thread ({@link
+ * BackgroundSync}) fsyncs, seals, and updates the ledger and manifest, so a slow fsync delays only
+ * the durable offset. Under {@code always} the journal thread does that work itself.
  *
- * <p>Of the ring's events it acts on ROLL and BASE_CUT (a segment begins at the offset),
- * REPLICATION_ID (payload {@link ReplicationHistory}), SYNC_REQUEST (payload {@link
- * DurableListener}, called once), CONFIGURE (payload {@link LogOptions}), CONTROL (payload {@link
- * ResyncDecision}, noted in the ledger) and STOP (payload the journal that is to stop, because
- * another may read what was meant for one that gave up). Payloads of other types are ignored.
+ * <p>Handles these ring events: ROLL and BASE_CUT (start a segment at the offset), REPLICATION_ID
+ * (payload {@link ReplicationHistory}), SYNC_REQUEST (payload {@link DurableListener}, called
+ * once), CONFIGURE (payload {@link LogOptions}), CONTROL (payload {@link ResyncDecision}, recorded
+ * in the ledger) and STOP (payload the target journal, because a successor may receive an event
+ * meant for a failed journal). Other payload types are ignored.
  *
- * <p>It holds what it has not written yet in the backlog (L3). It stops writing, and the executor
- * then makes writers wait, only while the disk is full, a base needs the remaining space, a new
- * replication ID is being fsynced (L5), or the second thread is too far behind (L7).
+ * <p>A hold keeps unwritten bytes in the backlog (L3). Writing stalls, and the executor then pauses
+ * writers, only while the disk is full, a base needs the remaining space, a new replication ID is
+ * being fsynced (L5), or the second thread is too far behind (L7).
  *
  * <p>Owned by: journal thread, except for {@link #state} and {@link #giveUp}.
  */
 public final class Journal implements EventHandler<StreamEvent> {
-  /** Beyond this many segments that wait for their fsync, the disk is not keeping up. */
+  /** Maximum segments awaiting fsync before the journal waits for the disk. */
   static final int UNSYNCED_SEGMENTS_MAX = 16;
 
   private static final int WAITING_REQUESTS_MAX = 4096;
@@ -62,10 +61,10 @@ public final class Journal implements EventHandler<StreamEvent> {
   private long lastRetireNanos;
 
   /**
-   * Takes the AOF over from where it ends, which the backlog must hold. Give it to the stream ring,
-   * whose consumer thread becomes the journal thread.
+   * Creates a journal that appends at the AOF's end offset, which must be in the backlog. Register
+   * it with the stream ring, whose consumer thread becomes the journal thread.
    *
-   * @param durableListener called by any thread when the durable offset has moved
+   * @param durableListener called on any thread when the durable offset advances
    * @param nanoClock as {@link System#nanoTime}
    */
   public Journal(
@@ -84,7 +83,7 @@ public final class Journal implements EventHandler<StreamEvent> {
         log.environment().newWorker("journal-sync"));
   }
 
-  /** The same with another way to run the fsyncs. */
+  /** Creates a journal that runs its fsyncs on {@code syncThread}. */
   Journal(
       SegmentedLog log,
       Backlog backlog,
@@ -128,8 +127,8 @@ public final class Journal implements EventHandler<StreamEvent> {
   }
 
   /**
-   * Sets what the journal thread runs whenever the written offset has advanced, before any fsync.
-   * It must neither block nor throw. Before the first event.
+   * Sets a task that the journal thread runs after each write, before any fsync. The task must
+   * neither block nor throw. Call before the first event.
    */
   public void afterWrite(Runnable task) {
     afterWrite = task;
@@ -143,7 +142,7 @@ public final class Journal implements EventHandler<StreamEvent> {
     return isSettled || health.isOver() ? SECOND_NANOS : UNSETTLED_IDLE_NANOS;
   }
 
-  /** Notes IDs that changed before this journal took its first event. Journal thread. */
+  /** Records replication ID changes that preceded this journal's first event. Journal thread. */
   public void catchUp(ReplicationHistory history) {
     try {
       log.changeHistory(writer.written(), history);
@@ -152,14 +151,14 @@ public final class Journal implements EventHandler<StreamEvent> {
     }
   }
 
-  /** Its state. Any thread. */
+  /** Returns the current state. Thread-safe. */
   public JournalState state() {
     return health.state();
   }
 
   /**
-   * Stops waiting for space on a full disk: what is not written yet will not be, and the journal
-   * goes to FAILED. For a server that must stop now. Any thread.
+   * Stops waiting for disk space, for an immediate shutdown: unwritten bytes are dropped and the
+   * journal becomes FAILED. Thread-safe.
    */
   public void giveUp() {
     health.giveUp();
@@ -189,7 +188,7 @@ public final class Journal implements EventHandler<StreamEvent> {
     }
   }
 
-  /** Nothing came for a while: the time for what is due by the clock. */
+  /** Runs periodic work while no events arrive. */
   @Override
   public void onTimeout(long sequence) {
     if (health.isOver()) {
@@ -206,7 +205,7 @@ public final class Journal implements EventHandler<StreamEvent> {
     }
   }
 
-  /** The ring ends without a STOP, as in a crash test: leave everything as it is. */
+  /** If the ring shuts down without a STOP, as in a crash test, leaves the files untouched. */
   @Override
   public void onShutdown() {
     fail("the stream ring shut down before the end of the stream");
@@ -225,11 +224,11 @@ public final class Journal implements EventHandler<StreamEvent> {
     }
   }
 
-  /** What is not written meanwhile waits in the backlog, which bounds it (L7). */
+  /** Pauses while a base needs the remaining space. The bounded backlog buffers writes (L7). */
   private void awaitBaseShortOfRoom() throws IOException {
     BaseDraft base = log.drafts().last();
     while (base != null && !health.isGivenUp() && base.isShortOfRoom(writer.written())) {
-      // A base is never adopted if the segment at its offset cannot be listed.
+      // Stop if syncing failed: the base cannot be adopted until its segment is in the manifest.
       background.requireSound();
       log.retire();
       log.environment().parkNanos(BASE_RETRY_NANOS);
@@ -237,8 +236,8 @@ public final class Journal implements EventHandler<StreamEvent> {
   }
 
   /**
-   * Lets the backlog forget what is in the file. Under {@code always} it keeps that until the fsync
-   * is done, so that it can be written again if the fsync fails. Either thread.
+   * Releases written bytes from the backlog. Under {@code always} they are held until fsynced, so
+   * that they can be rewritten if the fsync fails. Called on the journal or sync thread.
    */
   private synchronized void letGo() {
     long done =
@@ -307,7 +306,7 @@ public final class Journal implements EventHandler<StreamEvent> {
     if (due && fsyncRequestedUpTo < writer.written()) {
       requestFsync();
     }
-    // In the same cycle as the fsync, so that the checkpoint can say that its bytes are durable.
+    // Checkpoint in the same cycle as the fsync, so that it can record its bytes as durable.
     if (writer.bytesSinceCheckpoint() >= LogWriter.CHECKPOINT_BYTES
         || (now - lastCheckpointNanos >= SECOND_NANOS && writer.bytesSinceCheckpoint() > 0)) {
       writer.checkpoint(selectedDb);
@@ -340,7 +339,8 @@ public final class Journal implements EventHandler<StreamEvent> {
   private void startRequests() throws IOException {
     if (hasRequests) {
       hasRequests = false;
-      // Under always nothing unwritten is acknowledged, and a hand-off would delay every reply.
+      // With appendfsync always, replies wait for the fsync, so a thread hand-off only adds
+      // latency.
       if (log.options().fsync() == FsyncPolicy.ALWAYS
           || syncer.endedSegments() > UNSYNCED_SEGMENTS_MAX
           || syncer.waitingRequests() > WAITING_REQUESTS_MAX) {
@@ -354,7 +354,7 @@ public final class Journal implements EventHandler<StreamEvent> {
 
   private void fail(String why) {
     if (!health.isOver()) {
-      // The other thread may be waiting for space.
+      // The sync thread may be waiting for disk space.
       health.giveUp();
       release(JournalState.FAILED, why);
     }

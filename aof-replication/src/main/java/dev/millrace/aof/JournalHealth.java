@@ -9,15 +9,15 @@ import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
 
 /**
- * The state of a journal, and its wait for disk space or file descriptors. It is waiting for as
- * long as either of its two threads is.
+ * Tracks a journal's state and retries steps that lack disk space or file descriptors. The journal
+ * counts as waiting while either of its two threads is waiting.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 final class JournalHealth {
   private static final long FULL_RETRY_NANOS = 100_000_000L;
 
-  /** A deleted file returns its space only when the reader whose pin was revoked has closed it. */
+  /** A deleted file's space is freed only after the reader whose pin was revoked closes it. */
   private static final int RETRIES_AFTER_DELETION = 5;
 
   private static final int ATTEMPTS_WITH_MISSING_FILE = 5;
@@ -45,7 +45,7 @@ final class JournalHealth {
     return state.isOver();
   }
 
-  /** Ends every wait for space, now and later. */
+  /** Aborts current and future waits for disk space. */
   void giveUp() {
     givenUp = true;
   }
@@ -55,8 +55,8 @@ final class JournalHealth {
   }
 
   /**
-   * Repeats a step until it has the space and the descriptors it needs. Meanwhile the server
-   * refuses writes.
+   * Retries a step until enough disk space and file descriptors are available. The server refuses
+   * writes in the meantime.
    */
   void withRoom(DiskStep step) throws IOException {
     boolean waiting = false;
@@ -70,7 +70,7 @@ final class JournalHealth {
         }
         return;
       } catch (InterruptedIOException e) {
-        // An interrupt must not cost the AOF its journal: the same again.
+        // An interrupt must not stop the journal, so retry.
       } catch (NoSuchFileException e) {
         // Another program has deleted a temporary file or the directory. The step creates it again.
         if (++missing == ATTEMPTS_WITH_MISSING_FILE) {
@@ -80,7 +80,7 @@ final class JournalHealth {
         if (givenUp) {
           throw e;
         }
-        // Other programs' files or a changed setting may let more go than before.
+        // Retention may delete more now, because free space or the settings may have changed.
         quietRetries = log.retire() ? RETRIES_AFTER_DELETION : Math.max(0, quietRetries - 1);
         if (!waiting && quietRetries == 0) {
           waiting = true;

@@ -4,31 +4,31 @@ package dev.millrace.aof;
 public enum JournalState {
   RUNNING,
   /**
-   * There is no room on the disk. Nothing is lost: what could not be written waits in the backlog
-   * and is tried again. New writes must be refused meanwhile.
+   * The disk is full. No data is lost: unwritten bytes stay in the backlog and are retried. New
+   * writes must be refused in the meantime.
    */
   DISK_FULL,
-  /** The same, because no file can be opened. */
+  /** Like {@link #DISK_FULL}, but file descriptors are exhausted. */
   NO_DESCRIPTORS,
   /**
-   * A write or an fsync has failed. What the disk holds past the durable offset is unknown, and
-   * another attempt could only hide that, so this journal is over: the server needs a new AOF.
+   * A write or fsync failed. The file content past the durable offset is unknown, and a retry could
+   * mask data loss, so this state is terminal: the server needs a new AOF.
    */
   FAILED,
-  /** It has written everything and closed its files. */
+  /** The journal has written everything and closed its files. */
   STOPPED;
 
-  /** Whether it waits for a resource, and meanwhile takes no event from its ring. */
+  /** Whether the journal is blocked on a resource and not consuming ring events. */
   public boolean isWaiting() {
     return this == DISK_FULL || this == NO_DESCRIPTORS;
   }
 
-  /** Whether it cannot write, although it should. */
+  /** Whether an error or a lack of resources prevents writing. */
   public boolean isFailing() {
     return isWaiting() || this == FAILED;
   }
 
-  /** Whether it will never write again. */
+  /** Whether this is a terminal state. */
   public boolean isOver() {
     return this == FAILED || this == STOPPED;
   }

@@ -7,9 +7,9 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * What a start has to bring to the disk before the log goes on there. A full disk keeps no server
- * from serving what it has: what finds no room is left, in its order, to the journal, which does it
- * before it writes.
+ * Startup disk operations that must complete before the AOF is appended to. A full disk must not
+ * prevent the server from serving reads, so steps that lack space are deferred to the journal,
+ * which runs them in order before its first write.
  *
  * <p>Owned by: the thread that starts the server, then the journal thread.
  */
@@ -17,7 +17,7 @@ final class LateSteps {
 
   private final Queue<DiskStep> left = new ConcurrentLinkedQueue<>();
 
-  /** Does a step now if there is room for it and for those before it. */
+  /** Runs a step after any pending steps, or defers it if the disk is full. */
   void add(DiskStep step) throws IOException {
     left.add(step);
     try {
@@ -29,9 +29,9 @@ final class LateSteps {
   }
 
   /**
-   * Does what is left.
+   * Runs the pending steps.
    *
-   * @throws DiskFullException when there is no room yet
+   * @throws DiskFullException if the disk is still full
    */
   void finish() throws IOException {
     while (!left.isEmpty()) {

@@ -10,14 +10,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * The end of a log that is to be given up: what follows a fork inside its segment, copied into a
- * file of its own, and the names of all that is to be kept. Until {@link #rollBack} nothing of the
- * log changes; closing it without that removes the copy.
+ * A prepared AOF rollback. The bytes from the divergence point to the end of its segment are copied
+ * to a separate file. The AOF is unchanged until {@link #rollBack}; closing without a rollback
+ * deletes the copy.
  *
  * <p>Owned by: the thread that rolls back.
  */
 public final class LogCut implements AutoCloseable {
-  /** For the files that the log goes on with: what is begun must come to its end. */
+  /** Free space required for the new files, because a started rollback must be able to finish. */
   private static final long ROOM_BESIDE_BYTES = 1 << 20;
 
   private static final String TEMPORARY = LogFiles.TEMPORARY_PREFIX + "rollback.aof";
@@ -29,10 +29,10 @@ public final class LogCut implements AutoCloseable {
   private boolean used;
 
   /**
-   * Expands the segments that the shorter log needs, copies, and fsyncs.
+   * Decompresses the segments that the truncated AOF needs, then copies and fsyncs the tail.
    *
-   * @param log has all of the stream in its files
-   * @param fork where it is to end, which is the end of a unit
+   * @param log must have the whole stream written to its files
+   * @param fork the new end of the AOF; a command or transaction boundary
    */
   public LogCut(SegmentedLog log, ForkPoint fork) throws IOException {
     this.log = log;
@@ -53,7 +53,7 @@ public final class LogCut implements AutoCloseable {
   }
 
   private void prepare(long start) throws IOException {
-    // The manifest will list segments from that base on, and those after the fork are renamed.
+    // The manifest will list the segments from this base on, and discarded segments are renamed.
     long base =
         log.bases().stream()
             .mapToLong(BaseInfo::offset)
@@ -78,8 +78,8 @@ public final class LogCut implements AutoCloseable {
   }
 
   /**
-   * Ends the log at the fork (L5). No journal may be at work and nothing may be pinned. Crash
-   * steps: see {@link LogRollback}.
+   * Truncates the AOF at the divergence point (L5). The journal must be stopped and no pins may be
+   * open. See {@link LogRollback} for crash safety.
    */
   public void rollBack() throws IOException {
     log.replace(before -> {
@@ -92,7 +92,7 @@ public final class LogCut implements AutoCloseable {
     });
   }
 
-  /** What keeps the first part of what is given up, and all of it unless that was long. */
+  /** The first file of discarded writes; there are more if they span several segments. */
   public Path file() {
     return store.directory().resolve(step.cut().fileName());
   }
@@ -102,7 +102,7 @@ public final class LogCut implements AutoCloseable {
       throw new IOException(segment + " has grown since its end was copied");
     }
     if (isWholeSegment()) {
-      // Its bytes must be there before its name tells that they count no more.
+      // Fsync the content before the rename marks it as discarded.
       store.sync(segment.fileName());
     }
     store.rename(isWholeSegment() ? segment.fileName() : TEMPORARY, step.fileName());

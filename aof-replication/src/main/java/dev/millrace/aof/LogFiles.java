@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The files of a log's directory, by kind, each kind in order of offset; and the names of those
- * that are neither segment, base nor manifest.
+ * The files in an AOF directory, grouped by kind and sorted by offset, plus leftover temporary
+ * files.
  *
- * @param segments the plain ones
+ * @param segments the uncompressed segments
  */
 record LogFiles(
     List<SegmentName> segments,
@@ -21,10 +21,10 @@ record LogFiles(
     List<BaseName> bases,
     List<String> leftovers,
     boolean replicasOnly) {
-  /** What every unfinished file is called. */
+  /** Name prefix of all unfinished files. */
   static final String TEMPORARY_PREFIX = "temp-";
 
-  /** Marks a log that no restart recovers from. */
+  /** Marker file for an AOF that only serves replicas and is not loaded on restart. */
   static final String REPLICAS_ONLY = "replicas-only";
 
   static LogFiles list(SegmentStore store) throws IOException {

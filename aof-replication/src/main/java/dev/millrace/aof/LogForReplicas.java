@@ -13,17 +13,17 @@ import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
 /**
- * Starts a log only for replicas, which no restart recovers from ({@code appendonly no}). It
+ * Creates an AOF that only serves replicas and is not loaded on restart ({@code appendonly no}). It
  * becomes recoverable when the first base is adopted.
  */
 public final class LogForReplicas {
   private LogForReplicas() {}
 
   /**
-   * Starts one in a directory. Leftovers of an earlier one are deleted.
+   * Creates the AOF in a directory, deleting leftovers of a previous one.
    *
-   * @param directory of its own: one with a log that can be recovered from is refused
-   * @param offset where the stream stands
+   * @param directory a dedicated directory; rejected if it contains a recoverable AOF
+   * @param offset the current replication offset
    */
   public static SegmentedLog startIn(
       LogOptions options,
@@ -45,8 +45,8 @@ public final class LogForReplicas {
   }
 
   /**
-   * Starts one in memory, for a server that has no directory it may write to. It keeps only what
-   * replicas need at the moment, see {@link Retention}.
+   * Creates the AOF in memory, for a server without a writable directory. It retains only the data
+   * that replicas currently need; see {@link Retention}.
    */
   public static SegmentedLog startInMemory(
       LogOptions options,

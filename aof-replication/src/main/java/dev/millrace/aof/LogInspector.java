@@ -29,9 +29,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at a log's directory without changing a byte of it, with or without a server running
- * beside: what {@code millrace aof inspect}, {@code verify} and {@code dump} show. Owned by: one
- * thread.
+ * Read-only access to an AOF directory, even while a server is using it. Implements {@code millrace
+ * aof inspect}, {@code verify} and {@code dump}. Owned by: one thread.
  */
 public final class LogInspector {
   private final SegmentStore store;
@@ -40,9 +39,9 @@ public final class LogInspector {
   private final List<LedgerRecord> records;
 
   /**
-   * Reads manifest, file names and ledger.
+   * Creates an inspector for a directory.
    *
-   * @param records the ledger's, see {@link #ledgerOf}; empty when it is lost
+   * @param records the ledger records from {@link #ledgerOf}; empty if the ledger is lost
    */
   public LogInspector(
       SegmentStore store, LogOptions options, StreamScanner scanner, List<LedgerRecord> records) {
@@ -52,7 +51,7 @@ public final class LogInspector {
     this.records = List.copyOf(records);
   }
 
-  /** The ledger of a log's directory; reads only. */
+  /** Reads the ledger of an AOF directory without modifying it. */
   public static List<LedgerRecord> ledgerOf(SegmentStore store) throws IOException {
     return LedgerFiles.read(store.directory());
   }
@@ -63,8 +62,8 @@ public final class LogInspector {
   }
 
   /**
-   * When which part of the stream had been written, by offset: to about a second, and more coarsely
-   * the longer ago it was.
+   * The write times of stream offsets, sorted by offset. The resolution is about one second, and
+   * coarser for older data.
    */
   public List<OffsetTime> times() {
     return OffsetTime.of(records);
@@ -75,7 +74,7 @@ public final class LogInspector {
     return Manifest.read(store, options.name());
   }
 
-  /** The bases, oldest first, whether listed or not. */
+  /** The bases, oldest first, including those not in the manifest. */
   public List<BaseInfo> bases() throws IOException {
     List<BaseInfo> bases = new ArrayList<>();
     for (BaseName name : LogFiles.list(store).bases()) {
@@ -86,7 +85,7 @@ public final class LogInspector {
     return bases;
   }
 
-  /** The files that keep what was given up, by offset. */
+  /** The files of writes discarded by rollbacks, sorted by offset. */
   public List<CutName> cuts() throws IOException {
     return store.list().stream()
         .flatMap(name -> CutName.parse(name).stream())
@@ -95,12 +94,12 @@ public final class LogInspector {
   }
 
   /**
-   * What a person wants to know of one segment.
+   * A summary of one segment, for display.
    *
-   * @param segment the file and its range; the last one is not sealed
-   * @param firstMillis when its first checkpoint was noted, 0 when none was
-   * @param lastMillis when its last one was
-   * @param checkpoints how many
+   * @param segment the file and its range; the last segment is not sealed
+   * @param firstMillis time of its first checkpoint, or 0 if it has none
+   * @param lastMillis time of its last checkpoint
+   * @param checkpoints number of checkpoints
    */
   public record SegmentReport(
       SegmentInfo segment, long firstMillis, long lastMillis, int checkpoints) {}
@@ -145,7 +144,7 @@ public final class LogInspector {
               : file.size();
       return new Extent(file.name(), name.startOffset() + file.size(), storedBytes);
     } catch (CorruptFrameException e) {
-      // Only a reader of this segment need fail, so it is taken to reach the next one.
+      // Assume that it extends to the next segment, so that only reads of this segment fail.
       try (SegmentFile file = store.openToRead(name.compressedFileName())) {
         long end = names.get(Math.min(index + 1, names.size() - 1)).startOffset();
         return new Extent(file.name(), end, file.size());
@@ -154,16 +153,19 @@ public final class LogInspector {
   }
 
   /**
-   * Something wrong with a log.
+   * A problem found in an AOF.
    *
-   * @param file where
-   * @param offset replication offset of the first byte in doubt, -1 when it is not one place
-   * @param problem what
-   * @param torn true when a crash can have caused it, so that a start mends it unaided
+   * @param file the affected file
+   * @param offset replication offset of the first suspect byte, or -1 if there is no single
+   *     location
+   * @param problem the description
+   * @param torn true if a crash can have caused it, in which case recovery repairs it automatically
    */
   public record Finding(String file, long offset, String problem, boolean torn) {
 
-    /** Whether it is only a doubt, which the operator can dismiss. */
+    /**
+     * Whether corruption is only suspected (a doubt marker), so that the operator can dismiss it.
+     */
     public boolean isDoubt() {
       return file.equals(Doubts.fileName(offset));
     }
@@ -271,7 +273,7 @@ public final class LogInspector {
     }
   }
 
-  /** Offset of the first damaged byte (as exactly as the checksums tell), torn tails aside. */
+  /** Offset of the first corrupt byte, at checksum granularity. Ignores torn tails. */
   public OptionalLong firstDamage() throws IOException {
     return verify().stream()
         .filter(f -> !f.torn() && f.offset() >= 0)
@@ -279,7 +281,7 @@ public final class LogInspector {
         .min();
   }
 
-  /** Gives the raw bytes of each segment in turn, mapped and valid during the call. */
+  /** Passes each segment's raw bytes to {@code target}, mapped for the duration of the call. */
   public void dump(ReplayTarget target) throws IOException {
     for (SegmentName name : LogFiles.list(store).allSegments()) {
       try (SegmentFile file = SegmentFiles.open(store, name);

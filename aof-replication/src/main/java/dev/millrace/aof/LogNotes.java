@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * What the ledger of a log keeps for people and for replicas that apply later. Owned by: no thread;
- * not for the executor while it serves, for it does I/O.
+ * Access to the ledger's resync records and write times, for operators and delayed replicas. Owned
+ * by: no thread; does I/O, so the executor must not call it while serving clients.
  */
 public final class LogNotes {
   private final Ledger ledger;
@@ -30,7 +30,7 @@ public final class LogNotes {
     ledger.append(new LedgerRecord.Resync(clockMillis.getAsLong(), decision));
   }
 
-  /** Adds what became of a resync. */
+  /** Records the outcome of a resync. */
   public void record(ResyncEnd end) {
     ledger.append(new LedgerRecord.ResyncEnded(clockMillis.getAsLong(), end));
   }
@@ -46,13 +46,13 @@ public final class LogNotes {
   }
 
   /**
-   * When which part of the stream was written before the log was opened, by offset; what is not
-   * told came later than what is. Waits until the ledger is open.
+   * Returns the write times of offsets written before the AOF was opened, sorted by offset. Offsets
+   * past the last entry were written later. Waits until the ledger is open.
    *
-   * @throws IOException when it cannot be read
+   * @throws IOException if the ledger cannot be read
    */
   public List<OffsetTime> times() throws IOException {
-    // The ledger returns what it held when it was opened, without a truncation that came since.
+    // The records date from when the ledger was opened, so they miss any later truncation.
     return OffsetTime.of(ledger.records()).stream()
         .filter(time -> time.offset() <= openedAtOffset)
         .toList();

@@ -3,18 +3,17 @@ package dev.millrace.aof;
 import dev.millrace.backlog.Environment;
 
 /**
- * How a log is kept.
+ * AOF settings.
  *
- * @param name the manifest's stem, Redis's {@code appendfilename}; the manifest is {@code
- *     <name>.manifest}
+ * @param name Redis's {@code appendfilename}; the manifest is {@code <name>.manifest}
  * @param segmentBytes size at which the executor should roll to a new segment
- * @param retentionBytes segments no longer needed to recover are deleted oldest first while the log
- *     holds more than this many bytes; 0 keeps none of them, {@link Long#MAX_VALUE} has no limit,
- *     {@link #AUTO_RETENTION} follows the size of the base
- * @param retentionMillis such segments are also deleted once they were sealed this long ago; {@link
- *     Long#MAX_VALUE} has no limit
- * @param fsync when bytes are forced to the disk
- * @param basesKept how many bases are kept, the newest included; at least 1
+ * @param retentionBytes segments not needed for recovery are deleted, oldest first, while the AOF
+ *     exceeds this size; 0 keeps none, {@link Long#MAX_VALUE} means unlimited, {@link
+ *     #AUTO_RETENTION} scales with the base size
+ * @param retentionMillis such segments are also deleted this long after they were sealed; {@link
+ *     Long#MAX_VALUE} means unlimited
+ * @param fsync the fsync policy
+ * @param basesKept number of bases retained, including the newest; at least 1
  * @param environment the clocks and threads of the AOF
  */
 public record LogOptions(
@@ -25,10 +24,10 @@ public record LogOptions(
     FsyncPolicy fsync,
     int basesKept,
     Environment environment) {
-  /** As {@code retentionBytes}: twice the size of the newest base, and at least 1 GB. */
+  /** A {@code retentionBytes} value meaning twice the newest base's size, and at least 1 GB. */
   public static final long AUTO_RETENTION = -1;
 
-  /** What a server starts with when its configuration says nothing. */
+  /** The server's default settings. */
   public static final LogOptions DEFAULTS =
       new LogOptions(
           "appendonly.aof", 64L << 20, AUTO_RETENTION, Long.MAX_VALUE, FsyncPolicy.EVERYSEC, 1);
@@ -61,18 +60,18 @@ public record LogOptions(
     return retentionBytes == AUTO_RETENTION;
   }
 
-  /** The same with another fsync policy. */
+  /** Returns a copy with the given fsync policy. */
   public LogOptions withFsync(FsyncPolicy policy) {
     return new LogOptions(
         name, segmentBytes, retentionBytes, retentionMillis, policy, basesKept, environment);
   }
 
-  /** The same with other retention limits. */
+  /** Returns a copy with the given retention limits. */
   public LogOptions withRetention(long bytes, long millis) {
     return new LogOptions(name, segmentBytes, bytes, millis, fsync, basesKept, environment);
   }
 
-  /** The same with another number of bases. */
+  /** Returns a copy with the given number of retained bases. */
   public LogOptions withBasesKept(int bases) {
     return new LogOptions(
         name, segmentBytes, retentionBytes, retentionMillis, fsync, bases, environment);

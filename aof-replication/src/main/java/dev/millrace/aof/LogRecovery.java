@@ -27,18 +27,17 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings a log's directory in order at the start of a server, and says what it found.
+ * Recovers an AOF directory at startup and reports the repairs.
  *
- * <p>A crash can leave: leftover temporary files; a last segment with a torn tail; a last segment
- * that was sealed and has no successor; segments, or a base, that the manifest does not list; an
- * older base or deleted segments that came back; a replacement of the log half done; a ledger that
- * lacks its last records, or all of them. Each is put right and reported. So is the end of a log
- * that a volume has lost though it was forced to it, unless {@link RecoveryTerms#loadTruncated}
- * forbids it. Anything else is damage and stops the start, with the place and the command that
- * would mend it: nothing is dropped in silence.
+ * <p>A crash can leave: temporary files; a torn tail; a sealed last segment without a successor;
+ * segments or a base missing from the manifest; deleted bases or segments that reappear; a
+ * half-finished AOF replacement; a ledger that lacks some or all records. Each case is repaired and
+ * reported, as is an fsynced tail that the volume lost, unless {@link RecoveryTerms#loadTruncated}
+ * forbids it. Anything else is corruption and aborts startup with its location and a repair
+ * command. Data is never dropped silently.
  *
- * <p>While the ledger opens in its own thread, the segments are read, once: what has to wait for
- * the ledger is only comparing. Owned by: the thread that starts the server.
+ * <p>The segments are read once, while the ledger opens on its own thread; only the checksum
+ * comparison waits for the ledger. Owned by: the thread that starts the server.
  */
 final class LogRecovery {
   private final LogOptions options;
@@ -89,7 +88,7 @@ final class LogRecovery {
       SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, found);
       log.baseClaims().restore();
       log.checks().readDoubts();
-      // The replicas that still need old segments are not known yet, so only space counts.
+      // Replicas that need old segments are not known yet, so apply only the free-space limit.
       log.claim(List.of(Claim.connectedAt(0)));
       log.retire();
       log.claim(List.of());
@@ -193,7 +192,7 @@ final class LogRecovery {
     late.add(() -> manifest.write(store, options.name()));
     ReplicationHistory history = ReplicationHistory.startingWith(ReplicationId.random(random));
     long now = clockMillis.getAsLong();
-    // What an older ledger says of a log that is gone is void from here on. It is not awaited.
+    // Invalidate any ledger records of a previous AOF, without waiting for the ledger.
     ledger.append(new LedgerRecord.Restarted(0, now));
     ledger.append(new LedgerRecord.HistoryChanged(0, now, history));
     Segment open = new Segment(first);
@@ -221,7 +220,7 @@ final class LogRecovery {
     }
     SegmentChain chain = SegmentChain.of(store, options, files, compressed.older(), listed, base);
     List<SegmentCheck> checks = new ArrayList<>();
-    // The long part, done while the ledger opens: every byte a restart needs is read here.
+    // The slow part, overlapped with opening the ledger: read every segment that recovery needs.
     for (SegmentChain.Link link : chain.needed()) {
       checks.add(SegmentCheck.read(store, link, scanner, link.equals(chain.last())));
     }
@@ -245,8 +244,8 @@ final class LogRecovery {
   }
 
   /**
-   * What follows a clean stop was written after a start whose ID the ledger has lost (L5). This
-   * comes before any other record, which would hide that stop.
+   * Starts a new replication ID at the last clean stop if data follows it, because the ledger has
+   * lost that data's ID (L5). Must run before any other record is appended and hides the stop.
    */
   private void forkAtCleanStop(long end) {
     ReplicationHistory known = state.history();
@@ -260,7 +259,7 @@ final class LogRecovery {
     }
   }
 
-  /** Before the tail gets a checksum, after which nothing would tell that it was in doubt. */
+  /** Marks possibly corrupt commands. Must run before a new checksum makes the tail look valid. */
   private void markDoubts(ProvisionalSegments provisional, List<SegmentCheck> checks, long end)
       throws IOException {
     Doubts.forgetFrom(store, end);
@@ -294,17 +293,17 @@ final class LogRecovery {
       store.delete(name.fileName());
       report.add("removed " + name + ", which was never fsynced and follows a torn segment");
     }
-    // The names of those that stay may not be durable yet either.
+    // The directory entries of the remaining segments may not be durable yet either.
     store.syncDirectory();
     return LogFiles.list(store);
   }
 
   /**
-   * Goes on without segments that are lost at the log's end.
+   * Drops the segments that were lost at the end of the AOF.
    *
    * <pre>
-   * 1. delete those that are only names    crash: they are missing, and found so again
-   * 2. replace the manifest                crash: the log ends early, which the ledger knows
+   * 1. delete the empty files    crash: the next recovery finds them missing
+   * 2. replace the manifest      crash: the ledger shows that the AOF ends early
    * </pre>
    */
   private @Nullable Manifest withoutLost(LostEnd lost, @Nullable Manifest listed)
@@ -371,16 +370,16 @@ final class LogRecovery {
   }
 
   /**
-   * Cuts the torn tail.
+   * Truncates the torn tail.
    *
    * <pre>
-   * 1. note the cut in the ledger, forced    crash: the same tail is found and cut again
-   * 2. cut the file, force it                crash: nothing is left to cut
+   * 1. record it in the ledger, fsync    crash: the same tail is found and truncated again
+   * 2. truncate the file, fsync          crash: nothing is left to truncate
    * </pre>
    *
-   * The note comes first, for it voids the checkpoints past the cut: were they still believed after
-   * other bytes took that place, those bytes would look damaged. So it is needed too where the
-   * power cut itself took the bytes and nothing is left to cut.
+   * The record comes first because it invalidates the checkpoints past the new end, which would
+   * make new data there look corrupt. It is therefore needed even if the power cut has already
+   * removed the bytes.
    */
   private void cut(SegmentCheck last, long end) throws IOException {
     cutBytes = last.fileEnd() - end;
@@ -437,7 +436,7 @@ final class LogRecovery {
     LedgerRecord.Sealed seal = state.sealed(last.name().startOffset());
     Segment open = new Segment(last.name());
     if (seal != null && seal.end() == end && end > open.start()) {
-      // It was sealed, and the crash came before its successor was made: a roll without us.
+      // The crash came after the seal but before the next segment was created, so finish the roll.
       open.seal(end, seal.crc32c(), seal.millis());
       markVerified(open, now);
       segments.add(open);
@@ -460,7 +459,7 @@ final class LogRecovery {
       late.add(() -> manifest.write(store, options.name()));
     }
     if (!late.isFinished()) {
-      // What was recovered counts as durable from now on, and an fsync needs no space.
+      // Recovered data counts as durable from now on, so fsync it; that needs no free space.
       for (SegmentCheck check : checks) {
         check.forceIfPossible();
       }
@@ -508,10 +507,10 @@ final class LogRecovery {
     if (seal != null && seal.end() == end) {
       segment.seal(end, seal.crc32c(), seal.millis());
     } else {
-      // Without a note its age counts from now: kept rather too long than too short.
+      // Without a seal record, count its age from now, which errs towards longer retention.
       segment.seal(end, knownCrc, now);
       if (knownCrc != null) {
-        // After the fsync that it may need.
+        // Deferred so that it follows any pending fsync of the segment.
         late.add(
             () -> ledger.append(new LedgerRecord.Sealed(name.startOffset(), end, now, knownCrc)));
       }
@@ -560,16 +559,16 @@ final class LogRecovery {
       ledger.append(new LedgerRecord.Started(end, now));
       return before;
     }
-    // L5: bytes sent before the stop may be lost here, and another copy of this log may go on
-    // elsewhere. So the stream goes on under another ID, and replicas that have no more than what
-    // was recovered may still continue.
+    // L5: bytes already sent to replicas may have been lost here, and a copy of this AOF may be in
+    // use elsewhere, so switch to a new ID. Replicas at or before the recovered offset can still do
+    // a partial resync.
     ReplicationId id = ReplicationId.random(random);
 
-    // An empty AOF may yet take an RDB file as its base, which no earlier history began with.
+    // An empty AOF may still import an RDB file as its base, so earlier IDs must not stay valid.
     boolean isEmpty = lacksBase && end == 0;
     ReplicationHistory forked =
         before == null || isEmpty ? ReplicationHistory.startingWith(id) : before.fork(id, end);
-    // In this order: whoever finds that it was started knows under which ID.
+    // Append the new ID first, so that a Started record never survives without it.
     ledger.append(new LedgerRecord.HistoryChanged(end, now, forked));
     ledger.append(new LedgerRecord.Started(end, now));
     if (!clean) {

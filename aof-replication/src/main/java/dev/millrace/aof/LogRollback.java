@@ -19,22 +19,21 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has a log end where its stream parts from a master's, and keeps what followed in files that are
- * no part of it ({@link CutName}). Whenever it is interrupted it leaves the log as it was, or one
- * that ends at the fork:
+ * Truncates an AOF at its divergence point from a master, and saves the discarded writes in files
+ * outside the AOF ({@link CutName}). A crash leaves either the original or the truncated AOF:
  *
  * <pre>
- * 1. copy what follows the fork in its segment,   crash: a leftover temporary file, removed at start
- *    force it (LogCut)
- * 2. rename that to rollback-‹fork›-…, or the     from here on the start finishes what follows
- *    segment itself where it begins at the fork;
- *    force the directory
+ * 1. copy the discarded tail of the segment,      crash: a temporary file, removed at startup
+ *    fsync it (LogCut)
+ * 2. rename the copy (or the segment, if all of   from here on, recovery finishes the rollback
+ *    it is discarded) to rollback-‹offset›-…;
+ *    fsync the directory
  * 3. delete later bases                           crash: the same
- * 4. rename later segments to cut-…, end the      crash: the same
- *    fork's, begin one at the fork; force them
- * 5. note it in the ledger, forced                crash: the same
+ * 4. rename later segments to cut-…, truncate     crash: the same
+ *    the last one, create a new one; fsync
+ * 5. record it in the ledger, fsync               crash: the same
  * 6. replace the manifest                         crash: the same
- * 7. rename rollback-… to cut-…, force the
+ * 7. rename rollback-… to cut-…, fsync the
  *    directory
  * </pre>
  */
@@ -45,11 +44,11 @@ final class LogRollback {
   private LogRollback() {}
 
   /**
-   * What is begun, as a file's name tells it.
+   * A rollback in progress, encoded in a file name.
    *
-   * @param fork where the log is to end, and the ID under which that is known
-   * @param to where the file's part of the stream ends
-   * @param former the ID under which the stream ended
+   * @param fork the new end of the AOF and its replication ID
+   * @param to end offset of the bytes in the file
+   * @param former the replication ID at the old end of the stream
    */
   record Step(ForkPoint fork, long to, ReplicationId former) {
     String fileName() {
@@ -79,7 +78,7 @@ final class LogRollback {
     }
   }
 
-  /** Steps 3 to 7; may be repeated from the third on, however often it was interrupted. */
+  /** Runs steps 3 to 7. Safe to repeat after any interruption. */
   static Manifest finish(
       LogOptions options,
       SegmentStore store,
@@ -127,7 +126,7 @@ final class LogRollback {
     return manifest;
   }
 
-  /** What the ledger is told: checkpoints, seals and bases past the fork are void. */
+  /** The ledger records that invalidate checkpoints, seals and bases past the divergence point. */
   static List<LedgerRecord> notes(Step step, long nowMillis, ReplicationHistory history) {
     long end = step.fork().offset();
     return List.of(
@@ -169,7 +168,7 @@ final class LogRollback {
     return manifest;
   }
 
-  /** The same log after {@link #finish}: what it holds up to the fork. */
+  /** Returns the state of the truncated AOF after {@link #finish}. */
   static RecoveredLog shorter(
       Manifest manifest,
       Segment[] before,
@@ -209,7 +208,7 @@ final class LogRollback {
     return new RecoveredLog(manifest, true, kept, left, new CRC32C(), recovery, new LateSteps());
   }
 
-  /** Its checksum is found when it is sent, as where the ledger has lost one. */
+  /** Returns a truncated segment without a checksum; one is computed when it is first sent. */
   private static Segment endedAt(Segment longer, long end, long now) {
     Segment shorter = new Segment(longer.name());
     shorter.seal(end, null, now);

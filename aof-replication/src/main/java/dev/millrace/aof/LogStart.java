@@ -20,22 +20,22 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Begins a log where there is none, or in the place of another.
+ * Creates a new AOF or replaces an existing one.
  *
- * <p>Replacing (a replica takes over its master's dataset) must leave, whenever it is interrupted,
- * the old log or the new one:
+ * <p>A replacement, as in a replica's full sync, is crash-safe and leaves either the old or the new
+ * AOF:
  *
  * <pre>
- * 1. force the received dataset             crash: a leftover temporary file, removed at start
+ * 1. fsync the received dataset             crash: a temporary file, removed at startup
  * 2. rename it to restart-‹offset›-‹id›.rdb,
- *    force the directory                    from here on the start finishes what follows
+ *    fsync the directory                    from here on, recovery finishes the replacement
  * 3. delete segments and bases              crash: the same
- * 4. create the first segment, force the
+ * 4. create the first segment, fsync the
  *    directory                              crash: the same
- * 5. note it in the ledger, forced          crash: the same
+ * 5. record it in the ledger, fsync         crash: the same
  * 6. replace the manifest                   crash: the same
  * 7. rename the dataset to base-‹offset›.rdb,
- *    force the directory
+ *    fsync the directory
  * </pre>
  *
  * <p>From step 3 until step 7 the manifest lists a missing file, so a stock server refuses to
@@ -47,7 +47,7 @@ final class LogStart {
 
   private LogStart() {}
 
-  /** A dataset that is to replace the log. */
+  /** An RDB file that will replace the AOF. */
   record Replacement(String file, long offset, ReplicationId id) {
     static Replacement of(long offset, ReplicationId id) {
       return new Replacement(RESTART_PREFIX + offset + '-' + id + RESTART_SUFFIX, offset, id);
@@ -83,7 +83,7 @@ final class LogStart {
     }
     if (!store.exists(LogFiles.REPLICAS_ONLY)) {
       store.create(LogFiles.REPLICAS_ONLY).close();
-      // Before anything else: a start must never take what follows for a log it recovers from.
+      // Make the marker durable first, so that a restart never loads these files.
       store.syncDirectory();
     }
     deleteAll(store, options.name());
@@ -149,7 +149,7 @@ final class LogStart {
         manifest, true, List.of(open), List.of(file), new CRC32C(), recovery, new LateSteps());
   }
 
-  /** Steps 3 to 7; may be repeated from the third on, however often it was interrupted. */
+  /** Runs steps 3 to 7. Safe to repeat after any interruption. */
   static BaseInfo finish(
       LogOptions options,
       SegmentStore store,
@@ -175,7 +175,7 @@ final class LogStart {
     }
   }
 
-  /** An I/O error may have interrupted one, and a start would finish it. */
+  /** Cancels rollbacks and replacements left by an I/O error, which recovery would resume. */
   private static void endEarlierChanges(SegmentStore store, Replacement replacement)
       throws IOException {
     for (String name : store.list()) {

@@ -15,16 +15,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes durable what a {@link LogWriter} has written: fsyncs, seals, ledger records, the manifest.
- * The writer only leaves requests here and goes on. {@link #complete} serves all that have gathered
- * in one cycle, so a slow disk makes cycles larger, not more numerous.
+ * Makes a {@link LogWriter}'s output durable: fsyncs, seals, ledger records and the manifest. The
+ * writer queues requests without waiting. {@link #complete} handles all pending requests in one
+ * cycle, so a slow disk leads to larger batches.
  *
  * <pre>
- * 1. fsync each segment that has ended,     crash: segments that the manifest does not list; the
- *    then the open one if requested                start keeps them as far as they continue the AOF
- *                                                  without a gap ({@link ProvisionalSegments})
- * 2. fsync the directory                    crash: the same, but all of them are there
- * 3. append checkpoints and seals to the    crash: the same; without a seal, the start computes it
+ * 1. fsync each finished segment, then      crash: segments missing from the manifest; recovery
+ *    the open one if requested                     keeps those that continue the AOF without
+ *                                                  a gap ({@link ProvisionalSegments})
+ * 2. fsync the directory                    crash: the same, but all of them exist
+ * 3. append checkpoints and seals to the    crash: the same; recovery computes a missing seal
  *    ledger, and fsync it
  * 4. list the new segments in the manifest  crash: an ordinary AOF
  * 5. advance the durable offset
@@ -42,24 +42,24 @@ final class LogSyncer {
   /** A segment and the file through which it is written. */
   record OpenFile(Segment segment, SegmentFile file) {}
 
-  /** The stream in memory. */
+  /** The in-memory copy of the stream, used to rewrite data after a failed fsync. */
   @FunctionalInterface
   interface Original {
-    /** Opens it at an offset; null when it is no longer held. */
+    /** Opens a reader at {@code offset}; returns null if the offset has been trimmed. */
     @Nullable BacklogReader openReader(long offset);
   }
 
-  /** What has been requested since the last cycle began. */
+  /** The requests queued since the last cycle began. */
   private static final class Requests {
     final List<OpenFile> ended = new ArrayList<>();
     final List<SegmentName> begun = new ArrayList<>();
 
-    /** Ledger records in order, each made from the offset that is durable by then. */
+    /** Ledger record factories, in order; each receives the cycle's durable offset. */
     final List<LongFunction<LedgerRecord>> notes = new ArrayList<>();
 
     final List<DurableListener> waiting = new ArrayList<>();
 
-    /** The offset to fsync up to. The journal asks between two units, so it is the end of one. */
+    /** The offset to fsync up to; always a command or transaction boundary. */
     long fsyncUpTo;
 
     boolean stop;
@@ -74,7 +74,7 @@ final class LogSyncer {
   private OpenFile open;
   private final ArrayDeque<OpenFile> unclosed = new ArrayDeque<>();
 
-  // What is left of the cycle under way, after a step has found the disk full.
+  // Remaining steps of the current cycle, resumed after a disk-full error.
   private final ArrayDeque<DiskStep> steps = new ArrayDeque<>();
 
   // An fsync has failed. The kernel may have dropped the pages, and another fsync would succeed
@@ -91,17 +91,17 @@ final class LogSyncer {
     unclosed.add(open);
   }
 
-  /** Sets what is called, by the thread of {@link #complete}, whenever the durable offset moves. */
+  /** Sets the listener that {@link #complete} calls whenever the durable offset advances. */
   void onDurable(DurableListener durable) {
     listener = durable;
   }
 
-  /** Requests an fsync of all that is written. */
+  /** Requests an fsync up to the written offset. */
   synchronized void fsync() {
     requests.fsyncUpTo = log.writtenOffset();
   }
 
-  /** The same, and {@code waiting} is called once when it is done. */
+  /** Requests an fsync and calls {@code waiting} once when it completes. */
   synchronized void fsync(DurableListener waiting) {
     fsync();
     requests.waiting.add(waiting);
@@ -112,7 +112,7 @@ final class LogSyncer {
     requests.notes.add(record);
   }
 
-  /** The open segment has been sealed in memory with this checksum, and {@code next} follows it. */
+  /** Queues a roll: the open segment was sealed with {@code crc}, and {@code next} follows it. */
   synchronized void rolled(int crc, OpenFile next) {
     Segment ended = open.segment();
     long end = next.segment().start();
@@ -125,7 +125,7 @@ final class LogSyncer {
     unclosed.add(next);
   }
 
-  /** The open segment is still empty, and continues in another file. */
+  /** Switches the still empty open segment to a recreated file. */
   void reopened(OpenFile next) throws IOException {
     OpenFile former;
     synchronized (this) {
@@ -221,14 +221,15 @@ final class LogSyncer {
   }
 
   /**
-   * Writes the bytes again that a failed fsync may have lost. A crash meanwhile leaves what any
-   * crash leaves, because they are the same bytes and no client was told that they are durable.
+   * Rewrites the bytes that a failed fsync may have lost. This is crash-safe, because the bytes are
+   * identical and were never acknowledged as durable.
    *
-   * @throws IOException also when memory no longer holds them, which ends the journal
+   * @throws IOException on an I/O error or if the bytes are no longer in memory; the journal then
+   *     fails
    */
   private void rewrite(Segment segment) throws IOException {
     long from = Math.max(segment.start(), log.durableOffset());
-    // A write that was under way during the fsync is in doubt too.
+    // A write that overlapped the failed fsync may have been lost too.
     long to = segment.end(writtenAtRest.getAsLong());
     try (BacklogReader reader = original.openReader(from);
         SegmentFile file = log.store().open(segment.name().fileName())) {
@@ -265,14 +266,14 @@ final class LogSyncer {
     return unclosed.removeFirst();
   }
 
-  /** Closes the files, and leaves undone what is not done. */
+  /** Closes the files and drops pending requests. */
   void close() {
     while (endedSegments() >= 0) {
       SegmentFile file = takeOldest().file();
       try {
         file.close();
       } catch (IOException e) {
-        // What the file holds beyond the durable offset is in doubt already.
+        // Only warn: data past the durable offset is not guaranteed anyway.
         SegmentedLog.LOGGER.warn("Error closing {}: {}", file.name(), e.toString());
       }
     }

@@ -19,28 +19,27 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives up the end of a log, so that a server can start from what is before: {@code millrace aof
- * truncate DIR OFFSET}. Only ever called by a person's decision, and without a server running.
+ * Discards the tail of an AOF so that a server can start from the rest: {@code millrace aof
+ * truncate DIR OFFSET}. Run only by an operator, with the server stopped.
  *
  * <pre>
- * 1. note the cut in the ledger, forced     crash: nothing is lost yet; run it again
- * 2. replace the manifest by a shorter one  crash: unlisted segments follow; run it again
- * 3. delete later segments, the last first  crash: the same
- * 4. cut the segment, force it              from here on the log ends at the cut
+ * 1. record it in the ledger, fsync         crash: nothing is lost yet; run it again
+ * 2. write a shorter manifest               crash: unlisted segments remain; run it again
+ * 3. delete later segments, newest first    crash: the same
+ * 4. truncate the segment, fsync            the AOF now ends at the offset
  * </pre>
  *
- * <p>If the cut is in a compressed segment, which only an AOF without a manifest allows, that
- * segment is expanded first. The next start expands the others that it needs.
+ * <p>If the offset is in a compressed segment, which is possible only without a manifest, that
+ * segment is decompressed first. Recovery decompresses any others that it needs.
  */
 public final class LogTruncation {
   private LogTruncation() {}
 
   /**
-   * Ends the log at {@code offset}, or at the last whole command before it.
+   * Truncates the AOF at the last command boundary at or before {@code offset}.
    *
-   * @return where the log ends now
-   * @throws IllegalArgumentException when the log does not reach back to {@code offset} or its base
-   *     stands after it
+   * @return the new end offset
+   * @throws IllegalArgumentException if {@code offset} precedes the first segment or the base
    */
   public static long truncate(
       LogOptions options,
@@ -95,7 +94,7 @@ public final class LogTruncation {
     return ChronicleLedger.in(Environment.SYSTEM, store);
   }
 
-  /** The last offset up to this one at which no unit is half there. */
+  /** Returns the last command or transaction boundary at or before {@code offset}. */
   static long wholeCommandsEnd(
       SegmentStore store, SegmentName name, StreamScanner scanner, long offset) throws IOException {
     try (SegmentFile file = store.openToRead(name.fileName());
@@ -110,7 +109,7 @@ public final class LogTruncation {
       ledger.append(cut);
       ledger.sync();
     } catch (IOException e) {
-      // A ledger that cannot be read cannot contradict the cut: the next start begins a new one.
+      // Safe to continue: recovery replaces an unreadable ledger.
       SegmentedLog.LOGGER.warn("Cannot record the truncation in the ledger: {}", e.toString());
     }
   }

@@ -19,7 +19,7 @@ import java.util.zip.CRC32C;
  * <p>Owned by: journal thread.
  */
 public final class LogWriter {
-  /** A checkpoint is noted after this many bytes at the latest. */
+  /** The number of bytes after which a checkpoint is due. */
   public static final long CHECKPOINT_BYTES = 4L << 20;
 
   private final SegmentedLog log;
@@ -37,10 +37,10 @@ public final class LogWriter {
   private int wholeCrc;
 
   /**
-   * Continues where the AOF ends.
+   * Creates a writer at the end of the AOF.
    *
-   * @param wholeCrc the checksum of what the open segment already holds
-   * @param original where bytes come from that must be written again after a failed fsync
+   * @param wholeCrc the checksum of the open segment's existing content
+   * @param original the source for rewriting bytes after a failed fsync
    */
   LogWriter(SegmentedLog log, Segment open, int wholeCrc, LogSyncer.Original original)
       throws IOException {
@@ -56,7 +56,7 @@ public final class LogWriter {
         new LogSyncer(log, new LogSyncer.OpenFile(open, file), original, this::writtenAtRest);
   }
 
-  /** Does the slow part of what this writer begins. */
+  /** The syncer that makes this writer's output durable. */
   LogSyncer syncer() {
     return syncer;
   }
@@ -70,7 +70,7 @@ public final class LogWriter {
     return written - open.start();
   }
 
-  /** Lets no stock server load wrong data from what is written next. */
+  /** Raises the barrier that stops a stock server from loading the next writes incorrectly. */
   void raiseBarrier() throws IOException {
     log.finishStart();
     if (barrierSegment != open.start() || isMisreadNew()) {
@@ -81,24 +81,22 @@ public final class LogWriter {
     }
   }
 
-  /** Whether a segment has turned out to be misread since the barrier was last raised. */
+  /** Whether data that a stock server would misread was reported since the barrier was raised. */
   boolean isMisreadNew() {
     return barrierMisread != log.stockBarrier().misread();
   }
 
-  /** The written offset, after a write that is under way has ended. Any thread. */
+  /** Returns the written offset after waiting for any write in progress. Thread-safe. */
   private synchronized long writtenAtRest() {
     return written;
   }
 
-  /** The checksum of all that the open segment holds. */
+  /** The checksum of the whole open segment. */
   int writtenCrc() {
     return JoinedCrc.of(wholeCrc, (int) checkpointCrc.getValue(), written - checkpointed);
   }
 
-  /**
-   * Writes all remaining bytes. From then on they survive the process, and anyone can read them.
-   */
+  /** Writes all remaining bytes. They then survive a process crash and are visible to readers. */
   synchronized void write(ByteBuffer bytes) throws IOException {
     // If it was deleted again, the write goes to the former file, and the AOF is repaired later.
     if (written == open.start() && open.isRecreated() && store.exists(open.fileName())) {
@@ -108,7 +106,7 @@ public final class LogWriter {
     int first = bytes.position();
     int end = bytes.limit();
     file.write(bytes, written - open.start());
-    // Only after the write: one that found the disk full is repeated with the same bytes.
+    // Update only after success, because a disk-full write is retried with the same bytes.
     checkpointCrc.update(bytes.position(first));
     written += end - first;
     log.publishWritten(written);
@@ -118,7 +116,7 @@ public final class LogWriter {
     return written - checkpointed;
   }
 
-  /** Has the ledger note what was written so far, which ends at a command boundary. */
+  /** Queues a ledger checkpoint at the written offset, which must be a command boundary. */
   void checkpoint(int selectedDb) {
     if (written == checkpointed) {
       return;
@@ -158,7 +156,7 @@ public final class LogWriter {
     wholeCrc = 0;
   }
 
-  /** Has everything fsynced and noted, so that the next start finds a clean AOF. */
+  /** Requests a final checkpoint, fsync and clean-stop record. */
   void finish(int selectedDb) {
     checkpoint(selectedDb);
     syncer.stop();

@@ -14,12 +14,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Segments at the end of a log that a volume has lost although it had called them written: the
- * manifest lists them and they are gone, or only their names are left, after one that lacks its own
- * end. What is gone in the middle is no lost end.
+ * Trailing segments that the volume lost although they were fsynced. They are either listed in the
+ * manifest but missing, or empty and preceded by a truncated segment. Gaps in the middle of the AOF
+ * do not count.
  *
- * @param missing those that are listed and gone, in order of offset
- * @param empty those that hold nothing but belong after something that is lost, likewise
+ * @param missing the listed but missing segments, sorted by offset
+ * @param empty the empty segments that follow lost data, sorted by offset
  */
 record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
   static LostEnd of(
@@ -58,13 +58,13 @@ record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
     return missing.isEmpty() && empty.isEmpty();
   }
 
-  /** The first of them. */
+  /** The lost segment with the lowest offset. */
   SegmentName first() {
     SegmentName first = missing.isEmpty() ? empty.getFirst() : missing.getFirst();
     return !empty.isEmpty() && empty.getFirst().compareTo(first) < 0 ? empty.getFirst() : first;
   }
 
-  /** A manifest that lists them no more. */
+  /** Returns the manifest without the lost segments. */
   @Nullable Manifest without(@Nullable Manifest listed) {
     if (listed == null) {
       return null;
@@ -76,7 +76,7 @@ record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
     return listed.withSegments(kept);
   }
 
-  /** How many of these bytes are there: what is only zeros at their end was never written. */
+  /** Returns the length without trailing zeros, which count as never written. */
   static long bytesThere(MemorySegment content) {
     long end = content.byteSize();
     while (end > 0 && content.get(ValueLayout.JAVA_BYTE, end - 1) == 0) {
@@ -92,7 +92,9 @@ record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
     }
   }
 
-  /** Whether one ends where the next begins, with a whole line as every command does. */
+  /**
+   * Whether a segment ends where the next one starts, and with a newline, as every command does.
+   */
   private static boolean reaches(SegmentStore store, SegmentName name, SegmentName next)
       throws IOException {
     try (SegmentFile file = store.openToRead(name.fileName());

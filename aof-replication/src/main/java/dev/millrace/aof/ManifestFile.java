@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The manifest of an open log: what it lists now, and the only way to rewrite it.
+ * Holds the current manifest of an open AOF. All manifest updates go through this class.
  *
- * <p>The copy in memory changes only after the file has. Steps that the start postponed for lack of
- * disk space run before any rewrite, because one of them may write an older manifest.
+ * <p>The in-memory copy is updated only after the file. Startup steps deferred for lack of disk
+ * space run before any update, because one of them may write an older manifest.
  *
- * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #isListed} is for any thread.
+ * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #isListed} is thread-safe.
  */
 final class ManifestFile {
   private final SegmentStore store;
@@ -39,12 +39,12 @@ final class ManifestFile {
     return barrier;
   }
 
-  /** Whether a manifest is kept on disk, so that a restart recovers from the log. */
+  /** Whether the AOF has a manifest on disk, so that a restart loads it. */
   boolean isListed() {
     return listed;
   }
 
-  /** Continues with the manifest of a log that has replaced this one on disk. */
+  /** Switches to the new manifest after the AOF was replaced on disk. */
   void replace(RecoveredLog found) {
     manifest = found.manifest();
     late = found.late();
@@ -52,7 +52,7 @@ final class ManifestFile {
     barrier.reset(manifest);
   }
 
-  /** Lists new segments, if a manifest is kept. */
+  /** Adds segments to the manifest, if the AOF has one. */
   void addSegments(List<SegmentName> segments) throws IOException {
     if (listed) {
       Manifest with = manifest;
@@ -64,9 +64,9 @@ final class ManifestFile {
   }
 
   /**
-   * Lists a base and the segments from its offset on; a manifest is kept from now on. If the
-   * manifest cannot be written, the base's file is deleted unless a manifest lists it: the old one,
-   * or the new one if only its fsync has failed.
+   * Writes a manifest with this base and the segments from its offset on, creating it if necessary.
+   * On failure the base file is deleted, unless the old manifest lists it or the new manifest is in
+   * place and only its fsync failed.
    */
   void setBase(BaseName base, Segment[] segments) throws IOException {
     Manifest with = LogFiles.manifestOf(manifest, base, segments);
@@ -85,7 +85,7 @@ final class ManifestFile {
     }
   }
 
-  /** What the file lists; nothing if it is missing or unreadable. */
+  /** Reads the manifest file; returns an empty manifest if it is missing or invalid. */
   private Manifest onDisk() throws IOException {
     try {
       return Objects.requireNonNullElse(Manifest.read(store, logName), Manifest.EMPTY);
@@ -109,12 +109,12 @@ final class ManifestFile {
         && found.segments().equals(manifest.segments());
   }
 
-  /** Whether the start has postponed anything that is not written yet. Any thread. */
+  /** Whether any deferred startup steps are pending. Thread-safe. */
   boolean hasLateSteps() {
     return !late.isFinished();
   }
 
-  /** Writes what the start postponed for lack of disk space. */
+  /** Runs the startup steps that were deferred for lack of disk space. */
   void finishLateSteps() throws IOException {
     late.finish();
   }

@@ -2,9 +2,9 @@ package dev.millrace.aof;
 
 import java.io.IOException;
 
-/** Makes the log that goes on in the place of another. */
+/** Creates the AOF that replaces the current one. */
 @FunctionalInterface
 interface NextLog {
-  /** Does so, out of the segments of the one before, on which nobody is at work. */
+  /** Builds the new AOF from the old segments, which are no longer in use. */
   RecoveredLog of(Segment[] before) throws IOException;
 }

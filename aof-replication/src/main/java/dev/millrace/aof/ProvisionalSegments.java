@@ -12,12 +12,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments after the last one that the manifest lists. The journal writes to them before the
- * segment in front of them is fsynced ({@link LogSyncer}). After a process crash they continue the
- * AOF. After a power cut the one in front may be torn, and then they are part of the torn tail:
- * nothing in them was durable.
+ * The segments after the last one in the manifest. The journal writes to them before their
+ * predecessor is fsynced ({@link LogSyncer}). After a process crash they are a valid part of the
+ * AOF. After a power cut the predecessor may be torn; they then belong to the torn tail, and none
+ * of their data was durable.
  *
- * @param unsealed the last listed segment and all after it; empty when there is none after it
+ * @param unsealed the last listed segment and its successors; empty if it has no successor
  */
 record ProvisionalSegments(List<SegmentName> unsealed) {
   static ProvisionalSegments of(LogFiles files, @Nullable Manifest listed) {
@@ -35,8 +35,8 @@ record ProvisionalSegments(List<SegmentName> unsealed) {
   }
 
   /**
-   * Those that follow a torn or missing segment, oldest first. None if the ledger says that the
-   * torn segment was fsynced, because then it is corrupt and not torn.
+   * Returns the segments after a torn or missing one, oldest first. A segment that the ledger
+   * records as fsynced counts as corrupt rather than torn, and is ignored here.
    */
   List<SegmentName> afterTorn(SegmentStore store, StreamScanner scanner, LedgerState state)
       throws IOException {

@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A log's directory once it is in order.
+ * The state of an AOF directory after recovery.
  *
- * @param listed whether a manifest is kept
- * @param segments oldest first, the last one open
+ * @param listed whether it has a manifest
+ * @param segments oldest first; the last is open
  * @param bases newest first
- * @param openCrc checksum over what the open segment holds
- * @param late what had no room on the disk yet
+ * @param openCrc checksum of the open segment's content
+ * @param late steps deferred because the disk was full
  */
 record RecoveredLog(
     Manifest manifest,

@@ -5,23 +5,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was found on disk at the start, and what became of it. To rebuild the dataset, load {@link
- * #base}, then apply the stream from {@link #replayFrom} to {@link #end} ({@link
- * SegmentReplay#of}). The database selected at the end is not kept: the next bytes appended must
- * begin with a SELECT.
+ * The result of AOF recovery. To rebuild the dataset, load {@link #base}, then apply the stream
+ * from {@link #replayFrom} to {@link #end} ({@link SegmentReplay#of}). The selected database is not
+ * preserved, so the next appended bytes must begin with a SELECT.
  *
- * @param base the newest good base; null when there is none and the dataset begins empty
- * @param segments the segments from there on, in order and without a gap
- * @param replayFrom offset from which the stream is to be applied
- * @param end offset where the log ends, which is where appending goes on
- * @param history the IDs the stream goes under from now on
- * @param fresh true when there was no log
- * @param cleanStop true when the server had stopped in order, so the history was kept; otherwise it
- *     was forked at {@link #end}, for bytes already sent may be lost (L5)
- * @param cutBytes length of the torn tail that was cut off, usually 0
- * @param lacksEnd whether something is missing at its end that the disk had once, or may be: nobody
- *     knows any more how much there was
- * @param report what a person should know, one line each
+ * @param base the newest valid base; null if the dataset starts empty
+ * @param segments the contiguous segments from the base on, in order
+ * @param replayFrom offset at which replay starts
+ * @param end the AOF's end offset, where appending resumes
+ * @param history the replication IDs to use from now on
+ * @param fresh true if there was no AOF
+ * @param cleanStop true if the server shut down cleanly; otherwise a new ID always starts at {@link
+ *     #end}, because bytes already sent to replicas may be lost (L5)
+ * @param cutBytes length of the truncated torn tail, usually 0
+ * @param lacksEnd whether once durable data is missing at the end, or may be because the ledger is
+ *     lost
+ * @param report messages for the operator, one line each
  */
 public record Recovery(
     @Nullable BaseInfo base,

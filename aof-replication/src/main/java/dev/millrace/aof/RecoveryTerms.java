@@ -1,14 +1,14 @@
 package dev.millrace.aof;
 
 /**
- * How a start is to take the log it finds.
+ * Options for AOF recovery.
  *
- * @param asMaster whether the stream goes on as a master's, and so under a new ID (L5); a replica
- *     keeps the one it followed, and asks under it
- * @param loadTruncated whether a log that has lost an end which was on the disk is taken as it is;
- *     a start without is refused then. The unfinished end that a crash leaves is cut in any case
+ * @param asMaster whether the server starts as a master and therefore needs a new ID (L5); a
+ *     replica keeps its master's ID for PSYNC
+ * @param loadTruncated whether to load an AOF that has lost an fsynced tail, instead of refusing to
+ *     start. A torn tail left by a crash is always truncated
  */
 public record RecoveryTerms(boolean asMaster, boolean loadTruncated) {
-  /** What a server starts with when its configuration says nothing. */
+  /** The server's default settings. */
   public static final RecoveryTerms DEFAULTS = new RecoveryTerms(true, true);
 }

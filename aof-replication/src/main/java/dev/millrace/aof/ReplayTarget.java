@@ -7,8 +7,8 @@ import java.lang.foreign.MemorySegment;
 @FunctionalInterface
 public interface ReplayTarget {
   /**
-   * Takes {@code bytes}, whole commands which begin at {@code offset}; they are mapped, read-only
-   * and valid during the call.
+   * Receives complete commands starting at {@code offset}. The bytes are mapped read-only and valid
+   * only during the call.
    */
   void replay(long offset, MemorySegment bytes) throws IOException;
 }

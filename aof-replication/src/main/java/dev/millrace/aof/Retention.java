@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which segment may go, and how far an offset is from that. The limits count stored bytes, so a
- * compressed segment counts with the size of its file. Pure.
+ * The retention policy: decides which segment to delete, and computes the headroom of an offset.
+ * Limits apply to bytes on disk, so a compressed segment counts with its file size. Pure functions.
  */
 final class Retention {
   // By default the AOF is kept while a partial resync is cheaper than a full sync, which writes a
@@ -17,31 +17,31 @@ final class Retention {
   private static final int AUTO_BASES = 2;
   private static final long AUTO_BYTES_MIN = 1L << 30;
 
-  // In memory: what a replica that lags for a moment is not sent yet.
+  // An in-memory AOF retains only enough for a briefly lagging replica.
   private static final long MEMORY_BYTES_MAX = 64L << 20;
   private static final long MEMORY_MILLIS = 2000;
 
-  // As much as Redis keeps for a replica by default before it closes the link.
+  // Matches Redis's default output buffer limit for replicas.
   private static final long UNSENT_MEMORY_BYTES_MAX = 256L << 20;
 
   /**
-   * Why a segment goes.
+   * The reason for deleting a segment.
    *
-   * @param text for the ledger
+   * @param text recorded in the ledger
    */
   record Reason(RetentionLimit limit, String text) {}
 
   private Retention() {}
 
   /**
-   * Whether a log in memory lets go of what ends at an offset although somebody holds it (L7): that
-   * one is too slow, and must begin anew.
+   * Whether an in-memory AOF should drop the data before {@code end} despite a pin (L7). The reader
+   * is then too slow and must start over.
    */
   static boolean isTooMuch(long end, long written) {
     return written - end > UNSENT_MEMORY_BYTES_MAX;
   }
 
-  /** Why the oldest segment of a log in memory, which no restart needs, should go; or null. */
+  /** Returns the reason to delete the oldest segment of an in-memory AOF, or null to keep it. */
   static @Nullable Reason reasonToForget(Segment[] segments, long written, long nowMillis) {
     Segment oldest = segments[0];
     if (segments.length == 1 || !oldest.isSealed()) {
@@ -53,7 +53,7 @@ final class Retention {
         : null;
   }
 
-  /** Bytes that no restart needs: for replicas, and for a server that goes back itself. */
+  /** Bytes retained only for replicas and rollbacks, not for a restart. */
   static long bytesForReplicas(Segment[] segments, List<BaseInfo> bases) {
     return bases.isEmpty()
         ? 0
@@ -61,7 +61,7 @@ final class Retention {
             + formerBytes(bases);
   }
 
-  /** What the stream of {@code [from, to)} takes on disk; a part of a segment in proportion. */
+  /** The disk usage of the range {@code [from, to)}; partial segments are prorated. */
   private static long storedBytes(Segment[] segments, long from, long to) {
     long bytes = Math.max(0, to - from);
     for (Segment segment : segments) {
@@ -73,12 +73,12 @@ final class Retention {
     return bytes;
   }
 
-  /** What has been stored since the replica of a claim disconnected. */
+  /** Bytes stored since the claim's replica disconnected. */
   private static long missedBytes(Claim claim, Segment[] segments, long end) {
     return claim.isConnected() ? 0 : storedBytes(segments, claim.disconnectedOffset(), end);
   }
 
-  /** The retention size in bytes: as it is set, or by the newest base. */
+  /** The retention size in bytes: configured, or derived from the size of the newest base. */
   static long sizeLimit(List<BaseInfo> bases, LogOptions options) {
     return options.isRetentionAuto()
         ? Math.max(AUTO_BYTES_MIN, AUTO_BASES * newestBytes(bases))
@@ -100,25 +100,24 @@ final class Retention {
     return bases.isEmpty() ? 0 : bases.getFirst().bytes();
   }
 
-  /** What those bases take that a newer one has replaced. */
+  /** Total size of all bases except the newest. */
   private static long formerBytes(List<BaseInfo> bases) {
     return bases.stream().skip(1).mapToLong(BaseInfo::bytes).sum();
   }
 
   /**
-   * Why the oldest segment should be deleted, pins aside; null when it stays. It stays while it is
-   * open, while the newest base needs it, and while no limit is exceeded. One limit is the volume:
-   * what no restart needs takes no more of it than is left free, however large it is. A base that a
-   * newer one has replaced counts as such, and goes before the first segment it needs. It also
-   * counts towards an explicit retention size, but not towards the automatic one, of which it would
-   * take half.
+   * Returns the reason to delete the oldest segment, ignoring pins, or null to keep it. It is kept
+   * if it is open, the newest base needs it, or no limit is exceeded. The volume limit always
+   * applies: files not needed for a restart may not use more space than remains free. Former bases
+   * count towards it, and are deleted before the first segment they need. They also count towards
+   * an explicit retention size, but not the automatic one, of which they would use half.
    *
-   * <p>A segment that a reader still needs is kept beyond the size and the time, but not beyond the
-   * limit of the volume. A segment before a missing or corrupt one can serve no reader.
+   * <p>A segment that a reader still needs is exempt from the size and time limits, but not from
+   * the volume limit. Segments before a missing or corrupt one are useless to readers.
    *
-   * @param followedFrom the least offset that a reader needs; {@link Long#MAX_VALUE} without
+   * @param followedFrom the lowest offset that a reader needs; {@link Long#MAX_VALUE} without
    *     readers
-   * @param freeBytes room left on the volume
+   * @param freeBytes free space on the volume
    */
   static @Nullable Reason reasonToRetire(
       Segment[] segments,
@@ -161,9 +160,10 @@ final class Retention {
   }
 
   /**
-   * Whether the oldest base goes in place of the oldest segment, which ends at {@code end} and has
-   * a reason to go: when the base needs that segment, and by default also when the volume is too
-   * small for both a former base and the AOF that is cheaper than a full sync.
+   * Whether to delete the oldest base instead of the oldest segment, which ends at {@code end}.
+   * True if that base needs the segment. With automatic retention, also true if the volume cannot
+   * hold both a former base and the segments for which a partial resync is cheaper than a full
+   * sync.
    */
   static boolean isBaseFirst(
       Reason reason, long end, List<BaseInfo> bases, long written, LogOptions options) {
@@ -174,12 +174,12 @@ final class Retention {
             && written - end < AUTO_BASES * newestBytes(bases));
   }
 
-  /** Whether a claim has not lapsed. */
+  /** Whether a claim has not expired. */
   static boolean isInForce(Claim claim, Segment[] segments, long written, long sizeLimit) {
     return missedBytes(claim, segments, written) <= sizeLimit;
   }
 
-  /** The least offset of the claims that have not lapsed; {@link Long#MAX_VALUE} without any. */
+  /** The lowest offset of all unexpired claims, or {@link Long#MAX_VALUE} if there are none. */
   static long claimedFrom(List<Claim> claims, Segment[] segments, long written, long sizeLimit) {
     long least = Long.MAX_VALUE;
     for (Claim claim : claims) {
@@ -190,7 +190,7 @@ final class Retention {
     return least;
   }
 
-  /** How far a claim on a segment is from lapsing, or from giving way to the volume. */
+  /** The headroom before a claim expires or the volume limit overrides it. */
   static Headroom headroom(
       Claim claim,
       Segment segment,
@@ -213,15 +213,15 @@ final class Retention {
                 RetentionLimit.SIZE.setting()));
   }
 
-  /** How far a reader of an AOF in memory is from {@link #isTooMuch}. */
+  /** The headroom of a reader of an in-memory AOF before {@link #isTooMuch} applies. */
   static Headroom headroomInMemory(long offset, long end) {
     return Headroom.within(UNSENT_MEMORY_BYTES_MAX, end - offset, ResyncPolicy.LOG_SETTING);
   }
 
   /**
-   * How far a segment is from having a {@link #reasonToRetire}.
+   * The headroom of a segment before {@link #reasonToRetire} deletes it.
    *
-   * @param end where the replication stream ends, which may be beyond what is written
+   * @param end the stream's end offset, which may exceed the written offset
    * @param roomBytes see {@link SegmentedLog#roomBytes}
    */
   static Headroom headroom(
@@ -234,7 +234,7 @@ final class Retention {
       long nowMillis) {
     long usedBytes = storedBytes(segments, segment.start(), end);
     if (!options.isRetentionAuto() && options.basesKept() > 1) {
-      // A base after the segment outlives it, and the next base makes it a former one.
+      // A later base outlives the segment, and counts towards the limit once it is superseded.
       long segmentEnd = segment.end(end);
       usedBytes +=
           bases.stream()

@@ -8,9 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slow background check of an AOF. Each step compares the stamps of files, which finds at once
- * what another program did to them, and reads a little to verify checksums, which in time finds
- * what the disk did.
+ * The background scrubber of an AOF. Each step compares file stamps, which quickly detects changes
+ * by other programs, and verifies some checksums, which eventually detects disk corruption.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
@@ -38,7 +37,7 @@ public final class Scrub {
     this.openVerifiedMillis = log.nowMillis();
   }
 
-  /** Whether this checks that log. */
+  /** Whether this scrubber belongs to the given AOF. */
   public boolean isOf(SegmentedLog other) {
     return log == other;
   }
@@ -74,7 +73,7 @@ public final class Scrub {
     }
   }
 
-  /** While the journal does not write, a new stamp means that another program has. */
+  /** If the stamp changes while the journal is idle, another program has written to the file. */
   private void checkIdleOpenSegment() throws IOException {
     long written = log.writtenOffset();
     Segment open = log.segmentAt(written);
@@ -91,7 +90,7 @@ public final class Scrub {
     }
   }
 
-  /** Begins with the file that has waited longest; of those never verified, with the newest. */
+  /** Starts verifying the least recently verified file; among unverified files, the newest. */
   private @Nullable Verification beginNext(List<CheckedFile> files) throws IOException {
     long now = log.nowMillis();
     CheckedFile oldest = null;

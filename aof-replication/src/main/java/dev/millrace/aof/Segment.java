@@ -10,13 +10,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One segment of a log: open while it is the last, then sealed. When it is compressed or expanded,
- * another object takes its place, so that no finding about one file is applied to the other.
+ * An AOF segment: open while it is the last, then sealed. Compression and decompression replace the
+ * object, so that check results for one file are never applied to the other.
  *
- * <p>Owned by: the journal thread until it is sealed; any thread reads.
+ * <p>Owned by: the journal thread until it is sealed; any thread may read it.
  */
 final class Segment extends CheckedFile {
-  /** How it is stored. */
+  /** The storage format. */
   enum Form {
     PLAIN,
     /** Plain, because compression has been tried and gains too little. */
@@ -28,7 +28,7 @@ final class Segment extends CheckedFile {
   private final long savedBytes;
   private final AtomicInteger readers = new AtomicInteger();
   private volatile Form form;
-  // Written before the content that says that the segment is whole.
+  // Published by the volatile write of content that marks the segment as sealed.
   private long sealedMillis;
   private volatile Content content = new Content(0, 0, false);
   private volatile boolean recreated;
@@ -43,12 +43,12 @@ final class Segment extends CheckedFile {
     this.savedBytes = savedBytes;
   }
 
-  /** This sealed segment in a compressed file of that size. */
+  /** Returns the compressed counterpart of this sealed segment. */
   Segment compressed(long storedBytes) {
     return inForm(Form.COMPRESSED, content.bytes() - storedBytes);
   }
 
-  /** This sealed segment in a plain file. */
+  /** Returns the uncompressed counterpart of this sealed segment. */
   Segment expanded() {
     return inForm(Form.PLAIN, 0);
   }
@@ -83,7 +83,7 @@ final class Segment extends CheckedFile {
     return form == Form.COMPRESSED ? CompressedSegment.open(store, fileName()) : super.open(store);
   }
 
-  /** Only through {@link HeldSegments#addReader}. */
+  /** Call only from {@link HeldSegments#addReader}. */
   void addReader() {
     readers.incrementAndGet();
   }
@@ -92,7 +92,7 @@ final class Segment extends CheckedFile {
     readers.decrementAndGet();
   }
 
-  /** Whether a {@link SegmentSource} is in it, which may open its file by name at any time. */
+  /** Whether a {@link SegmentSource} is using the segment and may open its file by name. */
   boolean hasReaders() {
     return readers.get() > 0;
   }
@@ -111,7 +111,7 @@ final class Segment extends CheckedFile {
     return name.startOffset();
   }
 
-  /** Of the open segment: up to its last checkpoint. */
+  /** For the open segment, covers only the bytes up to its last checkpoint. */
   @Override
   Content content() {
     return content;
@@ -136,7 +136,7 @@ final class Segment extends CheckedFile {
     return sealedMillis;
   }
 
-  /** The open segment has this checksum up to {@code end}. */
+  /** Records the checksum of the open segment up to {@code end}. */
   void checkpoint(long end, int crc32c) {
     content = new Content(end - start(), crc32c, false);
   }
@@ -152,7 +152,7 @@ final class Segment extends CheckedFile {
     content = new Content(end - start(), checksum, true);
   }
 
-  /** Its file was deleted while it was empty, and another was created. */
+  /** Records that the empty file was deleted and has been recreated. */
   void markRecreated() {
     recreated = true;
   }

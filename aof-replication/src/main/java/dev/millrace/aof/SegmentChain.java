@@ -14,15 +14,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments of a directory put in line: each ends where the next begins (L2).
+ * A directory's segments as a contiguous chain: each ends where the next begins (L2).
  *
- * @param older segments before {@code from}, kept for replicas, without a gap up to it
- * @param needed segments a restart needs, at least one, the last open
- * @param from offset from which the stream is applied: the base's, or the log's first
+ * @param older the contiguous segments before {@code from}, retained for replicas
+ * @param needed the segments that a restart needs; never empty, and the last is open
+ * @param from offset at which replay starts: that of the base, or the start of the AOF
  */
 record SegmentChain(List<Link> older, List<Link> needed, long from) {
   /**
-   * A segment with the end its file's length gives it.
+   * A segment and its end offset, derived from the file length.
    *
    * @param end replication offset just past its last byte
    */
@@ -99,7 +99,7 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
     }
   }
 
-  /** A base alone is a log that lost its manifest before its first segment was made. */
+  /** Creates the first segment for an AOF that consists only of a base, without a manifest. */
   private static Link firstAfterBase(SegmentStore store, long from, List<Link> needed)
       throws IOException {
     SegmentName name = new SegmentName(from);
@@ -129,7 +129,9 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
         "millrace aof truncate " + store.directory() + " " + offset);
   }
 
-  /** Walks back from the first one needed; what lies behind a gap can serve nobody (L2). */
+  /**
+   * Collects segments backwards from {@code from} to the first gap; older ones are useless (L2).
+   */
   private static List<Link> older(List<Link> all, long from) {
     List<Link> older = new ArrayList<>();
     long next = from;
@@ -147,7 +149,7 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
     return older;
   }
 
-  /** The manifest that lists exactly what is needed, with old sequence numbers where there are. */
+  /** Returns a manifest of exactly the needed files, preserving existing sequence numbers. */
   Manifest manifest(@Nullable Manifest listed, @Nullable BaseName base, SegmentName open) {
     Manifest with = listed;
     if (with == null) {

@@ -22,19 +22,16 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.zip.CRC32C;
 
-/**
- * One segment read at the start, and compared with what the ledger says of it. Owned by: the thread
- * that recovers.
- */
+/** Validates one segment against the ledger at startup. Owned by: the recovery thread. */
 final class SegmentCheck {
   private static final int REWRITTEN_BYTES = 1 << 20;
 
   private final SegmentStore store;
   private final SegmentChain.Link link;
   private final int wholeCrc;
-  // How far the open segment is made of whole commands; not looked at for others.
+  // End of the last complete command; computed only for the open segment.
   private final long wholeUnitsEnd;
-  // Where it ends but for zeros, which are bytes that the volume never got, or has lost.
+  // End offset without trailing zeros, which are unwritten or lost bytes.
   private final long bytesEnd;
 
   private SegmentCheck(
@@ -57,7 +54,7 @@ final class SegmentCheck {
         return new SegmentCheck(store, link, crc, link.end(), link.end());
       }
     }
-    // The whole content of the open one is checksummed later, up to where it turns out to end.
+    // The open segment is checksummed later, once its valid end is known.
     return withContent(
         store,
         link,
@@ -95,7 +92,7 @@ final class SegmentCheck {
     return wholeCrc;
   }
 
-  /** Throws unless a segment that is not the last holds what was written. */
+  /** Throws if this segment, which is not the last, is corrupt. */
   void requireWhole(LedgerState state, StreamScanner scanner) throws IOException {
     LedgerRecord.Sealed seal = state.sealed(name().startOffset());
     if (seal != null && seal.end() == link.end() && seal.crc32c() == wholeCrc) {
@@ -139,10 +136,10 @@ final class SegmentCheck {
   }
 
   /**
-   * Where the open segment ends once its torn tail is cut: at the last whole command, and before
-   * the first bytes that contradict a checkpoint or a {@link Proof}. What the ledger knows to be
-   * durable cannot be torn: where it is there and wrong it is damage. Where it is not there the log
-   * ends before {@link LedgerState#durable}, and whether that may be is for the caller to say.
+   * Returns the valid end of the open segment: the last complete command before any bytes that fail
+   * a checkpoint or a {@link Proof}. Data that the ledger records as durable cannot be torn, so a
+   * mismatch there is corruption. If such data is missing, the result is less than {@link
+   * LedgerState#durable} and the caller decides whether to accept that.
    */
   long openEnd(LedgerState state, StreamScanner scanner, List<String> report) throws IOException {
     long start = name().startOffset();
@@ -227,10 +224,10 @@ final class SegmentCheck {
   }
 
   /**
-   * Makes the bytes up to {@code end} durable. A killed server leaves some that only the page cache
-   * has. If a force had failed before, another one would pass over them, so they are written again.
+   * Makes the bytes up to {@code end} durable; after a kill, some may be only in the page cache.
+   * They are rewritten first, because an fsync skips pages for which an earlier fsync failed.
    *
-   * @param durable offset up to which they are known to have been forced
+   * @param durable the offset up to which the bytes are known to be fsynced
    */
   void forceAnew(long durable, long end) throws IOException {
     try (SegmentFile file = store.open(name().fileName())) {
@@ -249,7 +246,7 @@ final class SegmentCheck {
     }
   }
 
-  /** What can be done while {@link #forceAnew} waits for space. */
+  /** A best-effort fsync for when {@link #forceAnew} is deferred by a full disk. */
   void forceIfPossible() throws IOException {
     try {
       store.sync(name().fileName());
@@ -258,7 +255,7 @@ final class SegmentCheck {
     }
   }
 
-  /** Covers what lies between the last checkpoint and {@code end} by a checkpoint of its own. */
+  /** Appends a checkpoint for the bytes between the last checkpoint and {@code end}. */
   void noteTail(Ledger ledger, LedgerState state, long end, long now) throws IOException {
     long from = checksummedEnd(state);
     if (from >= end) {

@@ -38,13 +38,13 @@ public final class SegmentCompression {
   }
 
   /**
-   * Compresses one segment, or finds that it is not worth it.
+   * Compresses one segment, or marks it as incompressible.
    *
-   * @param pace called with the number of plain bytes just compressed; it may wait, and returns
-   *     whether to go on
-   * @return false if there was none, or the work was cancelled: by {@code pace}, for lack of free
-   *     space, or because the segment was deleted or is being read
-   * @throws IOException if it failed; the segment stays readable
+   * @param pace called with the number of plain bytes just compressed; may block, and returns
+   *     whether to continue
+   * @return false if there was no candidate, or the work was cancelled: by {@code pace}, for lack
+   *     of free space, or because the segment was deleted or is being read
+   * @throws IOException on failure; the segment stays readable
    */
   public boolean compressNext(LongPredicate pace) throws IOException {
     Segment segment = next();
@@ -106,7 +106,7 @@ public final class SegmentCompression {
     }
   }
 
-  /** The rollback is over, or cancelled. */
+  /** Allows compression again after a rollback has finished or been cancelled. */
   void release() {
     plainFrom = Long.MAX_VALUE;
   }

@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 
 /**
- * A segment's file in either form, plain or compressed. One form is durable before the other is
- * deleted, and while both exist the plain one counts.
+ * Operations on a segment's file, whether plain or compressed. One form is made durable before the
+ * other is deleted; if both exist, the plain file takes precedence.
  *
  * <p>Threads: any but the executor.
  */
@@ -38,15 +38,16 @@ public final class SegmentFiles {
   }
 
   /**
-   * Restores the plain file of a compressed segment. The caller deletes the compressed one.
+   * Decompresses a segment to its plain file. The caller deletes the compressed file.
    *
    * <pre>
-   * 1. decode into a temporary file, fsync it,   crash: a leftover temporary file, removed at start
+   * 1. decode into a temporary file, fsync it,   crash: a temporary file, removed at startup
    *    compare it with the segment's checksum
-   * 2. rename it, fsync the directory            crash: both files exist, and the plain one counts
+   * 2. rename it, fsync the directory            crash: both files exist; the plain one is used
    * </pre>
    *
-   * @param bytesMax how much of it is wanted; if nothing, it may be corrupt in any way
+   * @param bytesMax maximum bytes to decode; with 0 the compressed file is not read and may be
+   *     corrupt
    */
   static void expand(SegmentStore store, SegmentName name, long bytesMax) throws IOException {
     store.delete(EXPANDING);

@@ -5,15 +5,15 @@ import dev.millrace.backlog.OffsetRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One segment as it is now, for recovery, INFO and the tools.
+ * A snapshot of a segment's state, for recovery, INFO and the tools.
  *
  * @param name its file
  * @param range the stream bytes it holds
- * @param storedBytes the size of its file, which is less if it is compressed
- * @param sealed false for the one being written
- * @param crc32c checksum of the whole file; null while it is open, or when the ledger lost it
- * @param sealedMillis when it was sealed, in wall-clock milliseconds; 0 when unknown
- * @param rotten true when its checksum failed: never served
+ * @param storedBytes its file size, after any compression
+ * @param sealed false for the open segment
+ * @param crc32c checksum of the whole file; null while it is open, or if the ledger lost it
+ * @param sealedMillis when it was sealed, in wall-clock milliseconds; 0 if unknown
+ * @param rotten true if it failed verification and is never served
  */
 public record SegmentInfo(
     SegmentName name,

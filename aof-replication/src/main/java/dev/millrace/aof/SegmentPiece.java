@@ -3,12 +3,12 @@ package dev.millrace.aof;
 import dev.millrace.aof.files.SegmentFile;
 
 /**
- * Stream bytes that stand in one file.
+ * A range of stream bytes within one file.
  *
- * @param file where; open until the source that gave it moves to the next segment or is closed
- * @param filePosition from where in the file
- * @param bytes how many, at least 1
- * @param offset replication offset of the first one
+ * @param file stays open until the source moves to the next segment or is closed
+ * @param filePosition position of the first byte in the file
+ * @param bytes the length, at least 1
+ * @param offset replication offset of the first byte
  */
 public record SegmentPiece(SegmentFile file, long filePosition, long bytes, long offset) {
   /** Whether the file is compressed: its bytes can be read, but not sent by {@code sendfile}. */

@@ -4,13 +4,11 @@ import dev.millrace.aof.files.SegmentFile;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 
-/** Gives a log's stream again, segment by segment. Does I/O: for any thread but the executor. */
+/** Replays an AOF segment by segment. Does I/O, so it must not run on the executor. */
 public final class SegmentReplay {
   private SegmentReplay() {}
 
-  /**
-   * Gives the stream from {@code from}, a segment's start, up to {@code to}, or what is written.
-   */
+  /** Replays from {@code from}, a segment start, to {@code to} or the written offset if lower. */
   public static void of(SegmentedLog log, long from, long to, ReplayTarget target)
       throws IOException {
     for (SegmentInfo segment : log.segments()) {

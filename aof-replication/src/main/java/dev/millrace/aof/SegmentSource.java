@@ -10,8 +10,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the stream from segment files for one receiver, from an offset up to what has been written,
- * following the open segment as it grows:
+ * Reads the stream from segment files for one receiver, up to the written offset, following the
+ * open segment as it grows:
  *
  * <pre>
  *   while (receiver is not near the end) {
@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  *   BacklogReader reader = source.handOver(backlog, nearBytes);
  * </pre>
  *
- * <p>It pins what it has not sent yet (L3), until the volume needs the space, and verifies a
- * segment before it returns a byte of it (L8), which may take a while the first time. Owned by: one
- * transfer thread, never the executor.
+ * <p>Unsent bytes are pinned (L3) unless disk space runs low. Each segment is verified before any
+ * of its bytes are returned (L8), which can be slow the first time. Owned by: one transfer thread,
+ * never the executor.
  */
 public final class SegmentSource implements AutoCloseable {
   /** Decides whether a segment may be read. */
@@ -68,16 +68,16 @@ public final class SegmentSource implements AutoCloseable {
     return offset;
   }
 
-  /** Bytes written to the log and not yet sent. */
+  /** Bytes written to the AOF but not yet sent. */
   public long remainingBytes() {
     return Math.max(0, log.writtenOffset() - offset);
   }
 
   /**
-   * The next plain bytes, at most {@code maxBytes} and inside one file or compressed frame; null
-   * when everything written was sent. Asking again without {@link #advance} gives the same bytes.
+   * Returns the next plain bytes, at most {@code maxBytes} and within one file or compressed frame,
+   * or null if the receiver has caught up. Returns the same bytes until {@link #advance} is called.
    *
-   * @throws IOException also if their file is missing or corrupt, or the pin was revoked
+   * @throws IOException on an I/O error, a missing or corrupt file, or a revoked pin
    */
   public @Nullable SegmentPiece next(long maxBytes) throws IOException {
     Check.that(maxBytes > 0, "a piece has at least one byte");
@@ -122,7 +122,7 @@ public final class SegmentSource implements AutoCloseable {
     }
   }
 
-  /** So that the receiver's next request gets a full sync, and not the same frame. */
+  /** Marks the segment as corrupt, so that the receiver gets a full sync instead of this frame. */
   private IOException reported(Segment corrupt, CorruptFrameException e) throws IOException {
     log.checks().condemn(corrupt, e.problem());
     return e;
@@ -141,12 +141,12 @@ public final class SegmentSource implements AutoCloseable {
     return null;
   }
 
-  /** Throws if the pin was revoked; a receiver that waits must ask now and then. */
+  /** Throws if the pin was revoked. A waiting receiver must call this periodically. */
   public void requireHeld() throws IOException {
     pin.requireInForce();
   }
 
-  /** The receiver has {@code bytes} more: the next piece begins after them. */
+  /** Advances past {@code bytes} that have been sent. */
   public void advance(long bytes) {
     Check.that(
         bytes >= 0 && bytes <= remainingBytes(),
@@ -158,9 +158,9 @@ public final class SegmentSource implements AutoCloseable {
   }
 
   /**
-   * A reader of the stream in memory that goes on exactly where this source stands, once no more
-   * than {@code nearBytes} are left; null while the receiver is further behind, or when memory does
-   * not hold the offset. When one is returned, close this source: nothing else remains to be done.
+   * Opens a backlog reader at this source's offset. Returns null if the receiver lags by more than
+   * {@code nearBytes} or the offset is not in the backlog. On success the caller should close this
+   * source.
    */
   public @Nullable BacklogReader handOver(Backlog backlog, long nearBytes) {
     if (backlog.publishedOffset() - offset > nearBytes) {
@@ -204,7 +204,7 @@ public final class SegmentSource implements AutoCloseable {
     }
   }
 
-  /** Lets go of the file and the pin. Closing again does nothing. */
+  /** Releases the file and the pin. Idempotent. */
   @Override
   public void close() throws IOException {
     pin.close();

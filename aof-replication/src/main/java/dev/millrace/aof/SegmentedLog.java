@@ -34,18 +34,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replication stream on disk: segments in order of offset, each ending where the next begins
- * (L2), the last one open and written by the {@link Journal}; the bases; and the ledger beside
- * them.
+ * The AOF, which is the replication stream on disk: contiguous segments (L2), bases and the ledger.
+ * The {@link Journal} appends to the last segment.
  *
- * <p>Always {@code durable <= written} (L2). A segment goes only when no restart needs it, a
- * retention limit asks for it, and no pin is in force on it (L3).
+ * <p>{@code durable <= written} always holds (L2). A segment is deleted only if no restart needs
+ * it, a retention limit requires it, and no pin protects it (L3).
  *
- * <p>This class owns the offsets and the lock under which the log's structure changes. The
- * structure itself is in {@link HeldSegments}, {@link HeldBases} and {@link ManifestFile}.
+ * <p>This class owns the offsets and the lock for structural changes. The structure itself is in
+ * {@link HeldSegments}, {@link HeldBases} and {@link ManifestFile}.
  *
  * <p>Threads: offsets, {@link #held}, {@link #pin} and {@link #segments} never block and may be
- * used by any thread, the executor included. Everything else does I/O and is for other threads.
+ * used by any thread. Everything else does I/O and must not run on the executor.
  */
 public final class SegmentedLog implements AutoCloseable {
   static final Logger LOGGER = LoggerFactory.getLogger(SegmentedLog.class);
@@ -73,10 +72,10 @@ public final class SegmentedLog implements AutoCloseable {
   // The start of the newest segment that is not provisional.
   private long listedUpTo;
   private @Nullable LogWriter writer;
-  // Over what the open segment holds, while it has no writer.
+  // Checksum of the open segment; valid while there is no writer.
   private int openCrc;
 
-  // Replaced whole, by whoever holds the lock; read by all.
+  // Immutable values that are replaced whole; read by any thread.
   private volatile LogOptions options;
   private volatile ReplicationHistory history;
 
@@ -113,13 +112,13 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Opens the log of a server that recovers from it, creating it when there is none. Cuts a torn
-   * tail, finishes whatever a crash interrupted, and reports both in {@link #recovery}.
+   * Opens and recovers an AOF, creating it if necessary. Truncates a torn tail, finishes operations
+   * interrupted by a crash, and reports both in {@link #recovery}.
    *
-   * @param directory created when missing; its parent must exist
+   * @param directory created if missing; its parent must exist
    * @param clockMillis wall clock
    * @param random for new replication IDs
-   * @throws LogDamagedException when there is damage that no crash can cause
+   * @throws LogDamagedException on corruption that a crash cannot explain
    */
   public static SegmentedLog open(
       LogOptions options,
@@ -134,113 +133,109 @@ public final class SegmentedLog implements AutoCloseable {
     return new LogRecovery(options, terms, store, ledger, scanner, clockMillis, random).open();
   }
 
-  /** Whether it is kept in memory, for replicas alone. Any thread. */
+  /** Whether this is an in-memory AOF that only serves replicas. Any thread. */
   public boolean isInMemory() {
     return store.isInMemory();
   }
 
-  /** Where its files are, unless it is kept in memory. Any thread. */
+  /** The AOF directory; meaningless for an in-memory AOF. Any thread. */
   public Path directory() {
     return store.directory();
   }
 
-  /** What {@link #open} found. */
+  /** The result of the recovery in {@link #open}. */
   public Recovery recovery() {
     return recovery;
   }
 
-  /** The settings in force. Any thread. */
+  /** The current settings. Any thread. */
   public LogOptions options() {
     return options;
   }
 
-  /** Changes the settings; the name stays. Any thread. */
+  /** Updates the settings; the name must not change. Any thread. */
   public void configure(LogOptions changedOptions) {
     Check.that(changedOptions.name().equals(options.name()), "a log keeps its name");
     options = changedOptions;
   }
 
-  /** The IDs the stream goes under. Any thread. */
+  /** The current and earlier replication IDs. Any thread. */
   public ReplicationHistory history() {
     return history;
   }
 
-  /** What is on disk and may be served. Any thread. */
+  /** The offset range that can be served from disk. Any thread. */
   public OffsetRange held() {
-    // End before start: a segment let go in between only makes the range smaller.
+    // Read the end before the start, so that a concurrent deletion only shrinks the range.
     return segments.held(written);
   }
 
-  /**
-   * Where the open segment begins; the executor rolls when it has grown long enough. Any thread.
-   */
+  /** Start offset of the open segment, used by the executor to decide when to roll. Any thread. */
   public long openSegmentStart() {
     return segments.open().start();
   }
 
-  /** Offset up to which the stream is in files, readable by anyone. Never decreases. Any thread. */
+  /** Offset up to which the stream is written and readable. Never decreases. Any thread. */
   public long writtenOffset() {
     return written;
   }
 
-  /** Offset up to which the stream was forced to the disk. Never decreases. Any thread. */
+  /** Offset up to which the stream is fsynced. Never decreases. Any thread. */
   public long durableOffset() {
     return durable;
   }
 
-  /** How long its fsyncs take. Any thread. */
+  /** Fsync latency statistics. Any thread. */
   public FsyncTimes fsyncs() {
     return fsyncs;
   }
 
-  /**
-   * How much room the volume had for this log at the last look, what is kept for replicas alone
-   * counted as room. Any thread.
-   */
+  /** Free disk space at the last check, plus the bytes retained only for replicas. Any thread. */
   public long roomBytes() {
     return segments.roomBytes();
   }
 
-  /** About how many stored bytes are kept for replicas, by all limits now. Any thread. */
+  /** The approximate effective retention size in stored bytes, under all limits. Any thread. */
   public long retentionBytes() {
     return segments.retentionBytes(written, options);
   }
 
-  /** The limit that deleted a segment last; the size if none has since the start. Any thread. */
+  /** The limit that most recently deleted a segment; initially the size limit. Any thread. */
   public RetentionLimit lastLimit() {
     return segments.lastLimit();
   }
 
   /**
-   * How far {@code offset} is from being deleted, in a stream that ends at {@code end}. Any thread.
+   * Returns the headroom before {@code offset} is deleted, for a stream ending at {@code end}. Any
+   * thread.
    *
-   * @return null when it is not on disk
+   * @return null if the offset is not on disk
    */
   public @Nullable Headroom headroom(long offset, long end) {
     return segments.headroom(offset, end, options);
   }
 
-  /** The same for the offset of a claim, while it is claimed. */
+  /** Returns the headroom of a claimed offset. */
   public @Nullable Headroom headroom(Claim claim, long end) {
     return segments.headroom(claim, end, options);
   }
 
-  /** Whether a restart recovers from it: not before its first base, when it began beyond 0. */
+  /** Whether a restart loads this AOF. An AOF that starts after offset 0 first needs a base. */
   public boolean isRecoverable() {
     return manifest.isListed();
   }
 
-  /** What finds missing and corrupt files. Any thread. */
+  /** The checker for missing and corrupt files. Any thread. */
   public FileChecks checks() {
     return checks;
   }
 
-  /** What keeps a stock server from loading wrong data. Any thread. */
+  /** The barrier that stops a stock server from loading wrong data. Any thread. */
   public StockBarrier stockBarrier() {
     return manifest.barrier();
   }
 
-  /** What compresses older segments. Any thread. */
+  /** The compressor for older segments. Any thread. */
   public SegmentCompression compression() {
     return compression;
   }
@@ -257,15 +252,15 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Keeps the log from {@code offset} on until the pin is closed (L3, L4). Lock-free; any thread.
+   * Retains the AOF from {@code offset} on until the pin is closed (L3, L4). Lock-free; any thread.
    *
-   * @return null when the log does not reach back that far any more
+   * @return null if the offset has been deleted
    */
   public @Nullable Pin pin(long offset) {
     return segments.pin(Pin.Holder.SERVER, offset);
   }
 
-  /** The same for a reader outside the server, whose pin is revoked when the volume needs space. */
+  /** Like {@link #pin}, for an external reader. The pin is revoked when disk space runs low. */
   public @Nullable Pin pinForReader(long offset) {
     return segments.pin(Pin.Holder.READER, offset);
   }
@@ -280,24 +275,24 @@ public final class SegmentedLog implements AutoCloseable {
     segments.keepFor(offset);
   }
 
-  /** The same for replicas; replaces all earlier claims. Any thread. */
+  /** Sets the positions retained for replicas, replacing all earlier claims. Any thread. */
   public void claim(List<Claim> claims) {
     segments.claim(claims);
   }
 
-  /** The same for the bases that replicas are receiving. Any thread. */
+  /** The claims that retain bases which replicas are receiving. Any thread. */
   public BaseClaims baseClaims() {
     return bases.claims();
   }
 
-  /** Whether somebody holds a part of the log. */
+  /** Whether any part of the AOF is pinned. */
   public boolean isPinned() {
     return segments.isPinned();
   }
 
   /**
-   * Opens the log for frequent short reads from {@code offset} on; null if that is no longer held.
-   * Only sealed segments are verified.
+   * Opens the AOF for frequent short reads from {@code offset} on; returns null if the offset is no
+   * longer held. Only sealed segments are verified.
    */
   public @Nullable SegmentSource openTransfer(long offset) {
     return SegmentSource.open(
@@ -305,10 +300,10 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * The same for a replica, which is sent no segment unverified (L8). The offset may be beyond what
-   * is written.
+   * Opens the AOF for a replica, verifying every segment before it is sent (L8). The offset may
+   * exceed the written offset.
    *
-   * @param verifyingPace called with the size of each piece that is verified, and may wait
+   * @param verifyingPace called with the size of each verified chunk; may block
    */
   public @Nullable SegmentSource openTransfer(long offset, LongConsumer verifyingPace) {
     return SegmentSource.open(
@@ -320,23 +315,23 @@ public final class SegmentedLog implements AutoCloseable {
     return drafts;
   }
 
-  /** Opens a base for sending, unless it is bad (L8). It stays readable when it is retired. */
+  /** Verifies a base (L8) and opens it for sending. It stays readable if it is later deleted. */
   public SegmentFile openBase(BaseInfo base) throws IOException {
     checks.requireIntact(base);
     return store.openToRead(new BaseName(base.offset()).fileName());
   }
 
-  /** What its ledger knows of resyncs and times. */
+  /** The ledger's resync records and write times. */
   public LogNotes notes() {
     return notes;
   }
 
   /**
-   * Replaces the whole log by one that begins with {@code draft} (L5: the dataset is complete, and
-   * only now is its offset adopted). No journal may be at work and nothing may be pinned. Crash
-   * steps: see {@link LogStart}.
+   * Replaces the AOF with a new one whose base is {@code draft}. Its offset is adopted only now
+   * that the dataset is complete (L5). The journal must be stopped and no pins may be open. See
+   * {@link LogStart} for crash safety.
    *
-   * @param newHistory the history of the dataset
+   * @param newHistory the replication IDs of the dataset
    */
   public void restart(BaseDraft draft, ReplicationHistory newHistory) throws IOException {
     replace(before -> {
@@ -345,7 +340,7 @@ public final class SegmentedLog implements AutoCloseable {
     });
   }
 
-  /** Goes on with another log. No journal may be at work and nothing may be pinned. */
+  /** Switches to a replacement AOF. The journal must be stopped and no pins may be open. */
   void replace(NextLog next) throws IOException {
     structure.lock();
     try {
@@ -369,12 +364,12 @@ public final class SegmentedLog implements AutoCloseable {
   /** Changes the stream's IDs from {@code offset} on. Journal thread. */
   void changeHistory(long offset, ReplicationHistory newHistory) throws IOException {
     ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis(), newHistory));
-    // L5: another copy of this log may go on under the ID that ends here.
+    // L5: make this durable, because a copy of this AOF may continue under the old ID.
     ledger.sync();
     history = newHistory;
   }
 
-  /** The writer, of which there is one at a time. Journal thread. */
+  /** Opens the writer; only one may be open at a time. Journal thread. */
   LogWriter openWriter(LogSyncer.Original original) throws IOException {
     structure.lock();
     try {
@@ -387,7 +382,7 @@ public final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  /** The journal let go of its writer; nobody shall wait for it. */
+  /** Records that the journal has closed its writer, and wakes threads waiting for it. */
   void writerClosed() {
     structure.lock();
     try {
@@ -410,7 +405,7 @@ public final class SegmentedLog implements AutoCloseable {
     durable = offset;
   }
 
-  /** Adds a new open segment, whose file exists, for readers. Takes no lock. Journal thread. */
+  /** Makes a new open segment, whose file exists, visible to readers. No lock. Journal thread. */
   void begin(Segment segment) {
     Check.that(
         segment.start() == written,
@@ -420,7 +415,7 @@ public final class SegmentedLog implements AutoCloseable {
     segments.add(segment);
   }
 
-  /** Lists segments that were begun in the manifest; all before the last are durable. */
+  /** Adds new segments to the manifest. All but the last must be durable. */
   void list(List<SegmentName> begun) throws IOException {
     structure.lock();
     try {
@@ -445,7 +440,7 @@ public final class SegmentedLog implements AutoCloseable {
     retire();
   }
 
-  /** Brings to the disk what had no room there when the log was opened. */
+  /** Runs the startup steps that were deferred because the disk was full. */
   void finishStart() throws IOException {
     if (!manifest.hasLateSteps()) {
       return;
@@ -479,7 +474,7 @@ public final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  /** Deletes the oldest files that retention lets go; returns whether there were any. */
+  /** Applies retention; returns whether any file was deleted. */
   boolean retire() throws IOException {
     structure.lock();
     try {
@@ -489,7 +484,7 @@ public final class SegmentedLog implements AutoCloseable {
     }
   }
 
-  /** Runs a step while no file is added or deleted, unless the log is closed: then false. */
+  /** Runs a step under the structure lock. Skips it and returns false if the AOF is closed. */
   boolean whileUnchanged(DiskStep step) throws IOException {
     structure.lock();
     try {
@@ -511,7 +506,7 @@ public final class SegmentedLog implements AutoCloseable {
     return segments.find(offset);
   }
 
-  /** The same for an offset that the server has pinned. */
+  /** The segment that contains an offset which the server has pinned. */
   Segment requireSegmentAt(long offset) {
     return Check.present(segments.find(offset), "the segment of a pinned offset");
   }

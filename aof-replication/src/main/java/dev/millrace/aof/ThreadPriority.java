@@ -8,17 +8,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The scheduling priority of one thread: setpriority(2), which on Linux concerns the calling thread
- * alone. Java's own priorities do nothing there unless the whole process runs as root with a flag.
+ * Lowers a thread's priority with setpriority(2), which on Linux affects only the calling thread.
+ * Java thread priorities have no effect there unless the JVM runs as root with a flag.
  *
- * <p>Owned by: no thread; each call is about the thread that makes it.
+ * <p>Owned by: no thread; each call affects the calling thread.
  */
 public final class ThreadPriority {
   private static final Logger LOGGER = LoggerFactory.getLogger(ThreadPriority.class);
   private static final int PRIO_PROCESS = 0;
   private static final int CALLING_THREAD = 0;
 
-  /** Bound by the first thread that gives way. */
+  /** Holder that binds setpriority lazily, on first use. */
   private static final class Native {
     static final SystemCall SETPRIORITY = SystemCall.returningInt("setpriority");
   }
@@ -26,8 +26,8 @@ public final class ThreadPriority {
   private ThreadPriority() {}
 
   /**
-   * A daemon thread, not started yet, that lets others go first; where the kernel refuses that, it
-   * is as any other.
+   * Returns an unstarted low-priority daemon thread. It runs at normal priority if the kernel
+   * refuses the change.
    *
    * @param nice as in {@link #giveWay}
    */
@@ -49,12 +49,11 @@ public final class ThreadPriority {
   }
 
   /**
-   * Lets the other threads of the machine go first from now on. It cannot be taken back without
-   * privileges, so it is for threads whose whole work may wait.
+   * Lowers the calling thread's priority. This cannot be undone without privileges, so use it only
+   * for pure background threads.
    *
-   * @param nice 1 to 19: the higher, the longer it waits; the kernel gives about 1.25 times less
-   *     time for each step
-   * @throws IOException when the kernel refuses
+   * @param nice 1 to 19; each step reduces the CPU share by a factor of about 1.25
+   * @throws IOException if the kernel refuses
    */
   public static void giveWay(int nice) throws IOException {
     Check.that(nice >= 1 && nice <= 19, "nice must be within 1 and 19");

@@ -6,13 +6,13 @@ import dev.millrace.aof.retention.Pin;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 
-/** Where units begin in a log. Does I/O: for any thread but the executor. */
+/** Finds command and transaction boundaries in an AOF. Does I/O, so not for the executor. */
 public final class UnitPlaces {
   private UnitPlaces() {}
 
   /**
-   * Whether {@code offset} lies between two units of the stream, as {@code scanner} sees them.
-   * Reads the segment up to there. True for what is not held any more.
+   * Whether {@code offset} is a command or transaction boundary. Scans its segment up to the
+   * offset. Returns true if the offset has been deleted.
    */
   public static boolean isBetween(SegmentedLog log, StreamScanner scanner, long offset)
       throws IOException {
@@ -21,7 +21,7 @@ public final class UnitPlaces {
     }
   }
 
-  /** Where the last unit ends that ends at or before {@code offset}, which is pinned. */
+  /** Returns the last boundary at or before {@code offset}, which must be pinned. */
   public static long lastEnd(SegmentedLog log, StreamScanner scanner, long offset)
       throws IOException {
     Segment segment = log.requireSegmentAt(offset);

@@ -15,8 +15,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares one file with its checksum, in as many steps as the caller likes. The file is closed
- * between steps, so that deleting it returns its disk space.
+ * Verifies one file's checksum incrementally. The file is closed between steps, so that deleting it
+ * frees its disk space.
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
@@ -36,7 +36,7 @@ final class Verification {
     this.store = store;
     this.file = file;
     this.content = file.content();
-    // Before reading, so that a write during the verification leaves a different stamp.
+    // Take the stamp before reading, so that a write during verification is detected later.
     this.stamp = store.stamp(file.fileName());
   }
 
@@ -53,11 +53,10 @@ final class Verification {
   }
 
   /**
-   * Reads up to {@code bytesMax} more, and returns how much that was.
+   * Reads up to {@code bytesMax} more bytes and returns the number read.
    *
-   * @param pace called with the size of each piece, and may wait
-   * @throws IOException for a failure that says nothing about the file, such as a lack of
-   *     descriptors
+   * @param pace called with the size of each chunk; may block
+   * @throws IOException for a failure unrelated to the file, such as a lack of descriptors
    */
   long advance(long bytesMax, LongConsumer pace) throws IOException {
     long from = position;
@@ -104,7 +103,7 @@ final class Verification {
     return (int) crc.getValue();
   }
 
-  /** What is wrong with the file, once {@link #isDone}; null if nothing is. */
+  /** The problem found, or null if the file is intact. Valid once {@link #isDone}. */
   @Nullable String problem() {
     Integer expected = content.crc32c();
     return problem == null && expected != null && expected != crc32c()

@@ -1,6 +1,6 @@
 /**
  * The replication stream on disk: segments, ledger, journal, recovery, retention, transfer and the
- * resync decision. Knows bytes and offsets and no Redis command.
+ * resync decision. Handles only bytes and offsets, not Redis commands.
  */
 @NullMarked
 package dev.millrace.aof;

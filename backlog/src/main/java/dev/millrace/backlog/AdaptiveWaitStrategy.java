@@ -8,20 +8,19 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Waits as the machine allows: with more than two processors a waiter spins, then yields, briefly,
- * and then parks; with two or fewer it parks at once, for whatever it waits for needs the
- * processor.
+ * A wait strategy that adapts to the core count. With more than two cores a waiter briefly spins,
+ * then yields, then parks. With two or fewer it parks immediately, because the publisher needs the
+ * CPU.
  *
- * <p>A publisher pays one store-load fence and one volatile read when nobody sleeps, and one unpark
- * for each sleeper otherwise. The fence is needed: the ring publishes by a plain release store,
- * which could otherwise pass the read, and a waiter that had just looked would sleep through it.
+ * <p>A publisher pays one store-load fence and one volatile read, plus one unpark per parked
+ * thread. The fence is required: the ring publishes with a release store, which could otherwise be
+ * reordered after the read and cause a lost wake-up.
  *
- * <p>Two ways to wait: the Disruptor's processors come through {@link #waitFor}; a consumer with
- * timers calls {@link #await} with a condition and a deadline. An interrupt neither ends a wait nor
- * stays set: a thread that writes files must not meet it at its next write, where it would close
- * the channel.
+ * <p>Disruptor event processors call {@link #waitFor}; a consumer with timers calls {@link #await}
+ * with a condition and a deadline. An interrupt does not end a wait and is cleared, because it
+ * would close the channel at the thread's next file write.
  *
- * <p>At most {@value Sleepers#SLOTS} threads sleep at a time. Any thread.
+ * <p>At most {@value Sleepers#SLOTS} threads may be parked at a time. Thread-safe.
  */
 public final class AdaptiveWaitStrategy implements WaitStrategy {
   /** {@link #await} without a deadline. */
@@ -30,7 +29,7 @@ public final class AdaptiveWaitStrategy implements WaitStrategy {
   private static final int SPINS = 200;
   private static final int YIELDS = 20;
 
-  /** How often the waiter looks at a consumer before it in the chain, which signals to nobody. */
+  /** Polling interval for an upstream consumer, which does not signal its progress. */
   private static final long DEPENDENT_PARK_NANOS = 20_000;
 
   private final Environment environment;
@@ -68,16 +67,15 @@ public final class AdaptiveWaitStrategy implements WaitStrategy {
   }
 
   /**
-   * Waits until {@code ready} says true or the deadline has passed. The condition is looked at
-   * before each sleep and after each signal; whoever makes it true then calls {@link
+   * Waits until {@code ready} returns true or the deadline passes. The condition is checked before
+   * each park and after each signal. The thread that makes it true must then call {@link
    * #signalAllWhenBlocking}, as publishing to a ring with this strategy does.
    *
-   * <p>For a loop over a ring, {@code ready} is {@code ring.isAvailable(next)}; do not trust the
-   * cursor of a ring with several producers, which runs ahead of what is published. Allocates
-   * nothing; keep {@code ready} in a field.
+   * <p>To poll a ring, use {@code ring.isAvailable(next)}: the cursor of a multi-producer ring runs
+   * ahead of the published entries. Does not allocate; store {@code ready} in a field.
    *
-   * @param deadlineNanos by {@link System#nanoTime}, or {@link #NO_DEADLINE}
-   * @return whether {@code ready} said true
+   * @param deadlineNanos a {@link System#nanoTime} value, or {@link #NO_DEADLINE}
+   * @return whether {@code ready} returned true
    */
   public boolean await(BooleanSupplier ready, long deadlineNanos) {
     for (int i = 0; i < spins + yields; i++) {
@@ -89,7 +87,7 @@ public final class AdaptiveWaitStrategy implements WaitStrategy {
     while (true) {
       int slot = sleepers.enter();
       try {
-        // Entering is a full fence: either this sees what was published, or the publisher sees us.
+        // enter() is a full fence: either we see the published entry, or the publisher sees us.
         if (ready.getAsBoolean()) {
           return true;
         }

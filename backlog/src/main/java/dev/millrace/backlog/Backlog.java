@@ -8,7 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest part of the replication stream, in memory: one writer appends, many readers follow.
+ * The most recent part of the replication stream, in memory, with one writer and many readers.
  *
  * <pre>
  *   heldStart                                      published      appended
@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
  *       index: block number = offset / blockBytes, slot = number modulo slots
  * </pre>
  *
- * <p>Laws. L2: blocks follow each other without a gap, readers see nothing past {@link
- * #publishedOffset}, and published ≤ appended. L3: nothing at or after a {@link Hold} is trimmed,
- * and a block that a reader or a slice refers to is not used again. L7: the window keeps the last
- * {@code retainBytes} and, while holds are behind, grows; {@link #hasRoom} says when it has grown
- * to the limit. Blocks that left the window but are still read count too, up to twice the limit.
- * One append may overshoot, for what a command did cannot be taken back.
+ * <p>L2: blocks are contiguous, readers see nothing past {@link #publishedOffset}, and published ≤
+ * appended. L3: nothing at or after a {@link Hold} is trimmed, and a block is not reused while a
+ * reader or slice references it. L7: the window retains the last {@code retainBytes} and grows
+ * while holds lag; {@link #hasRoom} returns false at the limit. Trimmed blocks that are still being
+ * read also count, up to twice the limit in total. One append may overshoot, because an executed
+ * command cannot be undone.
  *
- * <p>What the writer writes becomes visible by the release store of the published offset, which
- * readers load with acquire. {@link #append}, {@link #publish}, {@link #hasRoom}, {@link #retain}
- * and {@link #trim} are the writer's; the other methods may be called by any thread. Nothing here
- * locks, and appending allocates only when the window grows.
+ * <p>Appended bytes become visible through a release store of the published offset, which readers
+ * load with acquire. Only the writer may call {@link #append}, {@link #publish}, {@link #hasRoom},
+ * {@link #retain} and {@link #trim}; the other methods are thread-safe. Lock-free; appending
+ * allocates only when the window grows.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,7 +36,7 @@ public final class Backlog implements AutoCloseable {
   private static final VarHandle HOLDS;
   private static final Hold[] NO_HOLDS = {};
 
-  /** Blocks trimmed, reclaimed or unmapped per call, so that no call is long. */
+  /** Maximum blocks trimmed, reclaimed or unmapped per call, to bound its latency. */
   private static final int TRIM_BLOCKS_MAX = 4;
 
   static {
@@ -57,10 +57,10 @@ public final class Backlog implements AutoCloseable {
   /** How much more than the retained bytes the window may hold. */
   private final long headroomBytes;
 
-  /** Never changed, only replaced, by compare and set. */
+  /** Copy-on-write; replaced by compare-and-set. */
   private volatile Hold[] holds = NO_HOLDS;
 
-  // The writer's own.
+  // Writer thread only.
   private @Nullable Thread writer;
   private long startOffset;
   private long appended;
@@ -70,22 +70,22 @@ public final class Backlog implements AutoCloseable {
   private @Nullable Block current;
   private long currentAddress;
 
-  // Written by the writer, read by everyone.
+  // Written by the writer, read by any thread.
   private volatile long published;
   private volatile long heldStart;
 
-  /** What trimming has reached or is about to: a hold taken before it looks here after it is in. */
+  /** Target offset of the current or last trim. A new hold checks it after registering. */
   private volatile long trimIntent;
 
   private volatile boolean closed;
 
   /**
-   * An empty backlog whose next byte is at {@code startOffset}.
+   * Creates an empty backlog whose next byte is at {@code startOffset}.
    *
-   * @param retainBytes how much of the stream to keep for readers to come
+   * @param retainBytes how much of the stream to retain for future readers
    * @param blockBytes block size, a power of two of at least 4096
-   * @param limitBytes how large the window may become when holds are behind; at least two blocks
-   *     more than {@code retainBytes} are always allowed
+   * @param limitBytes maximum window size while holds lag; at least {@code retainBytes} plus two
+   *     blocks is always allowed
    */
   public Backlog(long startOffset, long retainBytes, int blockBytes, long limitBytes) {
     Check.that(startOffset >= 0, "a stream cannot start at %d", startOffset);
@@ -111,10 +111,10 @@ public final class Backlog implements AutoCloseable {
   // ---- the writer
 
   /**
-   * True when {@code bytes} more may be appended within the limit. False means that a hold is
-   * behind what is published, or that slow readers still read as much as the limit of blocks that
-   * are trimmed already: the caller stops taking requests and asks again later. Never false when
-   * there is nothing to wait for, so publish before waiting.
+   * Returns whether {@code bytes} more fit within the limit. False means that a hold lags behind
+   * the published offset, or that the trimmed blocks still referenced by slow readers exceed the
+   * limit; the caller should stop accepting requests and retry later. Never false when waiting
+   * would not help, so publish before waiting.
    */
   public boolean hasRoom(long bytes) {
     assert isWriter();
@@ -129,8 +129,8 @@ public final class Backlog implements AutoCloseable {
     if (holdsStart() < published) {
       return false;
     }
-    // No hold is behind, so what is not retained can go; a hold may have advanced since the trim
-    // above. Once nothing is left to trim, waiting would change nothing.
+    // No hold lags, so unretained blocks can be trimmed; a hold may have advanced since the trim
+    // above. Once nothing is left to trim, waiting would not help.
     boolean moreToTrim = trim();
     return windowBytes() + bytes <= limit || (!moreToTrim && holdsStart() >= published);
   }
@@ -170,12 +170,12 @@ public final class Backlog implements AutoCloseable {
     }
   }
 
-  /** Replication offset after the last byte appended; the writer's own. */
+  /** Replication offset after the last appended byte. Writer only. */
   public long appendedOffset() {
     return appended;
   }
 
-  /** Shows everything appended to the readers, and trims a little if there is something to trim. */
+  /** Makes all appended bytes visible to readers, and trims a few blocks if possible. */
   public void publish() {
     assert isWriter();
     assert appended >= published : "appended " + appended + " < published " + published;
@@ -183,7 +183,7 @@ public final class Backlog implements AutoCloseable {
     trim();
   }
 
-  /** Changes how much is kept for readers to come; the limit moves along. */
+  /** Sets the number of bytes retained for future readers; the limit changes by the same amount. */
   public void retain(long bytes) {
     assert isWriter();
     Check.that(bytes >= 0, "cannot retain %d bytes", bytes);
@@ -192,10 +192,10 @@ public final class Backlog implements AutoCloseable {
   }
 
   /**
-   * Takes blocks out of the window that are neither retained nor held, and reclaims those nobody
-   * reads any more: a few per call. {@link #publish} does it by itself.
+   * Removes blocks that are neither retained nor held from the window, and reclaims unreferenced
+   * blocks, a few per call. Also called by {@link #publish}.
    *
-   * @return true when there is more to do at once
+   * @return true if more can be trimmed immediately
    */
   public boolean trim() {
     assert isWriter();
@@ -215,10 +215,10 @@ public final class Backlog implements AutoCloseable {
   }
 
   /**
-   * Begins anew, empty, at another offset, which may be lower: a replica that was copied whole goes
-   * on where its master's stream does. Readers that are still open find nothing more.
+   * Empties the backlog and restarts it at {@code offset}, which may be lower: after a full sync a
+   * replica continues at its master's offset. Open readers get no more data.
    *
-   * @throws AssertionError when something is still held
+   * @throws AssertionError if a hold is still open
    */
   public void restartAt(long offset) {
     assert isWriter();
@@ -240,23 +240,25 @@ public final class Backlog implements AutoCloseable {
     store.reclaim(TRIM_BLOCKS_MAX);
   }
 
-  /** The thread that calls a writer's method next becomes the writer. The caller is the writer. */
+  /**
+   * Releases ownership: the next thread to call a writer method becomes the writer. Writer only.
+   */
   public void handOver() {
     assert isWriter();
     writer = null;
   }
 
-  /** Memory of all blocks, those in the free pool included; the writer's own. */
+  /** Memory used by all blocks, including the free pool. Writer only. */
   public long memoryBytes() {
     return liveBytes() + (long) store.pooledBlocks() * blockBytes;
   }
 
-  /** Bytes retained for readers to come, as configured; the writer's own. */
+  /** The configured number of bytes retained for future readers. Writer only. */
   public long retainBytes() {
     return retainBytes;
   }
 
-  /** How large the window may become before {@link #hasRoom} says no; the writer's own. */
+  /** The window size beyond which {@link #hasRoom} returns false. Writer only. */
   public long limitBytes() {
     return retainBytes + headroomBytes;
   }
@@ -266,21 +268,21 @@ public final class Backlog implements AutoCloseable {
     return blockBytes;
   }
 
-  // ---- everyone
+  // ---- any thread
 
   /** Replication offset up to which readers may read. */
   public long publishedOffset() {
     return (long) PUBLISHED.getAcquire(this);
   }
 
-  /** What a reader may still open. */
+  /** The offset range in which a reader can be opened. */
   public OffsetRange held() {
-    // Start before end: the start only grows, and stays at or below every later end.
+    // Read the start first: it only grows, and never exceeds an end that is read later.
     long start = heldStart;
     return new OffsetRange(start, publishedOffset());
   }
 
-  /** A reader whose first byte is at {@code offset}; null when that is trimmed or not published. */
+  /** Opens a reader at {@code offset}; returns null if the offset is trimmed or unpublished. */
   public @Nullable BacklogReader openReader(long offset) {
     long end = publishedOffset();
     if (closed || offset < heldStart || offset > end) {
@@ -295,9 +297,9 @@ public final class Backlog implements AutoCloseable {
   }
 
   /**
-   * Keeps everything from {@code offset} on until the hold moves or closes (L3).
+   * Prevents trimming from {@code offset} on until the hold advances or closes (L3).
    *
-   * @throws AssertionError when that offset is not held; see {@link #tryHold}
+   * @throws AssertionError if the offset is not in the backlog; see {@link #tryHold}
    */
   public Hold hold(long offset) {
     Hold hold = tryHold(offset);
@@ -315,9 +317,8 @@ public final class Backlog implements AutoCloseable {
     do {
       before = holds;
     } while (!HOLDS.compareAndSet(this, before, HoldSet.with(before, hold)));
-    // The writer announces a trim before it looks at the holds, and we look at the announcement
-    // after
-    // the hold is in: at least one of us sees the other.
+    // The writer sets trimIntent before reading the holds, and we read trimIntent after registering
+    // the hold, so at least one side sees the other.
     if (trimIntent > offset) {
       hold.close();
       return null;
@@ -326,8 +327,8 @@ public final class Backlog implements AutoCloseable {
   }
 
   /**
-   * Ends the backlog: readers find nothing more, and each block is unmapped when its last reader or
-   * slice lets go. To be called by the writer, or after it has stopped.
+   * Closes the backlog. Readers get no more data, and each block is unmapped when its last
+   * reference is released. Call on the writer thread, or after it has stopped.
    */
   @Override
   public void close() {
@@ -345,9 +346,7 @@ public final class Backlog implements AutoCloseable {
 
   // ---- for readers and holds
 
-  /**
-   * The block that has the byte at {@code offset}, with a reference taken; null when it is gone.
-   */
+  /** Retains and returns the block containing {@code offset}, or null if it was trimmed. */
   @Nullable Block retainBlock(long offset) {
     long number = offset >> blockShift;
     Block block = index.find(number);
@@ -361,9 +360,9 @@ public final class Backlog implements AutoCloseable {
     } while (!HOLDS.compareAndSet(this, before, HoldSet.without(before, hold)));
   }
 
-  // ---- steps of the writer
+  // ---- writer internals
 
-  /** Address at which the next byte goes, in a new block when the current one is full. */
+  /** Returns the address of the next byte, starting a new block if the current one is full. */
   private long place() {
     int position = (int) (appended & (blockBytes - 1));
     if (position == 0 || current == null) {
@@ -406,7 +405,8 @@ public final class Backlog implements AutoCloseable {
     long before = trimIntent;
     trimIntent = end;
     if (end > holdsStart()) {
-      // A hold came in between. It may have seen the intent and given up; either way, keep.
+      // A hold was added concurrently. It may have seen trimIntent and closed; keep the block
+      // anyway.
       trimIntent = before;
       return false;
     }
@@ -426,7 +426,7 @@ public final class Backlog implements AutoCloseable {
     return (firstNumber + 1) << blockShift;
   }
 
-  /** The lowest offset any hold keeps. */
+  /** The lowest offset of all open holds. */
   private long holdsStart() {
     long start = Long.MAX_VALUE;
     for (Hold hold : holds) {

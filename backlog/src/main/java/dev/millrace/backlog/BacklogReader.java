@@ -4,12 +4,12 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the published stream in order, from one offset on.
+ * Reads the published stream sequentially from a given offset.
  *
- * <p>A reader refers to the block it stands in, so trimming never pulls it away; it does not keep
- * the blocks after it. When the next one is gone the reader {@link #fellBehind} for good and its
- * owner goes on from files. A reader therefore pins at most one block, and each slice it gave out
- * and was not yet released another.
+ * <p>A reader references its current block, which protects that block, but not later ones, from
+ * trimming. If the next block has been trimmed, {@link #fellBehind} becomes true permanently and
+ * the owner continues from files. A reader therefore pins at most one block, plus one per
+ * unreleased slice.
  *
  * <p>Owned by: the thread that opened it, or the one it was handed to.
  */
@@ -21,7 +21,7 @@ public final class BacklogReader implements AutoCloseable {
   private long offset;
   private @Nullable Block block;
 
-  /** Over the whole of the block it stands in, for {@link #peek}; made when first asked for. */
+  /** A view of the whole current block for {@link #peek}; created lazily. */
   private @Nullable ByteBuffer view;
 
   private boolean fellBehind;
@@ -65,9 +65,9 @@ public final class BacklogReader implements AutoCloseable {
   }
 
   /**
-   * The bytes that {@link #next(int, long)} would give out, in a buffer of this reader's own, and
-   * without a step past them: for a consumer that is done with them before it calls {@link
-   * #advance}, so that nothing is allocated for each of its reads. They may only be read.
+   * Returns the same bytes as {@link #next(int, long)} in a reused buffer, without advancing or
+   * allocating per read. The caller must not modify the bytes, and must finish with them before
+   * calling {@link #advance}.
    */
   public @Nullable ByteBuffer peek(int maxBytes, long limitOffset) {
     int length = stand(maxBytes, limitOffset);
@@ -84,7 +84,7 @@ public final class BacklogReader implements AutoCloseable {
     return over.limit(position + length).position(position);
   }
 
-  /** Goes on after so many of the bytes that {@link #peek} showed. */
+  /** Advances past {@code bytes} of the bytes returned by {@link #peek}. */
   public void advance(int bytes) {
     int position = (int) (offset & blockMask);
     Block here = block;
@@ -94,14 +94,14 @@ public final class BacklogReader implements AutoCloseable {
     Check.that(bytes >= 0 && bytes <= blockBytes - position, "a reader went on by %d bytes", bytes);
     offset += bytes;
     if (position + bytes == blockBytes) {
-      // What was given out has its own reference; standing at the block's end needs none.
+      // Slices have their own references, and the reader needs none at the end of a block.
       block = null;
       view = null;
       here.release();
     }
   }
 
-  /** How many bytes are there to read, in the block it then stands in; 0 for none. */
+  /** Retains the block at the current offset and returns its readable byte count, possibly 0. */
   private int stand(int maxBytes, long limitOffset) {
     Check.that(!closed, "a closed reader was read at %d", offset);
     Check.that(maxBytes > 0, "a reader was asked for %d bytes", maxBytes);
@@ -125,12 +125,12 @@ public final class BacklogReader implements AutoCloseable {
     return backlog.publishedOffset() - offset;
   }
 
-  /** True once the next byte is no longer in memory: this reader returns nothing any more. */
+  /** True once the next byte has been trimmed; the reader then returns no more data. */
   public boolean fellBehind() {
     return fellBehind;
   }
 
-  /** Gives the reader's block back; slices still out stay valid. Closing again does nothing. */
+  /** Releases the reader's block; outstanding slices stay valid. Idempotent. */
   @Override
   public void close() {
     closed = true;

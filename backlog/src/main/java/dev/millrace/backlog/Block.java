@@ -6,19 +6,18 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 
 /**
- * One block of stream memory, mapped once and used again for different parts of the stream.
+ * A reference-counted block of stream memory, mapped once and reused.
  *
  * <pre>
  *  references   meaning
- *       0       nobody's: in the free pool, being prepared by the writer, or unmapped
- *       1       the backlog's own: in the window, or retired and waiting to be reclaimed
- *     1 + n     and n readers and slices
+ *       0       unowned: in the free pool, being prepared by the writer, or unmapped
+ *       1       the backlog only: in the window, or retired and waiting to be reclaimed
+ *     1 + n     the backlog and n readers and slices
  * </pre>
  *
- * Only {@link #tryReclaim} takes the count from 1 to 0 while the backlog is open, so memory is
- * never written again while anyone reads it. A reader finds a block through an index that may be
- * one step old; it takes a reference first and then compares {@link #number}, which changes only at
- * 0.
+ * While the backlog is open, only {@link #tryReclaim} takes the count from 1 to 0, so memory is
+ * never overwritten during a read. A reader finds a block through a possibly stale index, so it
+ * takes a reference first and then checks {@link #number}, which changes only at count 0.
  *
  * <p>{@link #begin}, {@link #tryReclaim}, {@link #abandon} and writing: the backlog's writer.
  * {@link #tryRetain}, {@link #retain}, {@link #release}: any thread.
@@ -44,7 +43,7 @@ final class Block {
   /** Which block of the stream this is: its first offset divided by the block size. */
   private long number;
 
-  /** Set before a closing backlog drops its reference: from then on the last one out unmaps. */
+  /** Set before a closing backlog drops its reference; the last release then unmaps the block. */
   private volatile boolean abandoned;
 
   /** Maps a block, with no references. */
@@ -63,7 +62,9 @@ final class Block {
     return view.slice(position, lengthBytes);
   }
 
-  /** Makes this free block stand for block {@code newNumber} of the stream, with one reference. */
+  /**
+   * Assigns block number {@code newNumber} to this free block and sets its reference count to 1.
+   */
   void begin(long newNumber) {
     Check.that(references == 0, "a block with %d references cannot begin", references);
     number = newNumber;
@@ -75,7 +76,7 @@ final class Block {
     int now = references;
     while (now != 0) {
       if (REFERENCES.compareAndSet(this, now, now + 1)) {
-        // The number can change only at 0 references, so from here on it stays.
+        // The number changes only at 0 references, so it is stable now.
         if (number == expectedNumber) {
           return true;
         }
@@ -93,34 +94,34 @@ final class Block {
     Check.that(before >= 1, "a block with %d references was retained", before);
   }
 
-  /** Gives a reference back. */
+  /** Releases a reference. */
   void release() {
     int before = (int) REFERENCES.getAndAdd(this, -1);
     if (before <= 1) {
-      // While the backlog is open its own reference is the last, and only tryReclaim() takes that.
+      // An open backlog holds the last reference, which only tryReclaim() drops.
       Check.that(before == 1 && abandoned, "a block with %d references was released", before);
       BlockMemory.unmap(address, bytes);
     }
   }
 
-  /** Takes the backlog's own reference back if it is the last; true: nobody else sees the block. */
+  /** Drops the backlog's reference if it is the last one. Returns true if the block is now free. */
   boolean tryReclaim() {
     return REFERENCES.compareAndSet(this, 1, 0);
   }
 
-  /** The backlog closes: drops its own reference, and whoever drops the last one unmaps. */
+  /** Drops the backlog's reference on close. The last release unmaps the block. */
   void abandon() {
     abandoned = true;
     release();
   }
 
-  /** Unmaps a block nobody refers to. It stays at 0 references for ever. */
+  /** Unmaps an unreferenced block. Its reference count stays 0 permanently. */
   void unmap() {
     Check.that(references == 0, "a block with %d references cannot be unmapped", references);
     BlockMemory.unmap(address, bytes);
   }
 
-  /** References now, a snapshot for tests and messages. */
+  /** The current reference count, for tests and messages. */
   int references() {
     return references;
   }

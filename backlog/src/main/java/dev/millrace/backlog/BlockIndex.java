@@ -6,12 +6,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the block of a number: slot = number modulo the slots, a power of two, so that finding is
- * arithmetic. The window's numbers are consecutive and never more than the slots, so none collide.
+ * Maps block numbers to blocks: slot = number modulo the slot count, a power of two. The window's
+ * numbers are consecutive and never outnumber the slots, so there are no collisions.
  *
- * <p>A reader may look into an array that has just been replaced by a larger one. That is harmless:
- * what it looks for was published, hence put in, before it looked, and a replaced array is not
- * written any more; and what it finds it checks by number ({@link Block#tryRetain}).
+ * <p>A reader may use an array that a resize has just replaced. This is safe: its block was
+ * inserted before being published, a replaced array is never written again, and the reader
+ * validates the block number ({@link Block#tryRetain}).
  *
  * <p>{@link #find}: any thread. Owned by: the backlog's writer.
  */
@@ -31,13 +31,15 @@ final class BlockIndex {
     slots = new @Nullable Block[size];
   }
 
-  /** The block last put under a slot for {@code number}: that block, a later one, or null. */
+  /**
+   * Returns the block in the slot for {@code number}: the requested block, a later one, or null.
+   */
   @Nullable Block find(long number) {
     @Nullable Block[] array = slots;
     return (@Nullable Block) SLOT.getAcquire(array, slot(array, number));
   }
 
-  /** Puts the block that follows the {@code count} blocks from {@code first} on. */
+  /** Appends a block to the window of {@code count} blocks that starts at {@code first}. */
   void put(long number, Block block, long first, int count) {
     @Nullable Block[] array = slots;
     if (count == array.length) {
@@ -47,7 +49,6 @@ final class BlockIndex {
     SLOT.setRelease(array, slot(array, number), block);
   }
 
-  /** Takes a block out. */
   Block remove(long number) {
     @Nullable Block[] array = slots;
     int slot = slot(array, number);

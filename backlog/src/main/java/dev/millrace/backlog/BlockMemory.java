@@ -5,17 +5,16 @@ import java.lang.foreign.MemorySegment;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Maps and unmaps the memory of blocks with {@code mmap(2)} and {@code munmap(2)}.
+ * Maps and unmaps block memory with {@code mmap(2)} and {@code munmap(2)}.
  *
- * <p>Not {@link Arena}: closing a shared arena makes every thread of the process take part in a
- * handshake, and allocating from one fills the memory with zeros first, touching each page; both
- * would be a pause on the thread that appends. Anonymous pages come zeroed from the kernel when
- * they are first written, and go back to it at once. The constants are those of Linux.
+ * <p>{@link Arena} would stall the appending thread: closing a shared arena requires a handshake
+ * with every thread, and allocation zero-fills every page. The kernel zeroes anonymous pages on
+ * first write and reclaims them immediately on unmap. The constants are Linux-specific.
  *
- * <p>Stateless but for a counter; any thread.
+ * <p>Thread-safe; the only state is a counter.
  */
 final class BlockMemory {
-  /** All of memory, for reaching an absolute address; address 0 is never valid. */
+  /** The whole address space, for access by absolute address; address 0 is never valid. */
   static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
   private static final int PROT_READ_WRITE = 0x1 | 0x2;
@@ -31,7 +30,7 @@ final class BlockMemory {
   /**
    * Maps {@code bytes} of zeroed private memory and returns its page-aligned address.
    *
-   * @throws OutOfMemoryError when the system gives none
+   * @throws OutOfMemoryError if mmap fails
    */
   static long map(long bytes) {
     long address = MMAP.call(0, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS, -1, 0);
@@ -47,7 +46,7 @@ final class BlockMemory {
     return address;
   }
 
-  /** Gives back what {@link #map} returned; the address must not be used any more. */
+  /** Unmaps memory returned by {@link #map}; the address becomes invalid. */
   static void unmap(long address, long bytes) {
     long result = MUNMAP.call(address, bytes);
     Check.that(result == 0, "munmap(%d, %d) failed", address, bytes);
@@ -55,7 +54,7 @@ final class BlockMemory {
     Mappings.unmapped(address, bytes);
   }
 
-  /** Bytes mapped now, of all backlogs of the process: what a leak test looks at. */
+  /** Bytes currently mapped by all backlogs in the process, for leak tests. */
   static long mappedBytes() {
     return MAPPED_BYTES.get();
   }

@@ -5,13 +5,13 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 
 /**
- * The stream bytes {@code [offset, endOffset)}, inside one block that stays as it is until {@link
- * #release}. The bytes may only be read.
+ * A read-only view of the stream bytes {@code [offset, endOffset)} within one block, valid until
+ * {@link #release}.
  *
- * <p>Given out by {@link BacklogReader#next}. A slice may be handed to another thread (safely
- * published, as through a queue) and is released there, exactly once; a second release throws.
+ * <p>Returned by {@link BacklogReader#next}. A slice may be safely published to another thread, for
+ * example through a queue, and released there. A second release throws.
  *
- * <p>Owned by: whoever holds it, one thread at a time.
+ * <p>Owned by: its current holder, one thread at a time.
  */
 public final class BlockSlice implements AutoCloseable {
   private static final VarHandle RELEASED;
@@ -32,7 +32,7 @@ public final class BlockSlice implements AutoCloseable {
   @SuppressWarnings("UnusedVariable") // written through RELEASED
   private volatile boolean released;
 
-  /** The caller has taken the reference that this slice will give back. */
+  /** Takes ownership of a block reference that the caller has acquired. */
   BlockSlice(Block block, long offset, int positionInBlock, int lengthBytes) {
     this.block = block;
     this.offset = offset;
@@ -62,16 +62,16 @@ public final class BlockSlice implements AutoCloseable {
   }
 
   /**
-   * A new direct buffer over the bytes, position 0, limit {@link #lengthBytes}. It is writable only
-   * because transports take addresses from writable buffers alone: nobody may write to it, and it
-   * is invalid after {@link #release}.
+   * Returns a new direct buffer over the bytes, with position 0 and limit {@link #lengthBytes},
+   * valid until {@link #release}. Do not write to it: it is writable only because transports cannot
+   * get the address of a read-only buffer.
    */
   public ByteBuffer buffer() {
     assert !released : "the slice at " + offset + " was released";
     return block.view(positionInBlock, lengthBytes);
   }
 
-  /** Gives the bytes back; any thread, once. */
+  /** Releases the block reference. Call exactly once, from any thread. */
   public void release() {
     Check.that(
         RELEASED.compareAndSet(this, false, true), "the slice at %d was released twice", offset);

@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 
 /**
- * Where blocks come from and go to: a bounded pool of free ones, and the retired ones, which have
- * left the window and wait until the backlog's reference is the last.
+ * Allocates and recycles blocks. Holds a bounded pool of free blocks, and the retired blocks, which
+ * have left the window but are still referenced by readers.
  *
  * <p>Owned by: the backlog's writer.
  */
@@ -15,7 +15,7 @@ final class BlockStore {
   private final ArrayDeque<Block> pool;
   private final ArrayList<Block> retired = new ArrayList<>();
 
-  /** Where the next look at the retired blocks begins, so that each gets its turn. */
+  /** Round-robin cursor into the retired blocks. */
   private int nextRetired;
 
   BlockStore(int blockBytes, int pooledMax) {
@@ -24,7 +24,7 @@ final class BlockStore {
     this.pool = new ArrayDeque<>(pooledMax);
   }
 
-  /** A block with no references: from the pool, else a retired one that is free, else a new one. */
+  /** Returns a free block: from the pool, else by reclaiming a retired block, else newly mapped. */
   Block take() {
     if (pool.isEmpty() && !retired.isEmpty()) {
       reclaim(retired.size());
@@ -42,7 +42,7 @@ final class BlockStore {
     }
   }
 
-  /** Looks at up to {@code blocks} retired blocks and frees those nobody reads any more. */
+  /** Checks up to {@code blocks} retired blocks and frees those without readers. */
   void reclaim(int blocks) {
     for (int looked = 0; looked < blocks && !retired.isEmpty(); looked++) {
       if (nextRetired >= retired.size()) {
@@ -50,7 +50,7 @@ final class BlockStore {
       }
       Block block = retired.get(nextRetired);
       if (block.tryReclaim()) {
-        // The order does not matter: the last one takes the place.
+        // Order is irrelevant, so move the last element into the gap.
         Block last = retired.removeLast();
         if (last != block) {
           retired.set(nextRetired, last);
@@ -70,7 +70,7 @@ final class BlockStore {
     return pool.size();
   }
 
-  /** Unmaps the pool, and leaves each retired block to the last one that reads it. */
+  /** Unmaps the pool. Each retired block is unmapped by its last reader. */
   void close() {
     retired.forEach(Block::abandon);
     retired.clear();

@@ -4,15 +4,14 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks at the boundaries between parts, on in production too.
+ * Assertions at component boundaries that stay enabled in production.
  *
- * <p>A failed check is a programmer's error, never an operating one: it throws {@link
- * AssertionError} with a message that names what was expected. A full disk, a lost connection or a
- * damaged file has exceptions of its own. Hot loops use {@code assert} instead, since the arguments
- * of a check are evaluated whether it holds or not; the overloads with {@code long} arguments spare
- * the boxing until a check fails.
+ * <p>A failed check is a programming error and throws {@link AssertionError}. Operational errors
+ * such as a full disk, a lost connection or a corrupt file have their own exceptions. Hot loops use
+ * {@code assert} instead, because a check always evaluates its arguments. The {@code long}
+ * overloads avoid boxing unless the check fails.
  *
- * <p>Stateless; any thread.
+ * <p>Stateless and thread-safe.
  */
 public final class Check {
   private Check() {}
@@ -46,7 +45,7 @@ public final class Check {
   }
 
   /** As {@link #that(boolean, String)}; the message is a {@link String#format} of the arguments. */
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation would be a dependency of its own
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would add a dependency
   public static void that(boolean condition, String format, @Nullable Object... arguments) {
     if (!condition) {
       throw failure(format, arguments);
@@ -61,7 +60,7 @@ public final class Check {
     return value;
   }
 
-  @SuppressWarnings("AnnotateFormatMethod") // as above
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would add a dependency
   private static AssertionError failure(String format, @Nullable Object... arguments) {
     return new AssertionError(String.format(Locale.ROOT, format, arguments));
   }

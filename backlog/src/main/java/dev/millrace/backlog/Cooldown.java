@@ -1,8 +1,8 @@
 package dev.millrace.backlog;
 
 /**
- * A pause between two attempts, by the wall clock. It also ends when the clock is set back by more
- * than its length; a plain deadline would then stop the work for as long as that step.
+ * A wall-clock delay between two attempts. It also expires if the clock steps back by more than the
+ * delay; a plain deadline would stall the work for the length of that step.
  *
  * <p>Owned by: one thread.
  */
@@ -12,7 +12,7 @@ public final class Cooldown {
   private final long lengthMillis;
   private long startedMillis = NOT_STARTED;
 
-  /** It is over until it is started. */
+  /** A new cooldown counts as expired until it is started. */
   public Cooldown(long lengthMillis) {
     this.lengthMillis = lengthMillis;
   }
@@ -25,7 +25,7 @@ public final class Cooldown {
     startedMillis = NOT_STARTED;
   }
 
-  /** Whether it was started and not cancelled since; it may be over. */
+  /** Whether the cooldown was started and not cancelled, even if it has expired. */
   public boolean wasStarted() {
     return startedMillis != NOT_STARTED;
   }
@@ -34,7 +34,7 @@ public final class Cooldown {
     return !wasStarted() || Math.abs(nowMillis - startedMillis) >= lengthMillis;
   }
 
-  /** Starts it again if it is over, and returns whether it was. */
+  /** Restarts the cooldown and returns true if it has expired. */
   public boolean restartIfOver(long nowMillis) {
     boolean isOver = isOver(nowMillis);
     if (isOver) {

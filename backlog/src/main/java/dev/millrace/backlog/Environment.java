@@ -46,7 +46,7 @@ public interface Environment {
     return newThread(name, 0, task);
   }
 
-  /** Returns a pool that starts up to so many threads on demand and may end idle ones. */
+  /** Returns a pool that starts up to {@code threads} threads on demand and may stop idle ones. */
   ExecutorService newPool(int threads, BlockingQueue<Runnable> waiting, ThreadFactory factory);
 
   /** Returns a pool of one thread with an unbounded queue. */

@@ -3,7 +3,7 @@ package dev.millrace.backlog;
 import com.lmax.disruptor.ExceptionHandler;
 import org.jspecify.annotations.Nullable;
 
-/** Hands what a consumer of the ring threw to the listener. Owned by: the consumer's thread. */
+/** Reports a ring consumer's exceptions to the listener. Owned by: the consumer's thread. */
 final class FailureReport implements ExceptionHandler<StreamEvent> {
   private final String threadName;
   private final StreamRing.ConsumerFailureListener listener;
@@ -15,7 +15,7 @@ final class FailureReport implements ExceptionHandler<StreamEvent> {
 
   @Override
   public void handleEventException(Throwable failure, long sequence, @Nullable StreamEvent event) {
-    // Without an event it was the idle call.
+    // A null event means that onTimeout() threw.
     listener.onConsumerFailure(threadName, event == null ? "timeout" : event.toString(), failure);
   }
 

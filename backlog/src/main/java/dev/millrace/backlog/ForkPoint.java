@@ -5,23 +5,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the streams of two servers part: up to there both are the same bytes (L5).
+ * The divergence point of two servers' streams: both are identical up to this offset (L5).
  *
- * <p>An ID is written under by one server, so whoever has had it has the same bytes under it, as
- * far as they say. Of all IDs that both have had, the one that reaches furthest therefore gives the
- * fork: an ID that one of them does not know says nothing, and one under which nothing was written
- * reaches no further than the one before it.
+ * <p>Only one server ever writes under a replication ID, so two servers that share an ID have the
+ * same bytes up to the lower of their offsets for it. The shared ID with the highest such offset
+ * gives the divergence point. IDs known to only one server are ignored, and an ID without writes
+ * extends no further than its predecessor.
  *
- * @param id one by which both know the stream up to there
- * @param offset replication offset where they part, or where the shorter one ends
+ * @param id a replication ID that is valid on both servers up to the offset
+ * @param offset where the streams diverge, or where the shorter one ends
  */
 public record ForkPoint(ReplicationId id, long offset) {
   /**
-   * The fork of two streams.
+   * Finds the divergence point of two streams.
    *
-   * @param end where ours ends
-   * @param theirEnd where theirs does
-   * @return null when they have no ID in common, or nothing under it
+   * @param end end offset of the local stream
+   * @param theirEnd end offset of the other stream
+   * @return null if they share no ID, or no bytes under a shared ID
    */
   public static @Nullable ForkPoint of(
       ReplicationHistory ours, long end, ReplicationHistory theirs, long theirEnd) {

@@ -1,20 +1,20 @@
 package dev.millrace.backlog;
 
 /**
- * Keeps the stream from an offset on in memory: nothing at or after {@link #offset} is trimmed
- * while the hold is open (L3). The journal has one at what it has written, so a slow disk makes the
- * backlog grow, up to its limit, and never lose a byte.
+ * Prevents the backlog from trimming at or after {@link #offset} while open (L3). The journal has a
+ * hold at its written offset, so a slow disk makes the backlog grow, up to its limit, instead of
+ * losing data.
  *
- * <p>Given out by {@link Backlog#hold}. Owned by: one thread, that of whoever took it; its offset
- * is read by the backlog's writer.
+ * <p>Returned by {@link Backlog#hold}. Owned by: the thread that took the hold; the backlog's
+ * writer reads its offset.
  */
 public final class Hold implements AutoCloseable {
-  /** The offset of a closed hold: past everything. */
+  /** The offset of a closed hold, which retains nothing. */
   private static final long CLOSED = Long.MAX_VALUE;
 
   private final Backlog backlog;
 
-  // Written by the owner, read by the writer when it trims. A late value only keeps more.
+  // Written by the owner, read by the writer when it trims. A stale value only delays trimming.
   private volatile long offset;
 
   Hold(Backlog backlog, long offset) {
@@ -27,7 +27,7 @@ public final class Hold implements AutoCloseable {
     return offset;
   }
 
-  /** Lets go of everything before {@code newOffset}, which is at most the published offset. */
+  /** Releases the bytes before {@code newOffset}, which must not exceed the published offset. */
   public void advance(long newOffset) {
     long from = offset;
     Check.that(from != CLOSED, "a closed hold was advanced to %d", newOffset);
@@ -38,7 +38,7 @@ public final class Hold implements AutoCloseable {
     offset = newOffset;
   }
 
-  /** Keeps nothing any more. Closing again does nothing. */
+  /** Releases the hold. Idempotent. */
   @Override
   public void close() {
     if (offset != CLOSED) {

@@ -2,7 +2,7 @@ package dev.millrace.backlog;
 
 import java.util.Arrays;
 
-/** Copies of the small array of holds, one in or one out. Stateless; any thread. */
+/** Copy-on-write add and remove for the small array of holds. Stateless and thread-safe. */
 final class HoldSet {
   private HoldSet() {}
 

@@ -3,8 +3,8 @@ package dev.millrace.backlog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the native memory that this JVM takes. A simulation needs that to free the memory of a
- * server that it has crashed, as the kernel does for a process.
+ * Reports this JVM's native allocations, so that a simulation can free the memory of a crashed
+ * server as the kernel would for a process.
  *
  * <p>Thread-safe.
  */
@@ -15,9 +15,7 @@ public final class Mappings {
 
     void unmapped(long address, long bytes);
 
-    /**
-     * A native library has allocated memory, which {@code free} frees unless it is freed already.
-     */
+    /** Reports an allocation by a native library. {@code free} releases it and is idempotent. */
     void allocated(Runnable free);
   }
 

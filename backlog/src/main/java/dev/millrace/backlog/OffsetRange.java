@@ -21,7 +21,7 @@ public record OffsetRange(long start, long end) {
     return end - start;
   }
 
-  /** True when a reader that stands at {@code offset} can be served from this range. */
+  /** Whether a reader at {@code offset} can be served from this range. */
   public boolean serves(long offset) {
     return start <= offset && offset <= end;
   }

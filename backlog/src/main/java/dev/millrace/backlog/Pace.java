@@ -9,13 +9,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How promptly one consumer of the stream ring takes what is published.
+ * Controls how promptly a consumer of the stream ring reacts to new events.
  *
- * <p>A wake-up costs both sides a system call, which is more than a short command takes. A consumer
- * that no client waits for may therefore nap and check again before it asks to be woken. Under load
- * the producer then finds no thread to wake, and the consumer takes more at once.
+ * <p>A wake-up costs both threads a system call, which takes longer than a short command. A
+ * consumer that no client is waiting for may therefore nap (sleep for a fixed time) and poll again
+ * before it registers for a wake-up. Under load this saves the wake-ups and gives larger batches.
  *
- * <p>Owned by: the consumer; {@link #napNanos} and {@link #hurry} any thread.
+ * <p>Owned by: the consumer; {@link #napNanos} and {@link #hurry} are thread-safe.
  */
 public final class Pace implements SequenceBarrier {
   private final Environment environment;
@@ -25,7 +25,7 @@ public final class Pace implements SequenceBarrier {
   private @Nullable LongSupplier idleNanos;
   private long wanted;
 
-  /** Whether the last event came within a nap's length; otherwise a nap is one wake-up more. */
+  /** Whether the last event arrived within one nap; if not, napping only adds a wake-up. */
   private boolean isNapWorthwhile = true;
 
   private volatile long napNanos;
@@ -38,8 +38,8 @@ public final class Pace implements SequenceBarrier {
   }
 
   /**
-   * Gives the consumer an {@link EventHandler#onTimeout} whenever nothing is published for that
-   * long; without this call it sleeps until the next event. Before the ring starts.
+   * Sets the idle time after which {@link EventHandler#onTimeout} is called. By default the
+   * consumer sleeps until the next event. Call before the ring starts.
    *
    * @param nanos called on the consumer's thread before each sleep
    */
@@ -48,8 +48,8 @@ public final class Pace implements SequenceBarrier {
   }
 
   /**
-   * Sets for how long the consumer, when it has run dry, first sleeps without being woken; 0, the
-   * initial value, for not at all. What is published meanwhile waits as long at most. Any thread.
+   * Sets how long an idle consumer sleeps before it registers for a wake-up; 0 (the default)
+   * disables the nap. Events are delayed by at most this time. Thread-safe.
    */
   public void napNanos(long nanos) {
     Check.that(nanos >= 0, "cannot nap %d nanoseconds", nanos);
@@ -62,8 +62,8 @@ public final class Pace implements SequenceBarrier {
   }
 
   /**
-   * A client waits for what is published about now: ends the nap, or skips the next one. Any
-   * thread; a system call only where the consumer sleeps.
+   * Ends the current nap or skips the next one, because a client is waiting for the latest event.
+   * Thread-safe; costs a system call only if the consumer is parked.
    */
   public void hurry() {
     LockSupport.unpark(consumer);
@@ -99,7 +99,7 @@ public final class Pace implements SequenceBarrier {
       consumer = Thread.currentThread();
     }
     environment.parkNanos(nanos);
-    // A thread that writes files must not meet an interrupt there: it would close the channel.
+    // Clear the interrupt flag, which would close the channel at the next file write.
     Thread.interrupted();
   }
 

@@ -6,29 +6,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which histories this server's stream continues: its own ID, and those it had before, each up to
- * the offset where the stream left it (L5). An ID is written under by one master, from where it
- * becomes or starts as one until it ends: so that no two streams ever go on under the same one.
+ * The current replication ID and the earlier IDs, each with the offset up to which it is valid
+ * (L5). A master writes under an ID only from its promotion or startup until it stops being master,
+ * so two different streams never share an ID.
  *
- * <p>Redis knows one ID before its own. Here a replica may have been away while its master was
- * started several times.
+ * <p>Redis remembers one previous ID. This class remembers more, so that a replica can be
+ * disconnected across several master restarts.
  *
- * @param id the history being written
- * @param earlier those this one continues, the one the stream came from first; at most {@value
- *     #EARLIER_MAX}
- * @param idIsOwn whether {@code id} was made by this server, and did not come from a master
+ * @param id the current ID
+ * @param earlier the earlier IDs, immediate predecessor first; at most {@value #EARLIER_MAX}
+ * @param idIsOwn whether this server generated {@code id} rather than receiving it from a master
  */
 public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolean idIsOwn) {
   /** {@link #previousValidUpTo} when there is no previous history. */
   public static final long NO_PREVIOUS = -1;
 
-  /** How many IDs before the present one are known (L7). */
+  /** Maximum number of earlier IDs remembered (L7). */
   public static final int EARLIER_MAX = 64;
 
   /**
-   * An ID this stream has had.
+   * An earlier replication ID of this stream.
    *
-   * @param validUpTo replication offset up to which both are the same bytes
+   * @param validUpTo offset up to which that ID's stream is identical to this one
    */
   public record Earlier(ReplicationId id, long validUpTo) {
     public Earlier {
@@ -48,29 +47,29 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     }
   }
 
-  /** A history of this server's that continues none. */
+  /** Returns a history with a locally generated ID and no earlier IDs. */
   public static ReplicationHistory startingWith(ReplicationId id) {
     return new ReplicationHistory(id, List.of(), true);
   }
 
-  /** The history of a master, of which nothing is known but its ID. */
+  /** Returns a history that contains only a master's current ID. */
   public static ReplicationHistory ofMaster(ReplicationId id) {
     return new ReplicationHistory(id, List.of(), false);
   }
 
-  /** The ID this stream came from; null when there is none. */
+  /** The previous replication ID, or null if there is none. */
   public @Nullable ReplicationId previousId() {
     return earlier.isEmpty() ? null : earlier.getFirst().id();
   }
 
-  /** Replication offset up to which that one is the same bytes; -1 without one. */
+  /** The offset up to which the previous ID is valid, or -1 if there is none. */
   public long previousValidUpTo() {
     return earlier.isEmpty() ? NO_PREVIOUS : earlier.getFirst().validUpTo();
   }
 
   /**
-   * Up to which offset a stream that goes under {@code asked} is this one; {@link Long#MAX_VALUE}
-   * for the present ID, -1 for one that is not known.
+   * Returns the offset up to which the given ID is valid: {@link Long#MAX_VALUE} for the current
+   * ID, -1 for an unknown ID.
    */
   public long validUpTo(ReplicationId asked) {
     if (asked.equals(id)) {
@@ -90,18 +89,18 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * True when a replica that has the first {@code start} bytes of {@code asked} has a prefix of
-   * this stream, which is the rule of PSYNC2. On the wire it asks for byte {@code start + 1}, and
-   * Redis's {@code second_repl_offset} is {@link #previousValidUpTo} + 1. Whether the bytes after
-   * it are still held is another question.
+   * The PSYNC2 rule: whether a replica with the first {@code start} bytes under ID {@code asked}
+   * has a prefix of this stream. On the wire it requests byte {@code start + 1}, and Redis's {@code
+   * second_repl_offset} is {@link #previousValidUpTo} + 1. Does not check that the following bytes
+   * are still available.
    */
   public boolean covers(ReplicationId asked, long start) {
     return start <= validUpTo(asked);
   }
 
   /**
-   * From {@code offset} on the stream is a new history of this server's; what was the current one
-   * is valid up to there. What lay past it is given up or lost, whoever has it.
+   * Switches to a locally generated ID at {@code offset}. The old ID stays valid only up to that
+   * offset; later bytes under it count as discarded or lost, even if another server has them.
    */
   public ReplicationHistory fork(ReplicationId newId, long offset) {
     if (isNothing(offset)) {
@@ -110,12 +109,12 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     return new ReplicationHistory(newId, left(offset, newId), true);
   }
 
-  /** Whether a stream that ends at {@code end} is one that no other server can know of. */
+  /** Whether the stream is empty and has only a local ID, so that no other server can share it. */
   public boolean isNothing(long end) {
     return idIsOwn && earlier.isEmpty() && end == 0;
   }
 
-  /** From {@code offset} on the stream goes under the ID that its master has told. */
+  /** Switches to the master's replication ID at {@code offset}. */
   public ReplicationHistory adopt(ReplicationId mastersId, long offset) {
     return mastersId.equals(id)
         ? this
@@ -123,8 +122,8 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * From {@code offset} on the stream is that of a master which tells what it continues itself: all
-   * of that is ours too by then, so that whoever was away meanwhile is recognised here as there.
+   * Switches to the master's ID at {@code offset} and merges in its earlier IDs, so that this
+   * server recognizes the same reconnecting replicas as the master.
    */
   public ReplicationHistory adopt(ReplicationHistory masters, long offset) {
     List<Earlier> all = new ArrayList<>(masters.earlier());
@@ -138,9 +137,9 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * The stream goes back to where it parts from a master's. The ID that both have had there is the
-   * present one again, and written under by others only; those of what is given up are valid up to
-   * there, for replicas that have followed.
+   * Rolls back to the divergence point. The shared ID becomes current again, but this server may
+   * not write under it. The IDs of the discarded writes stay valid up to that point, for replicas
+   * that used them.
    */
   public ReplicationHistory backAt(ForkPoint fork) {
     if (!fork.id().equals(id)) {
@@ -153,7 +152,7 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     return new ReplicationHistory(id, shorter, false);
   }
 
-  /** What the stream has had when it leaves the present ID at {@code offset} for another. */
+  /** Returns the list of earlier IDs after a switch to {@code next} at {@code offset}. */
   private List<Earlier> left(long offset, ReplicationId next) {
     List<Earlier> all = new ArrayList<>(earlier.size() + 1);
     for (Earlier each : earlier) {
@@ -161,14 +160,14 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
         all.add(new Earlier(each.id(), Math.min(each.validUpTo(), offset)));
       }
     }
-    // One made here under which nothing was written names nothing: that under which the stream was
-    // written stays in front, so that we ask under it, however often this happens.
+    // A local ID without writes identifies no data. Keep the ID that the data was written under
+    // first, so that PSYNC uses it even after repeated ID changes.
     int place = isNothingUnderId(offset) ? Math.min(1, all.size()) : 0;
     all.add(place, new Earlier(id, offset));
     return shortened(all);
   }
 
-  /** Of too many, one under which nothing was written goes first, then the oldest. */
+  /** Trims the list to the maximum, dropping IDs without writes first, then the oldest. */
   private static List<Earlier> shortened(List<Earlier> all) {
     while (all.size() > EARLIER_MAX) {
       int least = all.size() - 1;
@@ -184,8 +183,8 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * The ID under which a stream that ends at {@code end} was written, which its master knows: the
-   * previous one while nothing was written under the own one.
+   * Returns the ID by which the master knows a stream ending at {@code end}: the previous ID if
+   * nothing has been written under the local ID, otherwise the current ID.
    */
   public ReplicationId nameOfStream(long end) {
     return isNothingUnderId(end) ? earlier.getFirst().id() : id;

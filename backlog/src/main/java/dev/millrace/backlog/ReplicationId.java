@@ -30,15 +30,15 @@ public record ReplicationId(String hex) {
   }
 
   /**
-   * Reads an ID in either case: replicas compare without regard to case.
+   * Parses an ID case-insensitively, as replicas compare it.
    *
-   * @throws IllegalArgumentException when the text is not 40 hexadecimal digits
+   * @throws IllegalArgumentException if the text is not 40 hexadecimal digits
    */
   public static ReplicationId parse(String text) {
     return new ReplicationId(text.toLowerCase(Locale.ROOT));
   }
 
-  /** As {@link #parse}, but null when the text is no ID, as the {@code ?} of a first PSYNC. */
+  /** Like {@link #parse}, but returns null for invalid text, such as a first PSYNC's {@code ?}. */
   public static @Nullable ReplicationId tryParse(String text) {
     String lowerCase = text.toLowerCase(Locale.ROOT);
     return isLowerCaseHex(lowerCase) ? new ReplicationId(lowerCase) : null;

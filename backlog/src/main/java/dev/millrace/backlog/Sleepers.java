@@ -6,23 +6,23 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The threads that sleep, or are about to, until something is published.
+ * The threads that are parked, or about to park, waiting for a publish.
  *
- * <p>A sleeper enters, looks once more, and parks; a publisher stores, fences, and looks at the
- * count. Entering is two atomic writes, so one of the two sees the other. A thread is taken out by
- * whoever wakes it, so it is unparked once for each sleep. Any thread.
+ * <p>A waiter registers, rechecks its condition and parks; a publisher stores, fences and reads the
+ * count. Registering is two atomic writes, so at least one side sees the other. The publisher
+ * deregisters each thread that it wakes, so there is one unpark per park. Thread-safe.
  */
 final class Sleepers {
-  /** How many may sleep at a time. */
+  /** Maximum number of parked threads. */
   static final int SLOTS = 64;
 
   private final AtomicReferenceArray<Thread> slots = new AtomicReferenceArray<>(SLOTS);
   private final AtomicInteger count = new AtomicInteger();
 
-  /** Puts the calling thread in; it must look at its condition again before it parks. */
+  /** Registers the calling thread, which must recheck its condition before parking. */
   int enter() {
     Thread self = Thread.currentThread();
-    // Counted before it is in and until after it is out: the count is never below the threads in.
+    // Increment before taking a slot and decrement after freeing it, so the count is never too low.
     count.getAndIncrement();
     for (int slot = 0; slot < SLOTS; slot++) {
       if (slots.get(slot) == null && slots.compareAndSet(slot, null, self)) {
@@ -33,7 +33,7 @@ final class Sleepers {
     throw new AssertionError("more than " + SLOTS + " threads wait on one ring");
   }
 
-  /** Takes the calling thread out, unless a publisher did. */
+  /** Deregisters the calling thread, unless a publisher already has. */
   void leave(int slot) {
     if (slots.compareAndSet(slot, Thread.currentThread(), null)) {
       count.getAndDecrement();
@@ -41,12 +41,12 @@ final class Sleepers {
   }
 
   /**
-   * Wakes everyone in, after whatever the caller stored before.
+   * Wakes all registered threads, ordered after the caller's earlier stores.
    *
-   * @return how many were woken
+   * @return the number of threads woken
    */
   int wakeAll() {
-    // The store may have been a plain release, which would pass the read that follows.
+    // A release store could otherwise be reordered after the following read.
     VarHandle.fullFence();
     if (count.get() == 0) {
       return 0;

@@ -1,13 +1,13 @@
 package dev.millrace.backlog;
 
 /**
- * The sizes of the replication stream in memory that no directive sets. A simulation shrinks them,
- * so that a few writes reach them.
+ * Size limits of the in-memory replication stream that are not configurable. A simulation shrinks
+ * them, so that a few writes reach them.
  *
  * @param blockBytes the unit in which the backlog is mapped and trimmed; a power of two
- * @param backlogBytesMax what the backlog may hold before writers wait for the journal
+ * @param backlogBytesMax backlog size at which writers wait for the journal
  * @param ringEvents the capacity of the stream ring; a power of two
- * @param replicaWindowBytes how much of the stream a replica's connection is given at a time
+ * @param replicaWindowBytes maximum stream bytes passed to a replica's connection at a time
  */
 public record StreamBounds(
     int blockBytes, long backlogBytesMax, int ringEvents, int replicaWindowBytes) {

@@ -3,36 +3,34 @@ package dev.millrace.backlog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of the {@link StreamRing}: how far the stream goes, and what is to be done there.
+ * An entry of the {@link StreamRing}: a published offset and an action to perform at that offset.
  *
- * <p>Every event says that the stream is published up to {@link #offset}; a consumer first reads
- * the backlog up to there, and not further, then does what {@link #kind} says. Offsets never
- * decrease from one event to the next, so an {@link Kind#APPENDED} that was dropped is covered by
- * whatever follows it.
+ * <p>A consumer first reads the backlog exactly up to {@link #offset}, then acts on {@link #kind}.
+ * Offsets never decrease, so a dropped {@link Kind#APPENDED} event is covered by the next event.
  *
- * <p>Entries are reused: a consumer keeps no reference past its call. Owned by: the executor until
- * published, then read by the consumers.
+ * <p>Entries are reused, so a consumer must not retain one after its callback. Owned by: the
+ * executor until published, then read by the consumers.
  */
 public final class StreamEvent {
-  /** What is to be done at the offset. Consumers ignore the kinds that do not concern them. */
+  /** The action at the offset. Consumers ignore kinds that do not apply to them. */
   public enum Kind {
-    /** Nothing but: the stream now goes this far, which is a command boundary. */
+    /** The stream has grown to the offset, which is a command boundary. */
     APPENDED,
     /** A new segment begins at the offset. */
     ROLL,
-    /** A snapshot was cut at the offset; the payload says which. */
+    /** A snapshot was started at the offset; the payload identifies it. */
     BASE_CUT,
-    /** From the offset on the stream has another history; payload: {@link ReplicationHistory}. */
+    /** The replication ID changes at the offset; payload: {@link ReplicationHistory}. */
     REPLICATION_ID,
-    /** Make everything up to the offset durable and tell whom the payload says. */
+    /** Fsync up to the offset, then notify the payload. */
     SYNC_REQUEST,
     /** Settings have changed; the payload has them. */
     CONFIGURE,
-    /** A replica comes, goes or changes; the payload is for the feeder. */
+    /** A replica was added, removed or changed; the payload is for the feeder. */
     REPLICA,
-    /** Anything else on which executor and consumer agree by the payload. */
+    /** Any other message from the executor to a consumer, defined by its payload. */
     CONTROL,
-    /** The stream ends at the offset for the journal in the payload: finish and let go. */
+    /** The journal in the payload must write up to the offset and release its resources. */
     STOP
   }
 
@@ -41,7 +39,6 @@ public final class StreamEvent {
   private int selectedDb;
   private @Nullable Object payload;
 
-  /** What is to be done at the offset. */
   public Kind kind() {
     return kind;
   }
@@ -56,7 +53,7 @@ public final class StreamEvent {
     return selectedDb;
   }
 
-  /** What goes with the kind; null when nothing does. */
+  /** The kind-specific payload, or null. */
   public @Nullable Object payload() {
     return payload;
   }

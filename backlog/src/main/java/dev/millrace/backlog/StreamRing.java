@@ -12,23 +12,22 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ring beside the backlog: tells the journal and the feeder, in order, how far the stream goes
- * and what is to be done where. It carries offsets and control events, never stream bytes.
+ * Delivers published offsets and control events, in order, to the journal and the feeder. The
+ * stream bytes themselves stay in the backlog.
  *
- * <p>The executor never waits here (L6). An {@link StreamEvent.Kind#APPENDED} event that finds the
- * ring full is not entered; only the newest such offset is remembered, for it covers those before.
- * Control events are all kept, in order, in a bounded queue (L7) until there is room. {@link
- * #flush} enters what is waiting and belongs into every turn of the executor's loop.
+ * <p>The executor never blocks here (L6). While the ring is full, {@link StreamEvent.Kind#APPENDED}
+ * events are coalesced into the newest offset, and control events wait in order in a bounded queue
+ * (L7). {@link #flush} publishes pending events and must be called in every iteration of the
+ * executor's loop.
  *
- * <p>Each consumer runs in its own thread, beside the others, and sees every event entered. A
- * consumer that throws is reported and called again with the next event: since it reads the backlog
- * from where it stands, nothing is skipped. A control event ends every consumer's nap ({@link
- * Pace}).
+ * <p>Each consumer runs on its own thread and sees every published event. If a consumer throws, the
+ * failure is reported and it receives the next event; no bytes are skipped, because it resumes from
+ * its own backlog position. A control event wakes every napping consumer ({@link Pace}).
  *
  * <p>Owned by: executor thread, from the first publish on.
  */
 public final class StreamRing implements AutoCloseable {
-  /** Control events that may wait for room in the ring. */
+  /** Maximum number of control events queued while the ring is full. */
   public static final int WAITING_CONTROLS_MAX = 1024;
 
   private static final long JOIN_MILLIS_MAX = 10_000;
@@ -41,7 +40,7 @@ public final class StreamRing implements AutoCloseable {
   private final List<Consumer> consumers = new ArrayList<>();
   private boolean started;
 
-  // Waiting for room, in order: first the controls, then the newest appended offset.
+  // Pending events, in publishing order: control events, then the newest appended offset.
   private final ArrayDeque<StreamEvent> waitingControls = new ArrayDeque<>();
   private long waitingAppended = NOTHING;
   private int waitingAppendedDb;
@@ -50,10 +49,10 @@ public final class StreamRing implements AutoCloseable {
 
   private record Consumer(BatchEventProcessor<StreamEvent> processor, Thread thread, Pace pace) {}
 
-  /** Told what a consumer's handler threw; called on the consumer's thread, and must not throw. */
+  /** Receives consumer exceptions. Called on the consumer's thread, and must not throw. */
   @FunctionalInterface
   public interface ConsumerFailureListener {
-    /** The consumer of that thread name failed; {@code event} says at what, as text. */
+    /** Reports a failure on the named consumer thread; {@code event} describes the failed event. */
     void onConsumerFailure(String threadName, String event, Throwable failure);
   }
 
@@ -70,13 +69,13 @@ public final class StreamRing implements AutoCloseable {
   }
 
   /**
-   * Adds a consumer, to be run in a thread of that name. Before {@link #start}.
+   * Adds a consumer that runs on a thread with the given name. Call before {@link #start}.
    *
-   * @return how promptly it looks; at first it is woken for whatever is published
+   * @return the consumer's pacing; by default it is woken for every event
    */
   public Pace addConsumer(String threadName, EventHandler<StreamEvent> handler) {
     Check.that(!started, "a consumer was added to a running ring");
-    // A consumer frees its entries at the end of a batch: half the ring keeps the producer going.
+    // Entries are freed only at the end of a batch, so leave half the ring for the producer.
     int batchMax = Math.max(1, ring.getBufferSize() / 2);
     Pace pace = new Pace(environment, ring.newBarrier(), waiting);
     BatchEventProcessor<StreamEvent> processor =
@@ -88,7 +87,7 @@ public final class StreamRing implements AutoCloseable {
     return pace;
   }
 
-  /** Adds a consumer with a loop of its own, which polls. Before {@link #start}. */
+  /** Adds a consumer that polls from its own loop. Call before {@link #start}. */
   public EventPoller<StreamEvent> addPoller() {
     Check.that(!started, "a consumer was added to a running ring");
     EventPoller<StreamEvent> poller = ring.newPoller();
@@ -96,10 +95,7 @@ public final class StreamRing implements AutoCloseable {
     return poller;
   }
 
-  /**
-   * The stream goes on at another offset, which may be lower. Everything entered so far has been
-   * consumed.
-   */
+  /** Restarts at {@code offset}, which may be lower. The ring must be drained. */
   public void restartAt(long offset) {
     Check.that(
         waitingControls.isEmpty() && waitingAppended == NOTHING && isDrained(),
@@ -118,9 +114,9 @@ public final class StreamRing implements AutoCloseable {
   }
 
   /**
-   * Says that the stream is published up to {@code offset}. Never blocks and never fails.
+   * Signals that the stream is published up to {@code offset}. Never blocks and never fails.
    *
-   * @return false when the ring is full and only the offset was remembered
+   * @return false if the ring is full and the offset is left pending
    */
   public boolean tryPublishAppended(long offset, int selectedDb) {
     checkOffset(offset);
@@ -137,9 +133,9 @@ public final class StreamRing implements AutoCloseable {
   }
 
   /**
-   * Enters a control event, or queues it until there is room. Never blocks.
+   * Publishes a control event, or queues it if the ring is full. Never blocks.
    *
-   * @return false when the queue is full and the event was not taken; see {@link #hasRoom}
+   * @return false if the queue is full and the event was rejected; see {@link #hasRoom}
    */
   public boolean tryPublishControl(
       StreamEvent.Kind kind, long offset, int selectedDb, @Nullable Object payload) {
@@ -155,7 +151,7 @@ public final class StreamRing implements AutoCloseable {
     }
     checkOffset(offset);
     if (waitingAppended != NOTHING) {
-      // The control's offset is at or after the appended one that waits, and covers it.
+      // The control event's offset is at or after the pending appended offset, so it supersedes it.
       coalesced++;
       waitingAppended = NOTHING;
     }
@@ -166,9 +162,9 @@ public final class StreamRing implements AutoCloseable {
   }
 
   /**
-   * Enters as much of what is waiting as there is room for.
+   * Publishes as many pending events as fit into the ring.
    *
-   * @return true when nothing is waiting any more
+   * @return true if none remain pending
    */
   public boolean flush() {
     while (!waitingControls.isEmpty() && ring.hasAvailableCapacity(1)) {
@@ -183,7 +179,7 @@ public final class StreamRing implements AutoCloseable {
     return waitingControls.isEmpty() && waitingAppended == NOTHING;
   }
 
-  /** True when one more control event would be taken: otherwise stop taking requests. */
+  /** Whether another control event would be accepted. If not, stop accepting requests. */
   public boolean hasRoom() {
     return waitingControls.size() < WAITING_CONTROLS_MAX;
   }
@@ -200,19 +196,19 @@ public final class StreamRing implements AutoCloseable {
     return waitingControls.size();
   }
 
-  /** Appended events that were never entered because a later one covered them while waiting. */
+  /** Number of pending APPENDED events that were superseded by a later event. */
   public long coalescedEvents() {
     return coalesced;
   }
 
-  /** Entries free for the producer now. */
+  /** Number of free ring entries. */
   public long remainingCapacity() {
     return ring.remainingCapacity();
   }
 
   /**
-   * Stops the consumers after the event they are at, and waits for their threads to end. To end in
-   * order, publish {@link StreamEvent.Kind#STOP} first and wait until {@link #isDrained}.
+   * Halts the consumers after their current event and joins their threads. For a graceful stop,
+   * first publish {@link StreamEvent.Kind#STOP} and wait until {@link #isDrained}.
    */
   @Override
   public void close() {
@@ -224,8 +220,7 @@ public final class StreamRing implements AutoCloseable {
     }
     boolean interrupted = false;
     for (Consumer consumer : consumers) {
-      // A thread that had not run yet when it was halted begins after that and must be halted
-      // again.
+      // A thread that was not yet running misses the halt, so repeat it.
       long patience = JOIN_MILLIS_MAX;
       while (consumer.thread.isAlive() && patience > 0) {
         try {

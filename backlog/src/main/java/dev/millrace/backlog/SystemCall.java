@@ -11,19 +11,18 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
 
 /**
- * A function of the C library that takes nothing but whole numbers and addresses, at most six, and
- * says by errno why it failed: {@code mmap(2)}, {@code dup(2)} and their like, on Linux.
+ * A Linux libc function that takes up to six integer or pointer arguments and reports failure
+ * through errno, such as {@code mmap(2)} or {@code dup(2)}.
  *
- * <p>All of them are bound under one signature, of six {@code long}s. That is what x86-64 and
- * aarch64 pass to each of them anyway: six whole registers, of which it reads those it has
- * declared, and of those the bits it has declared, also after the dots of a variable argument list.
- * Java generates the code for a signature where it is first bound, and with a signature for each
- * function that took a tenth of every start.
+ * <p>All functions are bound with one signature of six {@code long}s. This works on x86-64 and
+ * aarch64, where the arguments, including varargs, are passed in registers and the callee reads
+ * only the registers and bits it declares. The JVM generates code for each distinct signature, and
+ * one signature per function cost 10 % of the startup time.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  *
- * @param function takes the state to capture errno in and six {@code long}s
- * @param returnsInt whether only the lower half of what comes back means anything
+ * @param function takes the errno capture state and six {@code long}s
+ * @param returnsInt whether only the low 32 bits of the result are valid
  */
 public record SystemCall(MethodHandle function, boolean returnsInt) {
   public static final int EINTR = 4;
@@ -81,10 +80,9 @@ public record SystemCall(MethodHandle function, boolean returnsInt) {
   }
 
   /**
-   * Calls the function; it sees as many of the arguments as it takes.
+   * Calls the function, which ignores surplus arguments.
    *
-   * @return what it returned, or, where that was -1, errno with its sign turned: the kernel's own
-   *     convention
+   * @return its result, or -errno if it returned -1, following the kernel's convention
    */
   public long call(long first, long second, long third, long fourth, long fifth, long sixth) {
     try (Arena arena = Arena.ofConfined()) {
@@ -92,7 +90,7 @@ public record SystemCall(MethodHandle function, boolean returnsInt) {
     }
   }
 
-  /** Memory for errno, with which one thread at a time can make calls that allocate nothing. */
+  /** Allocates errno storage for allocation-free calls, for use by one thread at a time. */
   public static MemorySegment newCallState() {
     return Arena.ofAuto().allocate(CALL_STATE);
   }
@@ -125,21 +123,21 @@ public record SystemCall(MethodHandle function, boolean returnsInt) {
   }
 
   /**
-   * Whether the error in a negative result is one of those by which a file system says that it has
-   * no such function. Wrong arguments give the same ones.
+   * Whether a negative result is an errno that file systems use for unsupported operations. Invalid
+   * arguments produce the same errors.
    */
   public static boolean isUnsupported(long failure) {
     return failure == -EINVAL || failure == -ENOSYS || failure == -EOPNOTSUPP || failure == -EBADF;
   }
 
-  /** What the system calls the error in a negative result of {@link #call(long)}. */
+  /** Returns the strerror text for a negative result of {@link #call(long)}. */
   public static String describe(long failure) {
     int errno = (int) -failure;
     MemorySegment text = MemorySegment.ofAddress(Text.STRERROR.call(errno));
     return text.reinterpret(DESCRIPTION_BYTES_MAX).getString(0) + " (errno " + errno + ")";
   }
 
-  /** Bound when something has failed. */
+  /** Holder that binds strerror lazily, on the first failure. */
   private static final class Text {
     static final SystemCall STRERROR = returningLong("strerror");
   }

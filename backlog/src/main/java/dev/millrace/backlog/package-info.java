@@ -1,6 +1,6 @@
 /**
  * The replication stream in memory: offsets and ranges, replication IDs and their history, shared
- * blocks and their readers. Knows bytes and offsets and no Redis command.
+ * blocks and their readers. Handles only bytes and offsets, not Redis commands.
  */
 @NullMarked
 package dev.millrace.backlog;

@@ -6,8 +6,8 @@ import java.lang.foreign.Arena;
 import java.nio.file.Path;
 
 /**
- * Plain file descriptors, as open(2), dup(2) and close(2) know them: Java hides the number inside
- * its channels, and sendfile needs it. Owned by: no thread.
+ * Raw file descriptors via open(2), dup(2) and close(2). sendfile needs the descriptor number,
+ * which Java's channels hide. Owned by: no thread.
  */
 final class Descriptors {
   private static final int O_RDONLY = 0;
@@ -37,7 +37,7 @@ final class Descriptors {
     }
   }
 
-  /** Creates a file in memory, which is gone with its last descriptor; the name is for people. */
+  /** Creates a memfd, which is freed with its last descriptor. The name is only for debugging. */
   static int openInMemory(String name) throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       long fd = InMemory.CREATE.call(arena.allocateFrom(name).address(), MFD_CLOEXEC);
@@ -48,12 +48,12 @@ final class Descriptors {
     }
   }
 
-  /** Where the file of a descriptor can be opened again while that is open. */
+  /** The /proc path through which an open descriptor's file can be reopened. */
   static Path path(int descriptor) {
     return Path.of("/proc/self/fd/" + descriptor);
   }
 
-  /** Bound by the few who need it. */
+  /** Holder that binds memfd_create lazily, because it is rarely needed. */
   private static final class InMemory {
     static final SystemCall CREATE = SystemCall.returningInt("memfd_create");
   }
@@ -68,7 +68,7 @@ final class Descriptors {
     return (int) fd;
   }
 
-  /** Forces what a descriptor refers to; does nothing where the file system has no such thing. */
+  /** Fsyncs a descriptor; does nothing if the file system does not support it. */
   static void sync(int descriptor, Path path) throws IOException {
     long result;
     do {
@@ -79,7 +79,7 @@ final class Descriptors {
     }
   }
 
-  /** Closes a descriptor; never repeated, for Linux has freed the number even when it complains. */
+  /** Closes a descriptor. Never retries, because Linux frees the number even on error. */
   static void close(int descriptor) throws IOException {
     long result = CLOSE.call(descriptor);
     if (result < 0 && result != -SystemCall.EINTR) {

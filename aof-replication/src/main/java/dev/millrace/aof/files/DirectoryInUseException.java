@@ -3,7 +3,7 @@ package dev.millrace.aof.files;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A log's directory belongs to somebody else, see {@link DirectoryLock}; the message says whom. */
+/** Thrown when another owner, named in the message, holds the {@link DirectoryLock}. */
 public final class DirectoryInUseException extends IOException {
   private static final long serialVersionUID = 1L;
 

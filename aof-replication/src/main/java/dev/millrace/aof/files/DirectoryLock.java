@@ -12,27 +12,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What makes a server the one owner of a log's directory: a lock on the file {@code
- * ‹directory›.lock} beside it. The kernel keeps it as long as the process lives and no longer,
- * however that ends, so the file that a killed server leaves behind keeps nobody out.
+ * Gives a server exclusive ownership of an AOF directory by locking the sibling file {@code
+ * ‹directory›.lock}. The kernel releases the lock when the process exits, so a file left by a
+ * killed server is harmless.
  *
  * <pre>
- *   process 4711, port 6379, host db1     for the person who is refused
- *   1c9a41f3e05                           tells this taking of the lock from every other
- *   ending                                only while the owner ends
+ *   process 4711, port 6379, host db1     the owner, for error messages
+ *   1c9a41f3e05                           a unique token for this acquisition
+ *   ending                                present only while the owner shuts down
  * </pre>
  *
- * <p>It is beside the directory, not in it, because a log is at times replaced by renaming its
- * directory. Who gives the lock back deletes the file before. Somebody else may have opened it by
- * then and lock it without a name: such a file does not read back what was written, and all begins
- * again.
+ * <p>The file is outside the directory because an AOF may be replaced by renaming its directory.
+ * The owner deletes the file before unlocking it, so another process may end up locking an unlinked
+ * file. It detects this by reading its token back through the path, and retries.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 public final class DirectoryLock implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryLock.class);
 
-  /** How long {@link #take} should wait for an owner that ends, when a server is started. */
+  /** How long a starting server should wait in {@link #take} for an owner that is shutting down. */
   public static final Duration WHILE_ENDING = Duration.ofSeconds(60);
 
   private static final String SUFFIX = ".lock";
@@ -41,7 +40,7 @@ public final class DirectoryLock implements AutoCloseable {
 
   private static final int ATTEMPTS_MAX = 100;
 
-  // What tells the owner to end may have been sent and not have arrived.
+  // Grace period for an owner that was signalled but has not yet marked itself as shutting down.
   private static final long ENDING_UNSAID_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Path path;
@@ -56,12 +55,12 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * Makes the caller the owner of a log's directory, which need not be there yet. Where the file
-   * system keeps no locks, or takes no file, that is logged, and the caller may go on.
+   * Locks an AOF directory, which need not exist yet. If the file system does not support locks or
+   * the file cannot be created, logs a warning and succeeds anyway.
    *
-   * @param owner what others are told of the caller
-   * @param patience how long to wait for an owner that is ending
-   * @throws DirectoryInUseException when it has another owner, in this process or any other
+   * @param owner a description of the caller, shown to other processes
+   * @param patience how long to wait for an owner that is shutting down
+   * @throws DirectoryInUseException if it has another owner, in this or another process
    */
   public static DirectoryLock take(
       Environment environment, Path directory, String owner, Duration patience)
@@ -78,7 +77,7 @@ public final class DirectoryLock implements AutoCloseable {
       boolean ending = false;
       while (!lock.isTaken()) {
         String[] found = read(lock.path).split("\n", -1);
-        // An owner deletes the file just before it unlocks it, and is then still ending.
+        // An owner deletes the file just before unlocking, so keep the last state if it is missing.
         ending = found.length > 2 ? found[2].equals(ENDING) : ending;
         long wait = ending ? patience.toNanos() : Math.min(patience.toNanos(), ENDING_UNSAID_NANOS);
         if (environment.nanoTime() - started >= wait) {
@@ -101,7 +100,7 @@ public final class DirectoryLock implements AutoCloseable {
     return lock;
   }
 
-  /** Takes the lock if nobody has it. */
+  /** Takes the lock if it is free. */
   private boolean isTaken() throws IOException {
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       LockFile opened = Volume.of(path).createLockFile(path);
@@ -128,7 +127,7 @@ public final class DirectoryLock implements AutoCloseable {
     try {
       locked.write(text(false));
     } catch (IOException e) {
-      // There is no room for words, as on a full volume. It is the lock that counts.
+      // The text cannot be written, for example on a full volume, but the lock is still valid.
       return true;
     }
     return read(path).equals(text(false));
@@ -147,12 +146,12 @@ public final class DirectoryLock implements AutoCloseable {
     return owner + "\n" + taking + "\n" + (ending ? ENDING : "");
   }
 
-  /** Tells who wants the directory next that it may wait for it; or not, after all. */
+  /** Sets or clears the shutdown marker, which makes other processes wait for the lock. */
   public synchronized void ending(boolean isEnding) {
     say(isEnding);
   }
 
-  /** Tells others this of the owner from now on. */
+  /** Updates the owner description in the lock file. */
   public synchronized void owner(String described) {
     owner = described;
     say(false);
@@ -164,13 +163,13 @@ public final class DirectoryLock implements AutoCloseable {
       try {
         held.write(text(ending));
       } catch (IOException e) {
-        // It is the lock that counts.
+        // The lock is valid without the text.
         LOG.debug("Cannot write the owner to lock file {}: {}", path, e.toString());
       }
     }
   }
 
-  /** Gives the directory back; the second time does nothing. */
+  /** Releases the lock. Idempotent. */
   @Override
   public synchronized void close() throws IOException {
     LockFile held = file;

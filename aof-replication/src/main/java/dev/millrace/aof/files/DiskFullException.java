@@ -2,11 +2,11 @@ package dev.millrace.aof.files;
 
 import java.io.IOException;
 
-/** A write found no room on the volume (or over the quota). It may be tried again later. */
+/** Thrown when the volume is full or the quota is exceeded. The write may be retried later. */
 public final class DiskFullException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  /** Wraps what the system said. */
+  /** Wraps the underlying I/O error. */
   public DiskFullException(String message, IOException cause) {
     super(message, cause);
   }

@@ -18,12 +18,11 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * A file reached by positional reads and writes.
+ * A file accessed by positional reads and writes.
  *
- * <p>Java closes a channel whose thread is interrupted inside an operation. An interrupt must not
- * cost the log its file, so the channel is opened again and the operation repeated: positional
- * operations repeat harmlessly, but not a force, see {@link SegmentFile#sync}. Owned by: one
- * writing thread, any number of reading ones.
+ * <p>Java closes a channel when a thread is interrupted during I/O. To survive this, the channel is
+ * reopened and the operation retried. That is safe for positional operations, but not for fsync;
+ * see {@link SegmentFile#sync}. Owned by: one writer thread and any number of readers.
  */
 public final class FileSegmentFile implements SegmentFile {
   private static final long COPIED_BYTES = 1 << 20;
@@ -43,7 +42,7 @@ public final class FileSegmentFile implements SegmentFile {
     this.channel = openChannel(path, options);
   }
 
-  /** A file without a place in any folder, by a descriptor that is closed with this. */
+  /** Wraps an anonymous file and takes ownership of its descriptor. */
   FileSegmentFile(String name, int descriptor) throws IOException {
     this.name = name;
     this.path = Descriptors.path(descriptor);
@@ -90,16 +89,16 @@ public final class FileSegmentFile implements SegmentFile {
 
   @Override
   public void sync() throws IOException {
-    // An interrupt of before does not concern it: Java would close the channel at once.
+    // Clear any pending interrupt, which would close the channel immediately.
     boolean interrupted = Thread.interrupted();
     FileChannel used = channel;
     try {
-      // fdatasync(2): the length is forced with the data, access times are not.
+      // fdatasync(2): flushes the data and file length, but not timestamps.
       used.force(false);
     } catch (ClosedChannelException e) {
       interrupted |= Thread.interrupted();
       reopen(used);
-      // Java tells of the interrupt alone, also where the force has failed.
+      // Java reports only the interrupt, even if the fsync failed.
       throw new InterruptedIOException("interrupted during fsync of " + path);
     } catch (IOException e) {
       throw told(e, path);
@@ -123,12 +122,12 @@ public final class FileSegmentFile implements SegmentFile {
     try {
       return channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes, arena);
     } catch (IOException e) {
-      // Some file systems that run outside the kernel map nothing: then it is read.
+      // Some user-space file systems do not support mmap, so fall back to reading.
       return copied(arena, bytes, e);
     }
   }
 
-  /** What {@link #map} gives where {@code unmapped} is the answer to mapping. */
+  /** The fallback of {@link #map} after mmap failed with {@code unmapped}: reads into the arena. */
   public MemorySegment copied(Arena arena, long bytes, IOException unmapped) throws IOException {
     MemorySegment copy = arena.allocate(bytes);
     for (long at = 0; at < bytes; at += COPIED_BYTES) {
@@ -169,12 +168,12 @@ public final class FileSegmentFile implements SegmentFile {
     }
   }
 
-  /** An operation that gives the same result when it is done twice. */
+  /** An idempotent operation. */
   private interface Operation {
     long on(FileChannel channel) throws IOException;
   }
 
-  /** The write under way, for there is one at a time: made once and not for each. */
+  /** The current write. Writes are serial, so one instance is reused to avoid allocation. */
   private static final class Write implements Operation {
     ByteBuffer bytes = ByteBuffer.allocate(0);
     int first;
@@ -202,7 +201,7 @@ public final class FileSegmentFile implements SegmentFile {
           interrupted |= Thread.interrupted();
           reopen(used);
         } catch (ClosedChannelException e) {
-          // Another thread's interrupt closed the channel under this one.
+          // An interrupt of another thread closed the shared channel.
           reopen(used);
         } catch (IOException e) {
           throw told(e, path);
@@ -220,7 +219,7 @@ public final class FileSegmentFile implements SegmentFile {
       throw new IOException(path + " is closed");
     }
     if (channel.equals(broken)) {
-      // The name may be gone (a deleted segment still being sent): then this fails, as it must.
+      // This fails, as intended, if the segment was deleted while it was being sent.
       OpenOption[] again =
           Arrays.stream(options)
               .filter(o -> o != StandardOpenOption.CREATE_NEW)
@@ -229,7 +228,7 @@ public final class FileSegmentFile implements SegmentFile {
     }
   }
 
-  /** Tells a lack of room from every other failure. */
+  /** Converts an out-of-space error to a DiskFullException; returns other errors unchanged. */
   static IOException told(IOException e, Path path) {
     if (e instanceof NoSuchFileException || e instanceof FileAlreadyExistsException) {
       return e;
@@ -237,7 +236,7 @@ public final class FileSegmentFile implements SegmentFile {
     String said = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
     boolean full = said.contains("no space left") || said.contains("quota exceeded");
     if (!full) {
-      // The system's words may be in another language; the volume's own figure is not.
+      // The message may be localized, so check the free space as well.
       Path parent = path.toAbsolutePath().getParent();
       full = parent != null && Files.exists(parent) && FileSegmentStore.usableBytes(parent) == 0;
     }

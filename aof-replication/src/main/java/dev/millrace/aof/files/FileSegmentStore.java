@@ -14,14 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The segment store on a real directory. Owned by: no thread; safe for all. */
+/** A segment store backed by a real directory. Owned by: no thread; thread-safe. */
 public final class FileSegmentStore implements SegmentStore {
   private record Version(FileTime modified, @Nullable Object inode) {}
 
   private final Path directory;
   private final boolean mayCreate;
 
-  /** From the directory's creation until its name has been fsynced. Guarded by this. */
+  /** True from the directory's creation until its parent has been fsynced. Guarded by this. */
   private boolean isNameVolatile;
 
   /**
@@ -40,7 +40,7 @@ public final class FileSegmentStore implements SegmentStore {
       throw new NoSuchFileException(directory.toString());
     }
     if (mayCreate && parent != null && isEmptyDirectory(directory)) {
-      // Whoever created it may have ended before its name was durable.
+      // The process that created it may have crashed before fsyncing the parent.
       syncDirectory(parent);
     }
     requireDirectory();
@@ -163,7 +163,7 @@ public final class FileSegmentStore implements SegmentStore {
     syncDirectory(directory);
   }
 
-  /** The same for any directory. */
+  /** Fsyncs the given directory. */
   public static void syncDirectory(Path path) throws IOException {
     Volume.of(path).syncDirectory(path);
   }

@@ -1,8 +1,8 @@
 package dev.millrace.aof.files;
 
 /**
- * What the file system says of a file without reading it. A file whose stamp is unchanged has not
- * been written or replaced, though its content may have decayed.
+ * File metadata for change detection. An unchanged stamp means that the file was not written or
+ * replaced; it does not rule out bit rot.
  *
  * @param version changes whenever the file is written or replaced
  */

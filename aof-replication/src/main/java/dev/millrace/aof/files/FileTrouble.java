@@ -16,27 +16,27 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says in words why a file cannot be used: which, what the system answered, and, where it denied
- * access, who asked and whose it is. Java's own message is a path and nothing else, as a rule.
+ * Builds readable messages for file errors: the path, the OS error and, for a permission error, the
+ * process's user and the file's owner. Java's own message is usually just the path.
  *
- * <p>Looks at the file again, so never on the executor thread (L6); any other thread.
+ * <p>Does file I/O, so it may run on any thread except the executor (L6).
  */
 public final class FileTrouble {
   private static final Path THIS_PROCESS = Path.of("/proc/self");
   private static final int PERMISSIONS = 07777;
 
-  /** How Java's older classes end their message. */
+  /** The message suffix that java.io classes use for a permission error. */
   private static final String DENIED = " (Permission denied)";
 
   private FileTrouble() {}
 
-  /** The file and the cause; what is no trouble with a file says it itself. */
+  /** Returns the path and the cause. Errors without a path keep their own message. */
   public static String of(Throwable failure) {
     String file = failure instanceof FileSystemException known ? known.getFile() : null;
     return file == null ? cause(failure) : file + ": " + cause(failure);
   }
 
-  /** The cause alone, for who has named the file. */
+  /** Returns only the cause, for callers that print the path themselves. */
   public static String cause(Throwable failure) {
     return switch (failure) {
       case AccessDeniedException denied -> denied(denied.getFile());
@@ -60,7 +60,7 @@ public final class FileTrouble {
     return String.valueOf(failure.getMessage()).contains("Too many open files");
   }
 
-  /** The same with these words as its message; what says itself what is wrong is as it was. */
+  /** Wraps a file system exception with a readable message; returns other exceptions unchanged. */
   public static Exception inWords(Exception failure) {
     boolean mute =
         failure instanceof FileSystemException || failure instanceof FileNotFoundException;
@@ -94,7 +94,7 @@ public final class FileTrouble {
     }
   }
 
-  /** The first thing on the way to a file that lets nobody like us pass, or the file. */
+  /** Describes the owner of the first parent directory that denies access, or else of the file. */
   private static String culprit(Path file) throws IOException {
     Deque<Path> folders = new ArrayDeque<>();
     for (Path each = file.getParent(); each != null; each = each.getParent()) {

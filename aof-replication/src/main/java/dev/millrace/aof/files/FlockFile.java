@@ -28,12 +28,12 @@ final class FlockFile implements LockFile {
     this.descriptor = descriptor;
   }
 
-  /** Opens it, creating it when it is missing; child processes do not inherit it. */
+  /** Opens or creates the file; child processes do not inherit the descriptor. */
   static FlockFile open(Path path) throws IOException {
     return open(path, O_CREAT);
   }
 
-  /** The same for a file that must exist. */
+  /** Opens the file without creating it. */
   static FlockFile openExisting(Path path) throws IOException {
     return open(path, 0);
   }

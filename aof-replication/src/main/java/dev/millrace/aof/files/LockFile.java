@@ -16,6 +16,6 @@ public interface LockFile extends Closeable {
    */
   boolean lock() throws IOException;
 
-  /** Replaces its content. */
+  /** Replaces the file's content. */
   void write(String text) throws IOException;
 }

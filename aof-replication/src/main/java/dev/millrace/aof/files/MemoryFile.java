@@ -13,12 +13,12 @@ public final class MemoryFile implements AutoCloseable {
     return store.create(NAME);
   }
 
-  /** Opens it for reading. What is open stays readable after {@link #close}. */
+  /** Opens the file for reading. The handle stays readable after {@link #close}. */
   public SegmentFile open() throws IOException {
     return store.openToRead(NAME);
   }
 
-  /** Returns the memory, as soon as nothing has the file open. */
+  /** Frees the memory once all handles are closed. */
   @Override
   public void close() throws IOException {
     store.close();

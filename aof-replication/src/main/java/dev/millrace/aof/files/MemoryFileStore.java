@@ -11,12 +11,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segment store of a server that has no folder it may write to. Its files are the system's,
- * with descriptors as all others, but in memory (memfd_create(2)); they are gone with the process.
- * Owned by: no thread; safe for all.
+ * The segment store for a server without a writable directory. Its files are in memory
+ * (memfd_create(2)), have ordinary descriptors, and disappear with the process. Owned by: no
+ * thread; thread-safe.
  */
 public final class MemoryFileStore implements SegmentStore {
-  // Half of what a long holds: others add to it.
+  // Halved so that callers can add to it without overflow.
   private static final long UNLIMITED_BYTES = Long.MAX_VALUE >> 1;
 
   // Guarded by this: one descriptor for each name.
@@ -41,7 +41,7 @@ public final class MemoryFileStore implements SegmentStore {
     return open(name);
   }
 
-  /** Only this server can reach these files, so their length is version enough. */
+  /** No other process can modify these files, so the length suffices to detect changes. */
   @Override
   public synchronized @Nullable FileStamp stamp(String name) throws IOException {
     return exists(name) ? new FileStamp(Files.size(path(name)), name) : null;
@@ -57,7 +57,7 @@ public final class MemoryFileStore implements SegmentStore {
 
   @Override
   public synchronized SegmentFile open(String name) throws IOException {
-    // Its own descriptor keeps what is open when the name goes.
+    // Duplicate the descriptor so that the handle survives deletion of the name.
     return new FileSegmentFile(name, Descriptors.duplicate(descriptorOf(name)));
   }
 

@@ -9,18 +9,18 @@ import java.nio.file.StandardOpenOption;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Files that have no name and go with whoever opened them: for what is needed for a while only. */
+/** Anonymous temporary files that disappear when closed or when the process exits. */
 public final class ScratchFile {
   private static final Logger LOG = LoggerFactory.getLogger(ScratchFile.class);
 
-  // With less than this a volume counts as full: it may take a file, and nothing in it.
+  // Below this a volume counts as full: creating a file might succeed, but writing would not.
   private static final long ROOM_BYTES_MIN = 16L << 20;
 
   private ScratchFile() {}
 
   /**
-   * Opens an empty one on a directory's volume; in memory where that is full or the directory takes
-   * no files.
+   * Opens an empty file on a directory's volume, or in memory if the volume is full or the
+   * directory is not writable.
    */
   public static FileChannel open(Path directory) throws IOException {
     return open(directory, FileSegmentStore.usableBytes(directory));
@@ -42,7 +42,7 @@ public final class ScratchFile {
     }
   }
 
-  /** Opens an empty one on a directory's volume, and never in memory. */
+  /** Opens an empty file on a directory's volume, without the in-memory fallback. */
   public static SegmentFile openOnDisk(Path directory) throws IOException {
     return onDisk(
         directory,
@@ -61,7 +61,7 @@ public final class ScratchFile {
     try {
       file = opener.open(path);
       Files.delete(path);
-      // Or a power cut could bring the name back with content, which no start deletes.
+      // Otherwise a power cut could bring the file back, and startup would not delete it.
       FileSegmentStore.syncDirectory(directory);
       return file;
     } catch (IOException e) {

@@ -8,21 +8,21 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 
 /**
- * An open file of the log. Reads and writes carry their position, so one open file serves many
- * readers; writing is for one thread at a time.
+ * An open AOF file. I/O is positional, so many readers can share it; only one thread may write at a
+ * time.
  */
 public interface SegmentFile extends Closeable {
-  /** Its name in the directory when it was opened. */
+  /** The file name at the time it was opened. */
   String name();
 
-  /** Its present length in bytes. */
+  /** The current length in bytes. */
   long size() throws IOException;
 
   /**
-   * Writes everything that remains in {@code bytes} at {@code position}. When it throws, an unknown
-   * part was written and the buffer's position says nothing: write the same bytes there again.
+   * Writes all remaining bytes at {@code position}. After an exception, the amount written and the
+   * buffer's position are undefined, so retry the whole write.
    *
-   * @throws DiskFullException when there is no room; nothing but a lack of room
+   * @throws DiskFullException only if the disk is full
    */
   void write(ByteBuffer bytes, long position) throws IOException;
 
@@ -30,21 +30,22 @@ public interface SegmentFile extends Closeable {
   int read(ByteBuffer into, long position) throws IOException;
 
   /**
-   * Forces content and length to the disk. A failure must never be answered by trying again alone:
-   * the system may have dropped what it could not write, and the next force says that all is well.
+   * Fsyncs the content and length. Never simply retry after a failure: the kernel may have dropped
+   * the dirty pages, and the next fsync would report success.
    *
-   * @throws DiskFullException when there is no room: write the same bytes again, then force them
-   * @throws java.io.InterruptedIOException when the thread was interrupted meanwhile: the same
+   * @throws DiskFullException if the disk is full; rewrite the bytes, then fsync again
+   * @throws java.io.InterruptedIOException if the thread was interrupted; rewrite the bytes, then
+   *     fsync again
    */
   void sync() throws IOException;
 
-  /** Cuts the file to {@code size} bytes. */
+  /** Truncates the file to {@code size} bytes. */
   void truncate(long size) throws IOException;
 
-  /** Its first {@code bytes} bytes, read-only, valid until the arena closes. */
+  /** Maps the first {@code bytes} bytes read-only, until the arena closes. */
   MemorySegment map(Arena arena, long bytes) throws IOException;
 
-  /** The same from {@code position} on. */
+  /** Maps {@code bytes} bytes starting at {@code position}. */
   default MemorySegment map(Arena arena, long position, long bytes) throws IOException {
     return map(arena, position + bytes).asSlice(position);
   }
@@ -63,7 +64,7 @@ public interface SegmentFile extends Closeable {
    */
   FileChannel channel() throws IOException;
 
-  /** Writes its bytes from {@code from} up to {@code to} into an empty file, and forces that. */
+  /** Copies the range {@code [from, to)} into an empty file and fsyncs the copy. */
   default void copy(long from, long to, SegmentFile copy) throws IOException {
     ByteBuffer piece = ByteBuffer.allocateDirect((int) Math.min(1 << 20, Math.max(1, to - from)));
     for (long at = from; at < to; at += piece.limit()) {
@@ -76,7 +77,7 @@ public interface SegmentFile extends Closeable {
     copy.sync();
   }
 
-  /** Reads {@code into} full from {@code position}; returns false when the file ends before. */
+  /** Fills {@code into} from {@code position}; returns false if the file ends first. */
   default boolean readFully(ByteBuffer into, long position) throws IOException {
     long at = position;
     while (into.hasRemaining()) {

@@ -6,13 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory a log lives in: the only way this module reaches a disk, so that tests can put
- * faults and power cuts in its place. Names are plain file names inside the one directory. Safe for
- * use by any thread; what is not forced by {@link #sync} or {@link #syncDirectory} may be lost in a
- * power cut, in any order.
+ * An AOF directory. All disk access in this module goes through this interface, so that tests can
+ * inject faults and power cuts. Names are plain file names within the directory. Thread-safe.
+ * Changes not made durable by {@link #sync} or {@link #syncDirectory} may be lost in a power cut,
+ * in any order.
  */
 public interface SegmentStore {
-  /** Names of all plain files, in no order. */
+  /** Names of all regular files, in no particular order. */
   List<String> list() throws IOException;
 
   /** True when a file of this name exists. */
@@ -30,33 +30,33 @@ public interface SegmentStore {
   /** Opens an existing file for reading. It stays readable when its name is deleted meanwhile. */
   SegmentFile openToRead(String name) throws IOException;
 
-  /** Renames atomically, replacing what was called {@code to}. */
+  /** Renames atomically, replacing any existing file {@code to}. */
   void rename(String from, String to) throws IOException;
 
   /** Deletes a file; nothing happens when it does not exist. */
   void delete(String name) throws IOException;
 
-  /** Forces one file's content and length to the disk. */
+  /** Fsyncs one file's content and length. */
   void sync(String name) throws IOException;
 
-  /** Forces creations, renames and deletions to the disk. */
+  /** Fsyncs the directory, making creations, renames and deletions durable. */
   void syncDirectory() throws IOException;
 
-  /** Room left on the volume, in bytes. */
+  /** Free space on the volume, in bytes. */
   long usableBytes() throws IOException;
 
-  /** Where the directory is on a real file system; the ledger lives below it. */
+  /** The directory's path on the real file system; the ledger is in a subdirectory. */
   Path directory();
 
-  /** Where an existing file can be opened by others. */
+  /** A path through which an existing file can be opened outside this store. */
   default Path path(String name) throws IOException {
     return directory().resolve(name);
   }
 
-  /** Lets go of what no other process would find. */
+  /** Releases process-local resources, such as in-memory files. */
   default void close() throws IOException {}
 
-  /** Whether what it holds takes memory, and no restart finds it. */
+  /** Whether the files are in memory and therefore lost on restart. */
   default boolean isInMemory() {
     return false;
   }

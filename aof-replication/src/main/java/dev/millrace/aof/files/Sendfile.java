@@ -8,20 +8,18 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 
 /**
- * Sends file bytes into a socket without copying them through this process: sendfile(2), with
- * poll(2) for a socket that is full, and dup(2) and close(2) for the socket's descriptor, all on
- * Linux. The only place that calls sendfile. Where the file system knows no sendfile, as some that
- * run outside the kernel do not, the bytes are copied after all.
+ * Zero-copy transfer from a file to a socket on Linux: sendfile(2), poll(2) while the socket is
+ * full, and dup(2) and close(2) for the socket's descriptor. The only caller of sendfile. Falls
+ * back to copying on file systems without sendfile support, such as some user-space ones.
  *
- * <p>Java's own {@code FileChannel.transferTo} returns 0 both for a full socket and for a file that
- * was cut short, so a caller spins on the latter for ever; here the two are told apart.
+ * <p>{@code FileChannel.transferTo} returns 0 for both a full socket and a truncated file, so a
+ * caller would spin forever on the latter. This class distinguishes the two.
  *
- * <p>Owned by: no thread; every call works on the descriptors it is given and may block the caller
- * for as long as its timeout.
+ * <p>Owned by: no thread; each call uses the given descriptors and may block up to its timeout.
  */
 public final class Sendfile {
-  // A kernel that does not preempt itself lets nobody else run until the call is over: so each is
-  // short, some tens of microseconds.
+  // A non-preemptive kernel occupies the core for the whole call, so keep each call to tens of
+  // microseconds.
   private static final long MOST_BYTES = 128 << 10;
   private static final short POLLOUT = 4;
   private static final int MSG_NOSIGNAL = 0x4000;
@@ -87,9 +85,7 @@ public final class Sendfile {
     }
   }
 
-  /**
-   * False when the time passed first. An error on the socket counts as writable: sendfile tells.
-   */
+  /** Returns false on timeout. A socket error counts as writable, so that sendfile reports it. */
   private static boolean awaitWritable(Arena arena, int socket, long deadline) throws IOException {
     // struct pollfd { int fd; short events; short revents; }
     MemorySegment pollfd = arena.allocate(8, 4);
@@ -115,7 +111,7 @@ public final class Sendfile {
     return Descriptors.duplicate(descriptor);
   }
 
-  /** Closes a descriptor that {@link #duplicate} gave. */
+  /** Closes a descriptor returned by {@link #duplicate}. */
   public static void close(int descriptor) throws IOException {
     Descriptors.close(descriptor);
   }

@@ -23,13 +23,13 @@ public final class TemporaryFile implements AutoCloseable {
     this.lock = lock;
   }
 
-  /** Marks an existing file until {@link #close}, which is due after it is renamed or deleted. */
+  /** Marks an existing file as in use. Call {@link #close} after renaming or deleting it. */
   public static TemporaryFile hold(Path path) {
     return new TemporaryFile(lock(path));
   }
 
   /**
-   * Deletes a file unless a process holds it, or the file system cannot tell.
+   * Deletes a file unless another process has locked it or locking is unsupported.
    *
    * @return whether it was deleted
    */

@@ -23,6 +23,6 @@ public interface Volume {
   /** Opens a file for locking, and creates it if it is missing. */
   LockFile createLockFile(Path path) throws IOException;
 
-  /** The same for a file that must exist. */
+  /** Opens an existing file for locking. */
   LockFile openLockFile(Path path) throws IOException;
 }

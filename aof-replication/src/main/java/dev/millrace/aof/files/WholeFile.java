@@ -9,28 +9,28 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Replaces small files at once or not at all.
+ * Replaces small files atomically.
  *
  * <ol>
- *   <li>The content goes to a file beside the old one; a crash leaves both.
- *   <li>That file is forced to disk, or the next step could name an empty one.
- *   <li>It is renamed over the old one; a crash leaves one or the other, whole.
- *   <li>The directory is forced, so that it is true after a power cut, too.
+ *   <li>Write the content to a temporary file in the same directory; a crash leaves both.
+ *   <li>Fsync it, or the rename could expose an empty file.
+ *   <li>Rename it over the old file; a crash leaves one of the two, intact.
+ *   <li>Fsync the directory, so that the rename survives a power cut.
  * </ol>
  */
 public final class WholeFile {
   private WholeFile() {}
 
-  /** Where a file is. */
+  /** Returns the file's absolute parent directory. */
   public static Path directoryOf(Path file) {
     Path parent = file.toAbsolutePath().getParent();
     return parent == null ? file.getFileSystem().getPath("/") : parent;
   }
 
   /**
-   * Gives a file new content.
+   * Atomically replaces a file's content.
    *
-   * @param fresh where that is written first, in the same directory
+   * @param fresh the temporary file, in the same directory
    */
   public static void write(Path file, Path fresh, byte[] content) throws IOException {
     try (FileChannel out =
@@ -48,7 +48,7 @@ public final class WholeFile {
     replace(file, fresh);
   }
 
-  /** The last two steps, for a file that is forced already. */
+  /** Renames an already fsynced file over {@code file} and fsyncs the directory. */
   public static void replace(Path file, Path fresh) throws IOException {
     Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     FileSegmentStore.syncDirectory(directoryOf(file));

@@ -3,10 +3,9 @@ package dev.millrace.aof.format;
 import java.util.Optional;
 
 /**
- * The name of a base file, {@code base-<offset>.rdb}: the whole dataset as it was at that
- * replication offset.
+ * The name of a base file, {@code base-<offset>.rdb}: a snapshot of the whole dataset.
  *
- * @param offset replication offset the dataset stands at
+ * @param offset replication offset of the snapshot
  */
 public record BaseName(long offset) implements Comparable<BaseName> {
   private static final String PREFIX = "base-";
@@ -18,12 +17,12 @@ public record BaseName(long offset) implements Comparable<BaseName> {
     }
   }
 
-  /** The file's name inside the log's directory. */
+  /** The file name within the AOF directory. */
   public String fileName() {
     return PREFIX + offset + SUFFIX;
   }
 
-  /** The base a file name stands for; empty when the file is not a base. */
+  /** Parses a file name; returns empty if it is not a base name. */
   public static Optional<BaseName> parse(String fileName) {
     int to = fileName.length() - SUFFIX.length();
     if (!fileName.startsWith(PREFIX) || !fileName.endsWith(SUFFIX) || to <= PREFIX.length()) {

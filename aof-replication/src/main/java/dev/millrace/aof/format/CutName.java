@@ -4,29 +4,28 @@ import dev.millrace.backlog.ReplicationId;
 import java.util.Optional;
 
 /**
- * The name of a file that keeps a part of the stream which was given up, because the master that is
- * followed goes on from before it.
+ * The name of a file that preserves the writes discarded by a rollback.
  *
  * <pre>
- *   cut-‹the ID it was written under›-‹from›-‹to›.aof
+ *   cut-‹replication ID›-‹from›-‹to›.aof
  * </pre>
  *
- * <p>No log has it any more: neither a start nor retention touches it.
+ * <p>The file is not part of the AOF: recovery and retention ignore it.
  *
- * @param id the ID that the stream went under at its end
- * @param from replication offset of its first byte
- * @param to offset just past its last one
+ * @param id the replication ID at the end of the discarded range
+ * @param from replication offset of the first byte
+ * @param to offset just past the last byte
  */
 public record CutName(ReplicationId id, long from, long to) {
   private static final String PREFIX = "cut-";
   private static final String SUFFIX = ".aof";
 
-  /** The file's name inside the log's directory. */
+  /** The file name within the AOF directory. */
   public String fileName() {
     return PREFIX + id + '-' + from + '-' + to + SUFFIX;
   }
 
-  /** The part a file name stands for; empty when the file is none. */
+  /** Parses a file name; returns empty if it does not match the pattern. */
   public static Optional<CutName> parse(String fileName) {
     int idEnd = PREFIX.length() + ReplicationId.LENGTH;
     int end = fileName.length() - SUFFIX.length();

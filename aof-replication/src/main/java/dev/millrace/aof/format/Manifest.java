@@ -46,12 +46,12 @@ public record Manifest(
   /**
    * One listed segment.
    *
-   * @param segment which
+   * @param segment its name
    * @param sequence its sequence number
    */
   public record Entry(SegmentName segment, long sequence) {}
 
-  /** Lists nothing. */
+  
   public static final Manifest EMPTY = new Manifest(null, 0, List.of());
 
   public Manifest {
@@ -59,18 +59,18 @@ public record Manifest(
     misread = base != null && misread < base.offset() ? NOT_MISREAD : misread;
   }
 
-  /** One that a stock server can load. */
+  /** Creates a manifest without a barrier, which a stock server can load. */
   public Manifest(@Nullable BaseName base, long baseSequence, List<Entry> segments) {
     this(base, baseSequence, segments, NOT_MISREAD);
   }
 
-  /** The manifest's file name for a log of this name. */
+  /** Returns the manifest's file name for the given AOF name. */
   public static String fileName(String logName) {
     return logName + ".manifest";
   }
 
   private static String temporaryName(String logName) {
-    // Redis's own name for it; a stock server ignores and removes such a leftover, and so do we.
+    // The name that Redis uses. Both servers ignore and remove a leftover file of this name.
     return "temp_" + fileName(logName);
   }
 
@@ -78,7 +78,7 @@ public record Manifest(
     return fileName.startsWith("temp_") && fileName.endsWith(".manifest");
   }
 
-  /** The same with one segment more. */
+  /** Returns a copy with the segment appended. */
   public Manifest plus(SegmentName segment) {
     List<Entry> all = new ArrayList<>(segments);
     all.add(new Entry(segment, nextSequence()));
@@ -89,7 +89,7 @@ public record Manifest(
     return new Manifest(base, baseSequence, others, misread);
   }
 
-  /** The same, where a stock server would apply that segment to the wrong database. */
+  /** Returns a copy recording that a stock server would apply the segment to the wrong database. */
   public Manifest misreadAt(long segment) {
     boolean isNew = segment > misread && (base == null || segment >= base.offset());
     return isNew ? new Manifest(base, baseSequence, segments, segment) : this;
@@ -99,7 +99,7 @@ public record Manifest(
     return segments.isEmpty() ? -1 : segments.getLast().segment().startOffset();
   }
 
-  /** A new base takes the place of the old one, and of the segments before it. */
+  /** Returns a copy in which {@code newBase} replaces the old base and all earlier segments. */
   public Manifest withBase(BaseName newBase) {
     List<Entry> after =
         segments.stream().filter(e -> e.segment().startOffset() >= newBase.offset()).toList();
@@ -110,7 +110,7 @@ public record Manifest(
     return segments.isEmpty() ? 1 : segments.getLast().sequence() + 1;
   }
 
-  /** The text a file holds. */
+  /** Returns the content of the manifest file. */
   public String format() {
     StringBuilder text = new StringBuilder();
     if (base != null) {
@@ -132,10 +132,10 @@ public record Manifest(
   }
 
   /**
-   * Reads what {@link #format} wrote. Comment lines ({@code #}) and history entries of a stock
-   * server ({@code type h}) are passed over.
+   * Parses the output of {@link #format}. Skips comment lines ({@code #}) and a stock server's
+   * history entries ({@code type h}).
    *
-   * @throws IllegalArgumentException naming the line that is not understood
+   * @throws IllegalArgumentException naming the invalid line
    */
   public static Manifest parse(String stored) {
     String text = withoutTornBarrier(stored);
@@ -209,7 +209,7 @@ public record Manifest(
     return new IllegalArgumentException("line " + number + " is invalid: " + line);
   }
 
-  /** Reads a log's manifest; null when there is none. */
+  /** Reads an AOF's manifest; returns null if there is none. */
   public static @Nullable Manifest read(SegmentStore store, String logName)
       throws IOException, IllegalArgumentException {
     String text = textIn(store, logName);
@@ -218,7 +218,7 @@ public record Manifest(
     }
     Manifest manifest = parse(text);
     if (manifest.segments().isEmpty()) {
-      // No log of ours is without a segment: an empty file must not make its base look unlisted.
+      // Millrace always lists a segment. Accepting an empty file would make the base look unlisted.
       throw new IllegalArgumentException("it lists no segment");
     }
     return manifest;
@@ -247,13 +247,13 @@ public record Manifest(
   }
 
   /**
-   * Replaces a log's manifest.
+   * Atomically replaces an AOF's manifest.
    *
    * <pre>
-   * 1. write a temporary file      crash: the old manifest stands, the leftover is removed at start
-   * 2. force it                    crash: the same
-   * 3. rename it over the old one  crash: the old or the new one stands, whole
-   * 4. force the directory         from here on the new one stands
+   * 1. write a temporary file      crash: the old manifest is valid; startup removes the leftover
+   * 2. fsync it                    crash: the same
+   * 3. rename it over the old one  crash: either the old or the new manifest, intact
+   * 4. fsync the directory         the new manifest is durable
    * </pre>
    */
   public void write(SegmentStore store, String logName) throws IOException {

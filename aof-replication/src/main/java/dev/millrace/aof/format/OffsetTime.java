@@ -5,12 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * That the stream up to an offset, the end of a unit, had been written at a time.
+ * The time by which the stream had been written up to a command or transaction boundary.
  *
  * @param millis wall-clock milliseconds
  */
 public record OffsetTime(long offset, long millis) {
-  /** What the ledger knows of it, by offset. */
+  /** Extracts the write times from ledger records, sorted by offset. */
   public static List<OffsetTime> of(List<LedgerRecord> records) {
     List<OffsetTime> known = new ArrayList<>();
     for (LedgerRecord record : records) {
@@ -22,7 +22,7 @@ public record OffsetTime(long offset, long millis) {
         case LedgerRecord.Cut cut -> known.removeIf(one -> one.offset() > cut.offset());
         case LedgerRecord.Restarted _ -> known.clear();
         default -> {
-          // Tells nothing of it.
+          // Other records carry no write time.
         }
       }
     }
@@ -30,7 +30,7 @@ public record OffsetTime(long offset, long millis) {
   }
 
   private static void add(List<OffsetTime> known, OffsetTime next) {
-    // One read twice adds nothing.
+    // Skip duplicate records.
     if (known.isEmpty() || known.getLast().offset() < next.offset()) {
       known.add(next);
     }

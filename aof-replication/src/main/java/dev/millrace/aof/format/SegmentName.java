@@ -24,7 +24,7 @@ public record SegmentName(long startOffset) implements Comparable<SegmentName> {
     }
   }
 
-  /** The file's name inside the log's directory. */
+  /** The file name within the AOF directory. */
   public String fileName() {
     return PREFIX + paddedOffset(startOffset, DIGITS) + SUFFIX;
   }
@@ -40,7 +40,7 @@ public record SegmentName(long startOffset) implements Comparable<SegmentName> {
     return parse(fileName.substring(0, fileName.length() - suffix));
   }
 
-  /** The segment a file name stands for; empty when the file is not a segment. */
+  /** Parses a file name; returns empty if it is not a segment name. */
   public static Optional<SegmentName> parse(String fileName) {
     int length = PREFIX.length() + DIGITS + SUFFIX.length();
     if (fileName.length() != length || !fileName.startsWith(PREFIX) || !fileName.endsWith(SUFFIX)) {
@@ -65,7 +65,7 @@ public record SegmentName(long startOffset) implements Comparable<SegmentName> {
     return "0".repeat(Math.max(0, digits - text.length())) + text;
   }
 
-  /** The decimal number in {@code [from, to)}, or -1 when it is no number or beyond a long. */
+  /** Parses the decimal number in {@code [from, to)}; returns -1 if it is invalid or overflows. */
   public static long parseOffset(String text, int from, int to) {
     if (from >= to) {
       return -1;

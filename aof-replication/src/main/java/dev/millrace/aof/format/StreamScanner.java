@@ -2,14 +2,14 @@ package dev.millrace.aof.format;
 
 import java.lang.foreign.MemorySegment;
 
-/** Knows where commands end. Supplied from outside, because this module does not parse RESP. */
+/** Finds command boundaries. Supplied by the caller, because this module does not parse RESP. */
 public interface StreamScanner {
   /**
-   * How much of {@code bytes}, which begin at a command boundary outside any transaction, is made
-   * of whole units: single commands, or a transaction from its MULTI to its EXEC. Everything from
-   * the returned position on is incomplete or is no command at all.
+   * Returns the length of the longest prefix that consists of complete commands and complete
+   * MULTI/EXEC transactions. The remainder is incomplete or invalid.
    *
-   * @param bytes stream bytes; may be mapped, and longer than an int counts
+   * @param bytes stream bytes that start at a command boundary outside a transaction; may be
+   *     mapped, and may exceed 2 GiB
    * @return a position in {@code [0, bytes.byteSize()]}
    */
   long wholeUnitsEnd(MemorySegment bytes);

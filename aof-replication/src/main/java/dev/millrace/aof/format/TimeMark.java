@@ -9,10 +9,10 @@ package dev.millrace.aof.format;
 public record TimeMark(long offset, long millis, Origin origin) {
   /** Which clock the time is from. */
   public enum Origin {
-    /** The master's, when it executed the writes. */
+    /** The master's clock, when it executed the writes. */
     MASTER,
 
-    /** A replica's, when it received the writes. */
+    /** A replica's clock, when it received the writes. */
     RECEIPT
   }
 }

@@ -4,12 +4,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The summary of consecutive {@link TimeMark}s, which answers most questions without reading them.
+ * A summary of consecutive {@link TimeMark}s, which serves most lookups without reading them.
  *
- * @param dense whether they tell the time of every write between them to the second
+ * @param dense whether the marks date every write in the span to the second
  */
 public record TimeSpan(TimeMark first, TimeMark last, boolean dense) {
-  /** Two marks this close tell to the second when the writes between them happened. */
+  /** The maximum gap between two marks that still dates the writes between them to the second. */
   public static final long KNOWN_MILLIS = 1250;
 
   /** Summarizes marks that are in order; null if there are none. */

@@ -1,9 +1,9 @@
 package dev.millrace.aof.integrity;
 
 /**
- * A stock redis-server has gone on with the log and put annotations into it ({@code
- * aof-timestamp-enabled}), which are no part of a stream (L1). What is there is whole, and can be
- * loaded as that server's.
+ * Thrown when a stock redis-server has appended annotations to the AOF ({@code
+ * aof-timestamp-enabled}), which are not part of a replication stream (L1). The files are intact
+ * and can be loaded as a stock AOF.
  */
 public final class AnnotatedLogException extends LogDamagedException {
   private static final long serialVersionUID = 1L;

@@ -12,10 +12,10 @@ public record Checksum(long from, long to, int crc32c) {
   private static final int PIECE_BYTES = 64 << 10;
 
   /**
-   * Reads a range of a file.
+   * Computes the checksum of a file range.
    *
    * @param fileStart the offset of the file's first byte
-   * @throws EOFException when the file ends before {@code to}
+   * @throws EOFException if the file ends before {@code to}
    */
   public static Checksum of(FileChannel file, long fileStart, long from, long to)
       throws IOException {

@@ -8,18 +8,18 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/** CRC32C over files and mapped bytes; the JDK computes it with the processor's own instruction. */
+/** CRC32C over files and mapped memory, using the JDK's hardware-accelerated implementation. */
 public final class Checksums {
-  // A buffer counts in ints.
+  // ByteBuffer sizes are limited to int.
   private static final long PIECE_BYTES = 1L << 30;
 
-  // Read in pieces that stay in the processor's cache: mapping a file costs a fault for each page.
+  // Read in chunks that fit the CPU cache; mmap would cost a page fault per page.
   private static final int READ_BYTES = 256 << 10;
 
   // CRC32C's polynomial without its highest term; the highest bit stands for x^0.
   private static final int POLYNOMIAL = 0x82F63B78;
 
-  /** x^(8 · 2^i): by what a checksum is multiplied for 2^i bytes that follow. */
+  /** x^(8 · 2^i): the factor that shifts a checksum past 2^i following bytes. */
   private static final int[] FOLLOWED_BY = new int[Long.SIZE - 1];
 
   static {
@@ -32,7 +32,7 @@ public final class Checksums {
 
   private Checksums() {}
 
-  /** That of two pieces in a row, made of theirs. */
+  /** Combines the checksums of two adjacent ranges into that of their concatenation. */
   public static int ofBoth(int first, int second, long secondBytes) {
     int moved = first;
     for (long left = secondBytes; left != 0; left &= left - 1) {
@@ -41,19 +41,19 @@ public final class Checksums {
     return moved ^ second;
   }
 
-  /** Of two polynomials over bits, modulo CRC32C's. */
+  /** Multiplies two polynomials over GF(2), modulo the CRC32C polynomial. */
   private static int product(int one, int other) {
     int sum = 0;
     int shifted = other;
     for (int left = one; left != 0; left <<= 1) {
-      // No branch: the processor cannot foretell such bits.
+      // Branch-free, because these bits are unpredictable.
       sum ^= shifted & left >> 31;
       shifted = (shifted >>> 1) ^ (-(shifted & 1) & POLYNOMIAL);
     }
     return sum;
   }
 
-  /** Over a file's first {@code bytes} bytes. */
+  /** Returns the checksum of a file's first {@code bytes} bytes. */
   public static int crc32c(SegmentFile file, long bytes) throws IOException {
     return crc32c(file, 0, bytes);
   }

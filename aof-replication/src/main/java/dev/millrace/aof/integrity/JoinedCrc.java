@@ -1,9 +1,9 @@
 package dev.millrace.aof.integrity;
 
 /**
- * The CRC-32C of two runs of bytes together, from that of each: so that bytes need not be read a
- * second time. A checksum is the remainder of a polynomial, and each byte that follows multiplies
- * that by x to the eighth. The highest bit stands for the lowest power.
+ * Combines the CRC-32Cs of two adjacent byte ranges without rereading them. A checksum is a
+ * polynomial remainder, which each following byte multiplies by x^8. The highest bit represents the
+ * lowest power.
  */
 public final class JoinedCrc {
   private static final int CASTAGNOLI = 0x82F63B78;

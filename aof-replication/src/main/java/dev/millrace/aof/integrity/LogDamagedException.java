@@ -3,9 +3,8 @@ package dev.millrace.aof.integrity;
 import java.io.IOException;
 
 /**
- * The log on disk is damaged where no crash could have damaged it. Names the file, the replication
- * offset from which its bytes cannot be trusted, and the command that would mend it: the decision
- * to give up data is the operator's.
+ * Thrown for AOF corruption that a crash cannot explain. Reports the file, the first untrusted
+ * replication offset and a repair command, because discarding data is the operator's decision.
  */
 public sealed class LogDamagedException extends IOException permits AnnotatedLogException {
   private static final long serialVersionUID = 1L;
@@ -16,13 +15,13 @@ public sealed class LogDamagedException extends IOException permits AnnotatedLog
   private final String mendingCommand;
 
   /**
-   * Says what is wrong.
+   * Describes the corruption.
    *
-   * @param file name of the damaged file
-   * @param offset replication offset of the first byte that cannot be trusted, -1 when not one
-   *     place
-   * @param problem what was found there
-   * @param mendingCommand the command line that would mend it
+   * @param file name of the corrupt file
+   * @param offset replication offset of the first untrusted byte, or -1 if there is no single
+   *     location
+   * @param problem description of the corruption
+   * @param mendingCommand the command line that would repair it
    */
   public LogDamagedException(String file, long offset, String problem, String mendingCommand) {
     super(
@@ -39,7 +38,7 @@ public sealed class LogDamagedException extends IOException permits AnnotatedLog
     this.mendingCommand = mendingCommand;
   }
 
-  /** Name of the damaged file. */
+  /** Name of the corrupt file. */
   public String file() {
     return file;
   }
@@ -49,12 +48,12 @@ public sealed class LogDamagedException extends IOException permits AnnotatedLog
     return offset;
   }
 
-  /** What was found there, without the place. */
+  /** The description of the corruption, without file and offset. */
   public String problem() {
     return problem;
   }
 
-  /** The command line that would mend the log. */
+  /** The command line that would repair the AOF. */
   public String mendingCommand() {
     return mendingCommand;
   }

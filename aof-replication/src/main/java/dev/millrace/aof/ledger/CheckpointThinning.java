@@ -6,10 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes one checkpoint of several in a row, so that there are the fewer the longer ago it was. What
- * happened is then known to {@value #PARTS} parts of its age, and damage is found to {@value
- * #PARTS} parts of the log, or to as much as lies between two checkpoints when they are noted.
- * Pure.
+ * Merges consecutive checkpoints, more aggressively the older they are. Write times stay accurate
+ * to 1/{@value #PARTS} of their age. Corruption can be located to within 1/{@value #PARTS} of the
+ * AOF, or one original checkpoint interval if that is larger. Pure functions.
  */
 final class CheckpointThinning {
   private static final long PARTS = 256;
@@ -33,7 +32,7 @@ final class CheckpointThinning {
     List<LedgerRecord> kept = new ArrayList<>(records.size());
     LedgerRecord.Checkpoint last = null;
     int lastIndex = 0;
-    // When the checkpoint before the last one was noted: what the last one covers is younger.
+    // Time of the second-to-last checkpoint; all bytes of the last one were written after it.
     long since = oldest.millis();
     for (LedgerRecord record : records) {
       if (record instanceof LedgerRecord.Checkpoint next) {

@@ -14,23 +14,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ledger in Chronicle Queue, in {@link LedgerFiles generations}: each start begins one, and so
- * does a server that has added many records to its own, so that neither disk, heap nor the next
- * start feels how old the log is.
+ * A ledger stored in Chronicle Queue as {@link LedgerFiles generations}. A new, compacted
+ * generation begins at each startup and after many records, so that disk usage, heap usage and
+ * startup time do not grow with the AOF's age.
  *
- * <p>One thread reads, writes and forces; everyone else only queues, so neither the start of the
- * server nor the journal waits for Chronicle unless it must know ({@link #records}) or be sure
- * ({@link #sync}). The queue is bounded: past its limit checkpoints are dropped, without which
- * recovery is only less exact. On a nearly full disk nothing is written, for a mapped page without
- * room behind it cannot be written at all; what must not be believed any more is put out of the
- * way.
+ * <p>One thread does all I/O and other threads only enqueue, so they block only to read ({@link
+ * #records}) or fsync ({@link #sync}). The queue is bounded: when full it drops checkpoints, which
+ * only makes recovery less precise. Nothing is written on a nearly full disk, because a write to a
+ * mapped page without backing space fails; files with invalidated records are moved aside instead.
  *
- * <p>All that is known is in memory too. So when the files are lost, whoever deleted, cut or ruined
- * them, the next generation has it all again. When that cannot be written either, the log goes on
- * without a ledger, and now and then another is tried: what the old one said is put out of the way,
- * so that no start believes it.
+ * <p>All live records are also in memory, so if the files are deleted, truncated or corrupted, the
+ * next generation restores them. If that cannot be written either, the AOF continues without a
+ * ledger and retries periodically. The stale files are moved aside so that recovery does not trust
+ * them.
  *
- * <p>Owned by: ledger thread; the queue by its monitor.
+ * <p>Owned by: ledger thread; the queue is guarded by the monitor.
  */
 public final class ChronicleLedger implements Ledger {
   private static final Logger LOG = LoggerFactory.getLogger(ChronicleLedger.class);
@@ -51,9 +49,9 @@ public final class ChronicleLedger implements Ledger {
   private final LedgerFiles files;
   private final Thread thread;
   private LedgerDigest known = new LedgerDigest();
-  // Failures in a row to keep a ledger.
+  // Consecutive failures to write the ledger.
   private int failures;
-  // It was said that there is none.
+  // Whether the ledger's unavailability has been logged.
   private boolean missed;
 
   // Guarded by this.
@@ -61,12 +59,12 @@ public final class ChronicleLedger implements Ledger {
   private @Nullable List<LedgerRecord> found;
   private @Nullable IOException unreadable;
   private @Nullable IOException unwritable;
-  // Records ever added; taken from the queue; forced, or to be.
+  // Record counts: appended, dequeued, fsynced, and requested to be fsynced.
   private long appended;
   private long taken;
   private long forced;
   private long forceWanted;
-  // Up to here the files must be forced, or not be there.
+  // The files must be fsynced up to this record count, or else moved aside as stale.
   private long beliefEnds;
   private boolean doneWithout;
   private boolean closing;
@@ -83,7 +81,7 @@ public final class ChronicleLedger implements Ledger {
     thread.start();
   }
 
-  /** The ledger of the log in this store. */
+  /** Returns the ledger source for the AOF in this store. */
   public static Ledger.Source in(Environment environment, SegmentStore store) {
     return fresh -> new ChronicleLedger(environment, store, fresh);
   }
@@ -104,7 +102,7 @@ public final class ChronicleLedger implements Ledger {
       if (record instanceof LedgerRecord.Checkpoint || record.isOfResync()) {
         return;
       }
-      // What must be kept takes the place of what need not; there is always plenty of it.
+      // Make room for an essential record by dropping a checkpoint, of which there are always many.
       var any = waiting.iterator();
       while (any.hasNext()) {
         if (any.next() instanceof LedgerRecord.Checkpoint) {
@@ -153,7 +151,7 @@ public final class ChronicleLedger implements Ledger {
     boolean holds();
   }
 
-  /** For a condition that can also become true without a notification. */
+  /** Waits with periodic rechecks, for a condition that can become true without a notification. */
   private void await(Condition condition) {
     await(condition, RECHECK_MILLIS);
   }
@@ -190,7 +188,7 @@ public final class ChronicleLedger implements Ledger {
     }
   }
 
-  /** Returns whether there is anything to go on from. */
+  /** Reads the existing generations; returns whether there were any. */
   private boolean read() {
     List<Path> generations = List.of();
     IOException failure = null;
@@ -201,7 +199,7 @@ public final class ChronicleLedger implements Ledger {
       }
     } catch (IOException | RuntimeException | Error e) {
       failure = e instanceof IOException io ? io : new IOException(e);
-      // A part of it might say what the rest has taken back.
+      // Discard the partial result: the unread records may have invalidated it.
       known = new LedgerDigest();
     }
     synchronized (this) {
@@ -215,10 +213,9 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Lets a server that has no ledger yet start first: to load Chronicle takes both processors of a
-   * small machine for a third of a second, and while there is no more to note than that the log
-   * began, the queue will do. With the first checkpoint it is opened beside the journal, which must
-   * not wait for it at the end of the first segment.
+   * Delays creating the first ledger so that the server starts faster: loading Chronicle occupies
+   * both cores of a small machine for about 0.3 s. The initial records wait in the queue. The first
+   * checkpoint ends the delay, so that the ledger is ready before the first segment roll.
    */
   private synchronized void awaitNeed() {
     long until = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FIRST_OPENING_MILLIS);
@@ -229,7 +226,7 @@ public final class ChronicleLedger implements Ledger {
             || waiting.stream().anyMatch(LedgerRecord.Checkpoint.class::isInstance));
   }
 
-  /** Writes one generation until it is long enough; false when the ledger ends with it. */
+  /** Writes one generation until it is full; returns false if the ledger was closed. */
   private boolean writeGeneration() throws IOException {
     try (LedgerGeneration current = nextGeneration()) {
       while (current.count() < GENERATION_RECORDS_MAX && !isDoneWithout()) {
@@ -242,13 +239,13 @@ public final class ChronicleLedger implements Ledger {
     }
   }
 
-  /** Begins a generation with all that is known, and deletes those before it. */
+  /** Starts a generation with all live records, and deletes the older generations. */
   private LedgerGeneration nextGeneration() throws IOException {
     if (!awaitRoom()) {
       throw new IOException("closed while waiting for disk space for the ledger");
     }
     synchronized (this) {
-      // What was not awaited meanwhile is in this generation too; what comes now is awaited again.
+      // Include the records queued during an outage; from now on, syncs block again.
       take();
       doneWithout = false;
     }
@@ -274,7 +271,7 @@ public final class ChronicleLedger implements Ledger {
     }
   }
 
-  /** Writes what waits and forces when asked; false at the end. */
+  /** Writes the queued records and fsyncs if requested; returns false once closed. */
   private boolean work(LedgerGeneration current) throws IOException {
     synchronized (this) {
       await(() -> !waiting.isEmpty() || forceWanted > forced || closing, UNTIL_NOTIFIED);
@@ -312,7 +309,7 @@ public final class ChronicleLedger implements Ledger {
     }
   }
 
-  /** From here on what waited is known, whatever becomes of the files. */
+  /** Drains the queue into the in-memory digest, which survives a loss of the files. */
   private synchronized List<LedgerRecord> take() {
     List<LedgerRecord> batch = new ArrayList<>(waiting);
     waiting.clear();
@@ -334,10 +331,10 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * After the first failure the ledger is begun anew where it is, after the second in an empty
-   * place, and after every further one a while later.
+   * Handles a write failure. The first retry is in place, the second moves the old files aside, and
+   * later retries are delayed.
    *
-   * @return false when the ledger is closed
+   * @return false if the ledger is closed
    */
   private boolean goesOnAfter(Throwable failure) {
     synchronized (this) {
@@ -390,8 +387,8 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Waits until there is room enough on the disk; false when the ledger is closed meanwhile. What
-   * must not be believed any more is put out of the way: then another generation is to be begun.
+   * Waits for free disk space; returns false if the ledger is closed first. If a required sync is
+   * pending, moves the stale files aside, and a new generation must then be started.
    */
   private boolean awaitRoom() throws IOException {
     while (true) {

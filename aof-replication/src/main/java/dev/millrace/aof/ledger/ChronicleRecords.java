@@ -44,12 +44,12 @@ final class ChronicleRecords implements RecordQueue {
   private static final String RECORDS = "19700101F.cq4";
   private static final int RECORDS_BYTES = (int) (BLOCK_BYTES + BLOCK_BYTES / 4);
 
-  // How long Chronicle waits for a header that another process may be writing: nobody is, so one
-  // that is not there is ruined.
+  // How long Chronicle waits for another process to finish a header. There is no other writer, so a
+  // missing header means corruption.
   private static final long RUINED_MILLIS = 250;
 
   static {
-    // It would otherwise start a thread of its own that only logs.
+    // Otherwise Chronicle starts a background thread that only logs.
     System.setProperty("chronicle.disk.monitor.disable", "true");
     System.setProperty("chronicle.analytics.disable", "true");
     System.setProperty("chronicle.announcer.disable", "true");
@@ -69,11 +69,10 @@ final class ChronicleRecords implements RecordQueue {
   }
 
   /**
-   * Has Chronicle register its shutdown hook, which it does once in a process. In one that is being
-   * told to end there is no registering any more: Chronicle takes it for done after the first try,
-   * and only that one fails. So it is made before anything is read or written: a ledger that could
-   * not be read would be taken for damaged, and one that could not be opened would not hold the
-   * log's end.
+   * Triggers Chronicle's one-time shutdown hook registration. During JVM shutdown the registration
+   * throws, but only on the first attempt. Absorbing that failure here keeps it from hitting a
+   * ledger read, which would look like corruption, or an open, which would lose the AOF's final
+   * records.
    */
   private static void registerShutdownHook() {
     try {
@@ -94,8 +93,8 @@ final class ChronicleRecords implements RecordQueue {
   }
 
   /**
-   * Writes a file in full, where Chronicle would map a sparse one. A full disk then fails here with
-   * an exception. In a mapped page without a disk block, it ends the JVM with SIGBUS.
+   * Preallocates a file that Chronicle would otherwise map sparsely. A full disk then causes an
+   * exception here, instead of a SIGBUS on a mapped page that kills the JVM.
    */
   private static void allocate(Path directory, String name, int bytes) throws IOException {
     ByteBuffer zeros = ByteBuffer.allocate(16 << 10);
@@ -106,7 +105,9 @@ final class ChronicleRecords implements RecordQueue {
     }
   }
 
-  /** Whether a file was allocated, and a crash or a full disk came before Chronicle's header. */
+  /**
+   * Whether the file was preallocated but has no Chronicle header, after a crash or a full disk.
+   */
   private static boolean isBlank(Path directory, String name) throws IOException {
     FileSegmentStore files = FileSegmentStore.existing(directory);
     if (!files.exists(name)) {
@@ -119,7 +120,7 @@ final class ChronicleRecords implements RecordQueue {
   }
 
   private static SingleChronicleQueueBuilder builder(Path directory) {
-    // One cycle for ever: time does not roll a generation, its size does.
+    // Freeze the clock so that the queue never rolls; generations roll by size.
     return SingleChronicleQueueBuilder.single(directory.toFile())
         .rollCycle(RollCycles.FAST_DAILY)
         .timeProvider(() -> 0L)
@@ -170,7 +171,7 @@ final class ChronicleRecords implements RecordQueue {
       appender.writeBytes((BytesOut<?> to) -> to.write(encoded));
 
     } catch (RuntimeException | Error e) {
-      // A mapped page without room behind it ends in an InternalError, not in an exception.
+      // Writing a mapped page on a full disk throws InternalError rather than an exception.
       throw failure("cannot write", directory, e);
     }
   }

@@ -5,45 +5,44 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The record, kept beside the segments, of what was done to the log: see {@link LedgerRecord}. It
- * is an aid: the segments can be recovered without it, less exactly.
+ * The metadata log stored next to the segments; see {@link LedgerRecord}. It is optional: recovery
+ * works without it, but less precisely.
  *
- * <p>Reading it back may show one record twice, never in another order. Safe for use by any thread
- * but the executor, for it does I/O.
+ * <p>A read may return duplicate records, but never reorders them. Thread-safe, but does I/O and
+ * must not be used on the executor.
  */
 public interface Ledger extends Closeable {
   /**
-   * What was recorded before this ledger was opened, oldest first, as far as it can be trusted and
-   * still matters; of checkpoints in a row there may be one in the place of several. Waits until
-   * the ledger is open.
+   * Returns the valid, still relevant records written before this ledger was opened, oldest first.
+   * Consecutive checkpoints may have been merged. Waits until the ledger is open.
    *
-   * @throws IOException when it cannot be read at all
+   * @throws IOException if the ledger cannot be read at all
    */
   List<LedgerRecord> records() throws IOException;
 
-  /** Adds a record. Never fails for want of room or of a ledger: then it is kept back for later. */
+  /** Appends a record. If the disk is full or the files are lost, it is buffered for later. */
   void append(LedgerRecord record);
 
   /**
-   * Sees to it that no start believes what the records added so far have taken back. They are
-   * forced to the disk; where it has no room for them, what the ledger says there is put out of the
-   * way, until there is room for all of it. The log never waits for room for its aid.
+   * Guarantees that recovery will not trust state that the records appended so far have
+   * invalidated. Fsyncs them or, if the disk is full, moves the stale ledger aside until it can be
+   * rewritten. Never waits for disk space.
    */
   void sync() throws IOException;
 
-  /** Forces everything added so far, or leaves on a full disk what it says: it is only less. */
+  /** Fsyncs all appended records. On a full disk, leaves the ledger valid but out of date. */
   void syncWhereThereIsRoom() throws IOException;
 
   @Override
   void close() throws IOException;
 
-  /** Opens the ledger of one log. */
+  /** Opens the ledger of one AOF. */
   @FunctionalInterface
   interface Source {
     /**
-     * Opens it, or begins to.
+     * Opens the ledger, possibly asynchronously.
      *
-     * @param fresh begin a new one; what is there is put out of the way
+     * @param fresh whether to move the existing ledger aside and start a new one
      */
     Ledger open(boolean fresh) throws IOException;
   }

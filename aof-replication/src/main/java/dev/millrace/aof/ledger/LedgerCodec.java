@@ -14,7 +14,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a ledger record.
+ * Encodes and decodes ledger records.
  *
  * <pre>
  *  0        4      5                                  (big endian)
@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
  *  CRC32C over everything after it; text is a 2-byte length and UTF-8.
  * </pre>
  *
- * <p>The ledger is never forced record by record, so a power cut may leave any bytes: a record
- * whose checksum fails is no record. A kind is never given another meaning.
+ * <p>Records are not fsynced individually, so a power cut may leave garbage; a record with a bad
+ * checksum is ignored. Kind codes are never reused.
  */
 public final class LedgerCodec {
-  /** No record is longer. */
+  /** Maximum size of an encoded record. */
   static final int MOST_BYTES = 4096;
 
   private static final int TEXT_BYTES = 1000;
@@ -98,7 +98,7 @@ public final class LedgerCodec {
     return bytes;
   }
 
-  /** The record in these bytes; null when they are none. */
+  /** Decodes a record; returns null if the bytes are invalid. */
   public static @Nullable LedgerRecord decode(ByteBuffer from) {
     if (from.remaining() < 5 || from.getInt(from.position()) != checksum(from)) {
       return null;
@@ -107,7 +107,7 @@ public final class LedgerCodec {
       from.getInt();
       return decodeFields(from);
     } catch (BufferUnderflowException | IllegalArgumentException e) {
-      // Its checksum holds but it says nothing known: written by a later version.
+      // The checksum is valid but the content is unknown, so a later version wrote it.
       return null;
     }
   }
@@ -135,7 +135,7 @@ public final class LedgerCodec {
         long millis = in.getLong();
         yield new LedgerRecord.HistoryChanged(offset, millis, history(in));
       }
-      // 9: a decision before it told what was held.
+      // Kind 9 is the older format, without the backlog and AOF ranges.
       case 9, 13 -> {
         long millis = in.getLong();
         String replica = text(in);
@@ -166,9 +166,8 @@ public final class LedgerCodec {
   }
 
   /**
-   * The present ID, the one before it ({@code ""} and -1 for none), whether the present one is our
-   * own, and those before that one to the record's end. The first versions end before the last two,
-   * and read what follows as if it were not there.
+   * Encodes the current ID, the previous ID ({@code ""} and -1 for none), the own-ID flag, and all
+   * older IDs up to the end of the record. Early versions neither write nor read the last two.
    */
   private static void history(ByteBuffer to, ReplicationHistory history) {
     text(to, history.id().toString());
@@ -197,7 +196,7 @@ public final class LedgerCodec {
     return new ReplicationHistory(id, earlier, own);
   }
 
-  /** A range is its two offsets; -1 twice stands for none. */
+  /** Encodes a range as two offsets, or null as -1, -1. */
   private static void range(ByteBuffer to, @Nullable OffsetRange range) {
     to.putLong(range == null ? -1 : range.start()).putLong(range == null ? -1 : range.end());
   }
@@ -214,7 +213,7 @@ public final class LedgerCodec {
 
   private static void text(ByteBuffer to, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-    // Bounded (L7): a longer line is cut, its beginning says what matters.
+    // Truncate long text to bound the record size (L7); the important part comes first.
     int length = Math.min(bytes.length, TEXT_BYTES);
     to.putShort((short) length).put(bytes, 0, length);
   }

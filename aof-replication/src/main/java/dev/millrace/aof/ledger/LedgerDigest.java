@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The records of a ledger, as they come, without what matters no more: so many are kept as the log
- * has segments and bases, and some thousands, however old the log is and however many there were.
+ * An in-memory, compacted list of ledger records. Its size is proportional to the number of
+ * segments and bases, plus a few thousand, regardless of the AOF's age.
  *
  * <p>Owned by: one thread.
  */
@@ -15,7 +15,7 @@ final class LedgerDigest {
   /** How many resync decisions are kept. */
   static final int DECISIONS_MAX = 1000;
 
-  /** As long as there are fewer, nothing goes. */
+  /** No compaction takes place below this number of records. */
   private static final int RECORDS_MIN = 4096;
 
   private List<LedgerRecord> records = new ArrayList<>();
@@ -25,20 +25,20 @@ final class LedgerDigest {
     records.add(record);
     if (records.size() >= shortenedAt) {
       records = CheckpointThinning.of(of(records));
-      // Twice what there was, so that each record is looked at a few times only.
+      // Compact again at twice the size, so that the amortized cost per record is constant.
       shortenedAt = Math.max(RECORDS_MIN, 2 * records.size());
     }
   }
 
-  /** What there is to know, oldest first. */
+  /** The retained records, oldest first. */
   List<LedgerRecord> records() {
     return List.copyOf(records);
   }
 
   /**
-   * The records that say the same about the log as {@code records} do, in the same order: without
-   * what a restart of the log or a cut has voided, without segments and bases that are gone, and
-   * with the newest of what only the newest counts.
+   * Compacts {@code records}, preserving order and meaning. Drops records that were invalidated by
+   * an AOF replacement or truncation, refer to deleted segments or bases, or are superseded by a
+   * newer record of the same kind.
    */
   static List<LedgerRecord> of(List<LedgerRecord> records) {
     List<LedgerRecord> kept = new ArrayList<>();
@@ -48,7 +48,7 @@ final class LedgerDigest {
         case LedgerRecord.Cut cut -> kept.removeIf(k -> isPast(k, cut.offset()));
         case LedgerRecord.HistoryChanged h ->
             kept.removeIf(LedgerRecord.HistoryChanged.class::isInstance);
-        // A start has cut what was to be cut, and goes on from there.
+        // Recovery has applied any truncation before it writes Started.
         case LedgerRecord.Started s ->
             kept.removeIf(k -> isStartOrStop(k) || k instanceof LedgerRecord.Cut);
         case LedgerRecord.StoppedCleanly s -> kept.removeIf(LedgerDigest::isStartOrStop);
@@ -73,7 +73,7 @@ final class LedgerDigest {
     };
   }
 
-  /** Remembers that everything before concerns what is gone; the note itself is not kept either. */
+  /** Marks a file as deleted so that its earlier records are dropped. Always returns false. */
   private static boolean isForgotten(Set<Long> gone, long which) {
     gone.add(which);
     return false;

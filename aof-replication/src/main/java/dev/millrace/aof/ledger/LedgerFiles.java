@@ -14,18 +14,18 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * The files of a ledger, under {@code ledger/} beside the segments:
+ * The files of a ledger, in {@code ledger/} next to the segments:
  *
  * <pre>
  *   ledger/g-0000000007/   a generation: one queue, written by one run of the server
- *   ledger/g-0000000008/   the next one begins with all that still matters of those before it
+ *   ledger/g-0000000008/   the next generation, which starts with a copy of all live records
  * </pre>
  *
- * <p>Generations are read in order, and an older one goes only after the next has been forced; a
- * crash in between leaves records twice, which changes nothing. A generation whose copy a crash has
- * cut short is skipped.
+ * <p>Generations are read in order. An old one is deleted only after the next has been fsynced; a
+ * crash in between leaves harmless duplicates. A generation whose initial copy was interrupted by a
+ * crash is skipped.
  *
- * <p>Owned by: ledger thread, but for {@link #read}, which is for any.
+ * <p>Owned by: ledger thread; {@link #read} is thread-safe.
  */
 public final class LedgerFiles {
   public static final String DIRECTORY = "ledger";
@@ -38,7 +38,7 @@ public final class LedgerFiles {
 
   private final Path directory;
 
-  /** The ledger of the log in this directory. */
+  /** Refers to the ledger in the given AOF directory. */
   LedgerFiles(Path logDirectory) {
     directory = logDirectory.resolve(DIRECTORY);
   }
@@ -47,7 +47,7 @@ public final class LedgerFiles {
     return directory;
   }
 
-  /** Has whoever looks for a ledger find none. */
+  /** Renames the ledger to {@code ledger.old}, so that readers no longer find it. */
   void putAside() throws IOException {
     if (Files.exists(directory)) {
       Path old = directory.resolveSibling(OLD_DIRECTORY);
@@ -75,7 +75,7 @@ public final class LedgerFiles {
     return SegmentName.parseOffset(name, PREFIX.length(), name.length());
   }
 
-  /** Where the generation after these is to be. */
+  /** Returns the path for the next generation. */
   Path next(List<Path> generations) throws IOException {
     if (!Files.isDirectory(directory)) {
       Files.createDirectory(directory);
@@ -92,12 +92,12 @@ public final class LedgerFiles {
     FileSegmentStore.syncDirectory(WholeFile.directoryOf(directory));
   }
 
-  /** Forces what was created, renamed and deleted. */
+  /** Fsyncs the ledger directory. */
   void sync() throws IOException {
     FileSegmentStore.syncDirectory(directory);
   }
 
-  /** Takes a generation away: at once from a reader's sight, then from the disk. */
+  /** Deletes a generation, first hiding it from readers with an atomic rename. */
   static void delete(Path generation) throws IOException {
     Path gone = generation.resolveSibling(DELETED_PREFIX + generation.getFileName());
     deleteTree(gone);
@@ -105,7 +105,7 @@ public final class LedgerFiles {
     deleteTree(gone);
   }
 
-  /** Finishes what a crash cut short in {@link #delete}. */
+  /** Finishes any {@link #delete} that a crash interrupted. */
   private void deleteLeftovers() throws IOException {
     try (DirectoryStream<Path> gone = Files.newDirectoryStream(directory, DELETED_PREFIX + "*")) {
       for (Path path : gone) {
@@ -128,10 +128,9 @@ public final class LedgerFiles {
   }
 
   /**
-   * Reads a ledger that another process may be writing; changes nothing.
+   * Reads a ledger that another process may be writing, without modifying it.
    *
-   * <p>The writer may begin its next generation and put the one being read out of the way: then the
-   * reading starts over.
+   * <p>Retries if the writer switches to a new generation during the read.
    */
   public static List<LedgerRecord> read(Path logDirectory) throws IOException {
     LedgerFiles files = new LedgerFiles(logDirectory);

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * One {@link RecordQueue}, written from its creation to its closing by one process and never again:
- * a power cut may leave stale bytes behind its end, which an append there could uncover.
+ * A {@link RecordQueue} that one process writes and that is never reopened for writing: a power cut
+ * may leave stale bytes past its end, which a later append could expose.
  *
  * <p>Owned by: ledger thread.
  */
@@ -37,7 +37,7 @@ final class LedgerGeneration implements AutoCloseable {
     return new LedgerGeneration(directory, RecordQueue.Format.of(directory).createQueue(directory));
   }
 
-  /** Gives every record that can be read, in order, to {@code into}. */
+  /** Passes every readable record to {@code into}, in order. */
   static void read(Path directory, Consumer<LedgerRecord> into) throws IOException {
     if (Files.exists(directory.resolve(INCOMPLETE))) {
       return;
@@ -59,8 +59,8 @@ final class LedgerGeneration implements AutoCloseable {
   }
 
   /**
-   * Throws when somebody has deleted its files or cut them short since the last call. What is added
-   * to them then would be lost, and may end the process: they are mapped.
+   * Throws if the files were deleted or truncated since the last call. They are memory-mapped, so
+   * further appends would be lost and could crash the process.
    */
   void requireWhole() throws IOException {
     for (Map.Entry<String, Long> file : sizes.entrySet()) {
@@ -79,7 +79,8 @@ final class LedgerGeneration implements AutoCloseable {
   }
 
   /**
-   * Ends the copy of the earlier records. A part of it would bring back what the rest has replaced.
+   * Marks the copy of the earlier records as complete. A partial copy must stay hidden, because it
+   * could revive superseded state.
    */
   void complete() throws IOException {
     sync();
@@ -88,7 +89,7 @@ final class LedgerGeneration implements AutoCloseable {
     count = 0;
   }
 
-  /** Forces files and directory. */
+  /** Fsyncs the files and the directory. */
   void sync() throws IOException {
     FileSegmentStore files = FileSegmentStore.existing(directory);
     for (String name : files.list()) {

@@ -5,12 +5,11 @@ import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.backlog.ReplicationHistory;
 
 /**
- * One entry of the ledger, which keeps beside the segments what must not stand inside them (L1):
- * times, checksums, and what was done to the log and why. Times are wall-clock milliseconds.
- * Immutable.
+ * A ledger entry. The ledger holds the metadata that must stay out of the segments (L1): times,
+ * checksums, and AOF operations with their reasons. Times are wall-clock milliseconds. Immutable.
  */
 public sealed interface LedgerRecord {
-  /** Whether it only tells of a replica's resync: then nothing of the log rests on it. */
+  /** Whether this is an informational resync record, on which recovery does not depend. */
   default boolean isOfResync() {
     return this instanceof Resync || this instanceof ResyncEnded;
   }
@@ -19,27 +18,26 @@ public sealed interface LedgerRecord {
   long millis();
 
   /**
-   * The server began to use the log.
+   * The server opened the AOF.
    *
-   * @param offset where the log ended then
+   * @param offset the AOF's end offset at that time
    */
   record Started(long offset, long millis) implements LedgerRecord {}
 
   /**
-   * Everything in {@code [from, offset)} of a segment was written.
+   * The range {@code [from, offset)} of a segment was written.
    *
    * @param segment start offset of the segment
-   * @param from where the checkpoint before it ended, or the segment's start
+   * @param from end of the previous checkpoint, or the segment's start
    * @param offset a command boundary
-   * @param durable offset up to which bytes had been forced to the disk; what lies below it cannot
-   *     be torn by a crash
-   * @param selectedDb database selected in the stream at {@code offset}, -1 when unknown
+   * @param durable the fsynced offset; a crash cannot tear bytes before it
+   * @param selectedDb database selected in the stream at {@code offset}, -1 if unknown
    * @param crc32c checksum of the bytes in {@code [from, offset)}
    */
   record Checkpoint(
       long segment, long from, long offset, long durable, long millis, int selectedDb, int crc32c)
       implements LedgerRecord {
-    /** Where in the segment's file {@link #offset} is. */
+    /** The position of {@link #offset} within the segment file. */
     public long filePosition() {
       return offset - segment;
     }
@@ -53,7 +51,7 @@ public sealed interface LedgerRecord {
   record Rolled(long segment, long millis) implements LedgerRecord {}
 
   /**
-   * A segment is complete and forced to the disk.
+   * A segment is complete and fsynced.
    *
    * @param segment its start offset
    * @param end offset just past its last byte
@@ -66,14 +64,14 @@ public sealed interface LedgerRecord {
    *
    * @param segment its start offset
    * @param end offset just past its last byte
-   * @param reason which limit let it go
+   * @param reason the retention limit that caused the deletion
    */
   record Retired(long segment, long end, long millis, String reason) implements LedgerRecord {}
 
   /**
    * A base was adopted.
    *
-   * @param offset where its dataset stands
+   * @param offset replication offset of the snapshot
    * @param bytes length of its file
    * @param crc32c checksum of its file
    */
@@ -82,43 +80,40 @@ public sealed interface LedgerRecord {
   /**
    * A base was deleted.
    *
-   * @param offset where its dataset stood
+   * @param offset replication offset of the snapshot
    */
   record BaseRetired(long offset, long millis) implements LedgerRecord {}
 
   /**
-   * The stream goes under these IDs from here on.
+   * The replication IDs changed.
    *
-   * @param offset where that began
+   * @param offset where the change took effect
    */
   record HistoryChanged(long offset, long millis, ReplicationHistory history)
       implements LedgerRecord {}
 
-  /** A replica asked, and this was the answer. */
+  /** The decision on a replica's resync request. */
   record Resync(long millis, ResyncDecision decision) implements LedgerRecord {}
 
-  /** What a replica had asked for is done, or it is lost. */
+  /** A resync completed, or the replica disconnected. */
   record ResyncEnded(long millis, ResyncEnd end) implements LedgerRecord {}
 
   /**
-   * A torn tail was cut; checkpoints of that segment past the cut are void.
+   * A torn tail was truncated, invalidating the checkpoints past the new end.
    *
    * @param segment start offset of the segment
-   * @param offset the new end of the log
-   * @param lostBytes how many bytes were cut off
+   * @param offset the new end of the AOF
+   * @param lostBytes the number of bytes removed
    */
   record Cut(long segment, long offset, long lostBytes, long millis) implements LedgerRecord {}
 
-  /**
-   * The log was begun anew at this offset (a replica took over its master's dataset); what the
-   * ledger says before is void.
-   */
+  /** The AOF was replaced at this offset, as in a full sync. Invalidates all earlier records. */
   record Restarted(long offset, long millis) implements LedgerRecord {}
 
   /**
-   * The server stopped with everything written and forced.
+   * The server shut down with all data written and fsynced.
    *
-   * @param offset the end of the log
+   * @param offset the end of the AOF
    */
   record StoppedCleanly(long offset, long millis) implements LedgerRecord {}
 }

@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the ledger's records, read in order, say about the log as it stands. Reading a record twice
- * changes nothing. Owned by: the thread that recovers.
+ * The AOF state obtained by applying ledger records in order. Applying a record is idempotent.
+ * Owned by: the recovery thread.
  */
 public final class LedgerState {
   private final TreeMap<Long, TreeMap<Long, LedgerRecord.Checkpoint>> checkpoints = new TreeMap<>();
@@ -75,7 +75,7 @@ public final class LedgerState {
     durable = Math.min(durable, offset);
   }
 
-  /** True when it notes bytes past {@code end}, which a power cut has taken away again. */
+  /** Whether any checkpoint or seal extends past {@code end}, as after a power cut lost data. */
   public boolean notesPast(long end) {
     return checkpoints.values().stream().anyMatch(c -> !c.isEmpty() && c.lastKey() > end)
         || sealed.values().stream().anyMatch(s -> s.end() > end);
@@ -103,12 +103,12 @@ public final class LedgerState {
     return history;
   }
 
-  /** Offset up to which bytes are known to have been forced to the disk. */
+  /** Offset up to which bytes are known to be fsynced. */
   public long durable() {
     return durable;
   }
 
-  /** Says that the log ends before what was durable. */
+  /** The message for an AOF that ends before its durable offset. */
   public String endsTooEarly(long end) {
     return "the AOF ends before offset "
         + durable
@@ -117,7 +117,7 @@ public final class LedgerState {
         + " bytes are lost";
   }
 
-  /** Where the server stopped in order; -1 when it did not. */
+  /** The offset of the last shutdown if it was clean, otherwise -1. */
   public long cleanStop() {
     return cleanStop;
   }

@@ -2,7 +2,7 @@ package dev.millrace.aof.ledger;
 
 import java.util.List;
 
-/** In the place of a ledger where no start will ever ask for one. */
+/** A no-op ledger for an AOF that is never recovered. */
 public final class NoLedger implements Ledger {
   @Override
   public List<LedgerRecord> records() {

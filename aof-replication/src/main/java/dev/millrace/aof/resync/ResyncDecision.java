@@ -4,18 +4,17 @@ import dev.millrace.backlog.OffsetRange;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a replica's request was answered, and why.
+ * The decision on a replica's PSYNC, with its reason.
  *
- * @param replica how the replica is called in reports
- * @param outcome what was done
- * @param rule which rule decided
- * @param askedId the ID it asked with, {@code ?} for none
- * @param askedStart the offset it stands at, -1 for none
- * @param explanation one line: what was asked, what was held, which rule decided, and which setting
- *     would have changed it
- * @param setting that setting, empty when none would
- * @param memory what memory held; null for nothing, or when it is not known
- * @param log what the disk held; null likewise
+ * @param replica the replica's display name
+ * @param outcome the kind of resync
+ * @param rule the deciding rule
+ * @param askedId the requested replication ID, or {@code ?} for none
+ * @param askedStart the replica's offset, or -1 for none
+ * @param explanation one line with the request, the available ranges, the rule and the setting
+ * @param setting the directive that would have changed the outcome; empty if there is none
+ * @param memory the backlog's range; null if absent or unknown
+ * @param log the AOF's range; null if absent or unknown
  */
 public record ResyncDecision(
     String replica,
@@ -27,7 +26,7 @@ public record ResyncDecision(
     String setting,
     @Nullable OffsetRange memory,
     @Nullable OffsetRange log) {
-  /** The three answers. */
+  /** The kind of resync. */
   public enum Outcome {
     /** {@code +CONTINUE}, the missing bytes from memory. */
     FROM_BACKLOG,
@@ -37,7 +36,7 @@ public record ResyncDecision(
     FULL
   }
 
-  /** What led to the answer. Stored by name in the ledger: never rename one. */
+  /** The reason for the outcome. The ledger stores these names, so never rename them. */
   public enum Rule {
     /** The offset is in memory. */
     IN_BACKLOG,
@@ -45,21 +44,21 @@ public record ResyncDecision(
     IN_LOG,
     /** The replica has no history. */
     FIRST_SYNC,
-    /** Its history is neither ours nor one that ours continues. */
+    /** The replica's ID is neither the current ID nor an earlier one. */
     UNKNOWN_HISTORY,
-    /** It went further along an earlier history than ours did. */
+    /** The replica has an earlier ID and is past the offset up to which that ID is valid. */
     DIVERGED,
-    /** It is ahead of this server's stream. */
+    /** The replica is ahead of this server's stream. */
     AHEAD,
-    /** It stands within a command: its stream is another, whatever its ID says. */
+    /** The offset is inside a command, so the replica has diverged despite a matching ID. */
     WITHIN_COMMAND,
-    /** The offset is no longer in memory, and no log is kept. */
+    /** The offset is no longer in memory, and there is no AOF. */
     BEFORE_BACKLOG,
     /** The offset is neither in memory nor on disk any more. */
     BEFORE_LOG,
     /** The gap costs more than a snapshot. */
     GAP_TOO_COSTLY,
-    /** It needs a full sync, and is sent the rest of a base of which it holds a part. */
+    /** The replica resumes an interrupted full sync and receives the rest of the base. */
     BASE_RESUMED
   }
 

@@ -1,12 +1,12 @@
 package dev.millrace.aof.resync;
 
 /**
- * What became of a resync: noted in the ledger after its {@link ResyncDecision}.
+ * The outcome of a resync, recorded in the ledger after its {@link ResyncDecision}.
  *
- * @param replica how the replica is called, as in the decision
- * @param bytes sent until then: the dataset and the stream
- * @param micros from the request until the replica had acknowledged all there was when it asked, or
- *     was lost
- * @param complete false when the replica was lost before
+ * @param replica the replica's display name, as in the decision
+ * @param bytes RDB and stream bytes sent
+ * @param micros time until the replica acknowledged the master's offset as of the request, or
+ *     disconnected
+ * @param complete false if the replica disconnected first
  */
 public record ResyncEnd(String replica, long bytes, long micros, boolean complete) {}

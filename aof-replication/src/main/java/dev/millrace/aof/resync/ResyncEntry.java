@@ -6,13 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A resync decision of the ledger, and what became of it.
+ * A resync decision from the ledger, paired with its outcome.
  *
- * @param millis when it was decided, in milliseconds since the epoch
- * @param end null when the ledger does not tell
+ * @param millis time of the decision, in milliseconds since the epoch
+ * @param end null if no outcome is recorded
  */
 public record ResyncEntry(long millis, ResyncDecision decision, @Nullable ResyncEnd end) {
-  /** The entries among the records of a ledger, oldest first. */
+  /** Extracts the entries from ledger records, oldest first. */
   public static List<ResyncEntry> of(List<LedgerRecord> records) {
     List<ResyncEntry> entries = new ArrayList<>();
     for (LedgerRecord record : records) {

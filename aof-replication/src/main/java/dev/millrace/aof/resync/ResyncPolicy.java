@@ -8,12 +8,12 @@ import dev.millrace.backlog.ReplicationId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how a replica is brought up to date: from memory, from the log, or by a full sync. A pure
- * function; may be called on any thread, the executor included.
+ * Decides whether a replica resyncs from the backlog, from the AOF, or by a full sync. A pure
+ * function that may run on any thread, including the executor.
  *
- * <p>In this order: no history or a foreign one is a full sync (L5); an offset in memory continues
- * from memory; an offset on disk continues from files unless that costs more than a snapshot;
- * anything older is a full sync.
+ * <p>The rules, in order: a missing or unknown replication ID needs a full sync (L5); an offset in
+ * the backlog is served from memory; an offset in the AOF is served from disk unless that costs
+ * more than a snapshot; any older offset needs a full sync.
  */
 public final class ResyncPolicy {
   /** The setting that sizes the backlog in memory. */
@@ -28,12 +28,11 @@ public final class ResyncPolicy {
   /** The setting that bounds the gap served from disk. */
   public static final String GAP_SETTING = "repl-log-max-gap-percent";
 
-  /** The setting that turns the log on. */
+  /** The setting that enables the AOF. */
   public static final String LOG_SETTING = "appendonly";
 
   private ResyncPolicy() {}
 
-  /** Decides. */
   public static ResyncDecision decide(ResyncRequest asked) {
     ReplicationId id = asked.askedId();
     long start = asked.askedStart();
@@ -69,7 +68,7 @@ public final class ResyncPolicy {
           .as(Outcome.FROM_BACKLOG, Rule.IN_BACKLOG, "its offset is in the backlog", "");
     }
     if (log == null) {
-      // A larger backlog would have done as well, but only a log lasts.
+      // A larger backlog would also have helped, but suggest the AOF because it is persistent.
       return full(
           asked, Rule.BEFORE_BACKLOG, "its offset is no longer in the backlog", LOG_SETTING);
     }
@@ -86,12 +85,12 @@ public final class ResyncPolicy {
         .as(Outcome.FROM_LOG, Rule.IN_LOG, "its offset is in the AOF", BACKLOG_SETTING);
   }
 
-  /** How many bytes a replica may have missed to be served from the AOF. */
+  /** The maximum number of missed bytes for a partial resync from the AOF. */
   public static long allowedGap(ResyncSources sources) {
     if (sources.maxGapPercent() <= 0 || sources.snapshotBytes() <= 0) {
       return Long.MAX_VALUE;
     }
-    // Divided first: a dataset of petabytes must not overflow into a small number.
+    // Divide first to avoid overflow for petabyte datasets.
     long whole = sources.snapshotBytes() / 100;
     long rest = sources.snapshotBytes() % 100;
     return Math.multiplyHigh(whole, sources.maxGapPercent()) != 0
@@ -104,7 +103,7 @@ public final class ResyncPolicy {
     return new Answer(asked).as(Outcome.FULL, rule, because, setting);
   }
 
-  /** Words the decision. */
+  /** Builds the decision and its explanation. */
   private record Answer(ResyncRequest asked) {
     ResyncDecision as(Outcome outcome, Rule rule, String because, String setting) {
       ReplicationId id = asked.askedId();

@@ -4,13 +4,14 @@ import dev.millrace.backlog.ReplicationId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything the resync decision depends on.
+ * The inputs of the resync decision.
  *
- * @param replica how the replica is called in reports, such as its address
- * @param askedId the history it has a prefix of; null when it has none ({@code PSYNC ?})
- * @param askedStart how many bytes of it; meaningless without an ID
- * @param betweenCommands false when that is known to lie within a command of this server's stream
- * @param sources what this server can serve it from
+ * @param replica the replica's display name, such as its address
+ * @param askedId its replication ID; null for {@code PSYNC ?}
+ * @param askedStart its offset; meaningless without an ID
+ * @param betweenCommands false if the offset is known to be inside a command of this server's
+ *     stream
+ * @param sources the data available on this server
  */
 public record ResyncRequest(
     String replica,

@@ -6,16 +6,16 @@ import dev.millrace.backlog.ReplicationHistory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a master can bring a replica up to date from, at the moment of a resync decision: the
- * backlog, the AOF or a snapshot.
+ * The data available to a master for a resync: the backlog, the AOF or a snapshot.
  *
- * @param history this server's histories
- * @param end offset where the stream ends now
- * @param backlog what memory holds; null when there is no backlog
- * @param log what the disk holds and may serve; null when no log is kept
- * @param logLimit why the disk holds no more than that
- * @param snapshotBytes about how many bytes a full sync would send; 0 when unknown
- * @param maxGapPercent a gap served from the log may cost this much of a snapshot; 0 for any
+ * @param history this server's replication IDs
+ * @param end the stream's current end offset
+ * @param backlog the backlog's range; null if there is no backlog
+ * @param log the AOF's servable range; null if there is no AOF
+ * @param logLimit the retention limit that bounds that range
+ * @param snapshotBytes estimated size of a full sync; 0 if unknown
+ * @param maxGapPercent maximum gap served from the AOF, as a percentage of the snapshot size; 0
+ *     means unlimited
  */
 public record ResyncSources(
     ReplicationHistory history,

@@ -2,11 +2,11 @@ package dev.millrace.aof.retention;
 
 /**
  * A replica's position, from which the AOF is kept beyond the retention size and time. Unlike a
- * {@link Pin} it guarantees nothing: the free-space limit applies to it.
+ * {@link Pin} it is best-effort: the free-space limit overrides it.
  *
- * @param offset what the replica has acknowledged
- * @param disconnectedOffset where the stream ended when the replica disconnected. The claim lapses
- *     once the AOF has grown by the retention size since.
+ * @param offset the replica's acknowledged offset
+ * @param disconnectedOffset the stream's end offset when the replica disconnected. The claim
+ *     expires once the AOF has grown by the retention size after that.
  */
 public record Claim(long offset, long disconnectedOffset) {
   private static final long CONNECTED = Long.MAX_VALUE;

@@ -5,14 +5,13 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the AOF from an offset on: no segment that holds a byte at or after {@link #offset} is
- * deleted while the pin is in force (L3). The server's own writes come before any reader, so a
- * reader's pin is revoked when the volume needs the space.
+ * Prevents deletion of any segment with bytes at or after {@link #offset} (L3). The server's own
+ * writes have priority over readers, so a reader's pin is revoked when disk space runs low.
  *
- * <p>Owned by: the thread that took it; {@link #close} may come from any thread.
+ * <p>Owned by: the thread that took it; {@link #close} is thread-safe.
  */
 public final class Pin implements AutoCloseable {
-  /** For whom segments are kept. */
+  /** The kind of owner, which determines whether the pin can be revoked. */
   public enum Holder {
     /** The server itself, for a short time: a base that is being written, or a rollback. */
     SERVER,

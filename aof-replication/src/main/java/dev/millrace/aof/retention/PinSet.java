@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The open pins. Lock-free, for the executor takes pins too (L6). Few at a time: one for each
- * transfer, snapshot, restore point and tail. Owned by: no thread; safe for all.
+ * The open pins. Lock-free, because the executor also takes pins (L6). The set is small: one pin
+ * per transfer, snapshot, restore point and tail. Owned by: no thread; thread-safe.
  */
 public final class PinSet {
   private static final Pin[] NONE = {};
@@ -27,7 +27,7 @@ public final class PinSet {
     pins.updateAndGet(old -> Arrays.stream(old).filter(p -> p != pin).toArray(Pin[]::new));
   }
 
-  /** The least offset kept; {@link Long#MAX_VALUE} when none is. */
+  /** The lowest pinned offset, or {@link Long#MAX_VALUE} if there are no pins. */
   public long leastOffset() {
     long least = Long.MAX_VALUE;
     for (Pin pin : all()) {

@@ -13,7 +13,7 @@ public enum RetentionLimit {
 
   /** A segment was found missing or corrupt, so nothing before its end can be served. */
   BAD_SEGMENT("", "a segment that it needs is missing or corrupt"),
-  /** The AOF is in memory, where it keeps only what is being sent. */
+  /** The AOF is in memory and retains only the data being sent. */
   MEMORY("repl-backlog-size", "its offset is no longer in memory and no AOF can be written to dir");
 
   private final String setting;
@@ -24,12 +24,12 @@ public enum RetentionLimit {
     this.explanation = explanation;
   }
 
-  /** Whether readers' pins give way to it. */
+  /** Whether this limit revokes readers' pins. */
   public boolean overridesReaders() {
     return this == VOLUME || this == BAD_SEGMENT;
   }
 
-  /** The directive that keeps more; empty when there is none. */
+  /** The directive that raises this limit; empty if there is none. */
   public String setting() {
     return setting;
   }
@@ -39,7 +39,7 @@ public enum RetentionLimit {
     return explanation;
   }
 
-  /** Why a reader at {@code offset} cannot go on. */
+  /** The error message for a reader that lost its position at {@code offset}. */
   public String lossAt(long offset) {
     return "it was at offset " + offset + ", and " + explanation;
   }

@@ -7,7 +7,7 @@ import java.nio.channels.FileChannel;
 /** Stored bytes that can be read at any position: a file, an object in a bucket, an array. */
 @FunctionalInterface
 public interface ByteSource {
-  /** Fills what remains of {@code into} from {@code position}; false if the bytes end before. */
+  /** Fills {@code into} from {@code position}; returns false if the data ends first. */
   boolean readFully(ByteBuffer into, long position) throws IOException;
 
   /** The bytes of an array. */

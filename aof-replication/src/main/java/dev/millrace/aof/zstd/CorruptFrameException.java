@@ -8,13 +8,13 @@ public final class CorruptFrameException extends IOException {
 
   private final String problem;
 
-  /** About the file or object {@code name}. */
+  /** Reports corruption in the file or object {@code name}. */
   public CorruptFrameException(String name, String detail) {
     super(name + " is corrupt (" + detail + ")");
     this.problem = "is corrupt (" + detail + ")";
   }
 
-  /** About one of its data frames. */
+  /** Reports corruption in a specific data frame. */
   public static CorruptFrameException ofFrame(
       String name, SeekTable table, int frame, String reason) {
     return new CorruptFrameException(

@@ -44,7 +44,7 @@ public enum Envelope {
     return new byte[] {'V', 'C', 'S', VERSION, codec, 0, content};
   }
 
-  /** What messages call the content. */
+  /** The name of the content in error messages. */
   String subject() {
     return subject;
   }

@@ -25,13 +25,13 @@ public final class EnvelopeReader implements ReadableByteChannel {
   private volatile Format format = Format.UNKNOWN;
   private @Nullable FrameDecoder decoder;
 
-  /** Reads nothing yet. The source is not closed here. */
+  /** Wraps {@code source} without reading from it. The caller must close the source. */
   public EnvelopeReader(ReadableByteChannel source, Envelope expected) {
     this.source = source;
     this.expected = expected;
   }
 
-  /** Reads the first bytes, unless that was done; false if they have not arrived yet. */
+  /** Detects the format from the first bytes, once; returns false if they have not arrived yet. */
   public boolean detectFormat() throws IOException {
     while (format == Format.UNKNOWN) {
       int known = head.position();
@@ -85,7 +85,7 @@ public final class EnvelopeReader implements ReadableByteChannel {
     }
     into.put(head.array(), head.position(), count);
     head.position(head.position() + count);
-    // An RDB always goes on, and its reader wants full buffers. A stream may pause here.
+    // For an RDB, more data always follows and the loader expects full buffers. A stream may block.
     boolean readsOn = expected == Envelope.RDB && into.hasRemaining();
     return readsOn ? count + Math.max(0, source.read(into)) : count;
   }

@@ -50,7 +50,7 @@ final class FrameDecoder implements AutoCloseable {
   private final Arena arena;
   private final ByteBuffer input;
 
-  // [0, delivered) was returned, [delivered, released) may be, [released, position) is held back.
+  // [0, delivered) is returned, [delivered, released) is ready, [released, position) is held back.
   private final ByteBuffer output;
   private int delivered;
   private int released;
@@ -75,7 +75,7 @@ final class FrameDecoder implements AutoCloseable {
     this.output = arena.allocate(HELD_BYTES + BLOCK_BYTES_MAX).asByteBuffer();
   }
 
-  /** How many bytes the source has given, the envelope included. Any thread. */
+  /** Bytes read from the source, including the envelope. Any thread. */
   long bytesRead() {
     return bytesRead.get();
   }
@@ -127,7 +127,7 @@ final class FrameDecoder implements AutoCloseable {
     return count;
   }
 
-  /** Takes one step; false if that needs more input, or has failed. */
+  /** Decodes one header, block or checksum; returns false on failure or if more input is needed. */
   private boolean decodeOrFail() {
     try {
       return switch (next) {

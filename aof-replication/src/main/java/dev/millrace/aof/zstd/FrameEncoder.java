@@ -16,7 +16,7 @@ import java.nio.ByteBuffer;
 public final class FrameEncoder implements AutoCloseable {
   public static final int PLAIN_BYTES_MAX = SeekTable.FRAME_BYTES;
 
-  /** With the block of up to 128 KiB that an earlier {@link #append} may have left. */
+  /** Includes up to 128 KiB that an earlier {@link #append} may have buffered. */
   public static final int ENCODED_BYTES_MAX = SeekTable.STORED_FRAME_BYTES_MAX + (128 << 10);
 
   private final ZstdCompressCtx compressor;

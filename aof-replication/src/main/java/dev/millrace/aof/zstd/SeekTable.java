@@ -42,7 +42,7 @@ public final class SeekTable {
   // Where each data frame begins, and then where the last one ends.
   private final long[] positions;
   private final long plainBytes;
-  // With its header; 0 if there is no such frame.
+  // Includes the frame header; 0 if there is no metadata frame.
   private final int metadataFrameBytes;
 
   private SeekTable(long[] positions, long plainBytes, int metadataFrameBytes) {
@@ -123,7 +123,9 @@ public final class SeekTable {
     return HEADER_BYTES + entries * ENTRY_BYTES + FOOTER_BYTES;
   }
 
-  /** What the writer was given as metadata; empty if nothing. No checksum covers it. */
+  /**
+   * Reads the writer's metadata, which has no checksum; returns an empty array if there is none.
+   */
   public byte[] readMetadata(String name, ByteSource source) throws IOException {
     if (metadataFrameBytes == 0) {
       return new byte[0];
@@ -137,7 +139,7 @@ public final class SeekTable {
     return metadata;
   }
 
-  /** Everything that follows the data frames. */
+  /** Encodes the metadata frame and the seek table. */
   ByteBuffer encode(byte[] metadata) {
     int tableBytes = tableBytes(entries());
     ByteBuffer bytes =
@@ -170,7 +172,7 @@ public final class SeekTable {
     return (int) (plainOffset / FRAME_BYTES);
   }
 
-  /** Where a frame is stored; for {@link #frames}, where the last one ends. */
+  /** A frame's file position. Index {@link #frames} gives the end of the last frame. */
   public long position(int frame) {
     return positions[frame];
   }

@@ -14,10 +14,10 @@ import java.util.stream.LongStream;
  * <p>Owned by: one thread at a time, never the executor.
  */
 public final class SeekableWriter implements AutoCloseable {
-  /** Where the stored bytes go. */
+  /** Receives the compressed output. */
   @FunctionalInterface
   public interface Sink {
-    /** Takes one data frame, or all that follows them. The bytes are valid only during the call. */
+    /** Receives one data frame or the trailer. The bytes are valid only during the call. */
     void write(ByteBuffer bytes, long position) throws IOException;
   }
 
@@ -54,12 +54,14 @@ public final class SeekableWriter implements AutoCloseable {
     }
   }
 
-  /** How much the sink has received. */
+  /** Bytes written to the sink so far. */
   public long storedBytes() {
     return storedBytes;
   }
 
-  /** For metadata that depends on the stored frames; only {@link #finish} may follow. */
+  /**
+   * Flushes the last frame early, for metadata that depends on it. Only {@link #finish} may follow.
+   */
   public void writeLastFrame() throws IOException {
     if (plain.position() > 0) {
       writeFrame();
@@ -71,7 +73,7 @@ public final class SeekableWriter implements AutoCloseable {
     return finish(new byte[0]);
   }
 
-  /** The same with a skippable frame of up to 64 MiB for {@link SeekTable#readMetadata}. */
+  /** Finishes with a metadata frame of up to 64 MiB; see {@link SeekTable#readMetadata}. */
   public SeekTable finish(byte[] metadata) throws IOException {
     Check.that(metadata.length <= SeekTable.METADATA_BYTES_MAX, "too much metadata");
     writeLastFrame();
@@ -95,7 +97,7 @@ public final class SeekableWriter implements AutoCloseable {
     sink.write(bytes, position);
   }
 
-  /** Frees its memory, and writes nothing. */
+  /** Frees native memory without flushing. */
   @Override
   public void close() {
     compressor.close();

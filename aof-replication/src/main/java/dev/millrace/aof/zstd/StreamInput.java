@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 public final class StreamInput implements AutoCloseable {
   private static final int COPY_BYTES = 64 << 10;
 
-  /** The connection. It throws when it ends. */
+  /** The underlying connection, which throws at end of stream. */
   @FunctionalInterface
   public interface Source {
-    /** Reads what has arrived; may return 0. */
+    /** Reads the available bytes; may return 0. */
     int read(byte[] into, int offset, int length) throws IOException;
   }
 
@@ -24,7 +24,7 @@ public final class StreamInput implements AutoCloseable {
   private final @Nullable EnvelopeReader reader;
 
   /**
-   * Reads nothing yet.
+   * Wraps {@code source} without reading from it.
    *
    * @param mayBeCompressed whether zstd was offered to the master
    */
@@ -70,7 +70,7 @@ public final class StreamInput implements AutoCloseable {
 
     @Override
     public void close() {
-      // The connection has another owner.
+      // The caller closes the connection.
     }
   }
 }

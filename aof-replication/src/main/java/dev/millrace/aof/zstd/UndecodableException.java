@@ -3,7 +3,7 @@ package dev.millrace.aof.zstd;
 import java.io.IOException;
 
 /**
- * What an {@link Envelope} announces is corrupt, truncated or in a format that is not supported.
+ * Thrown when the data in an {@link Envelope} is corrupt, truncated or in an unsupported format.
  */
 public final class UndecodableException extends IOException {
   private static final long serialVersionUID = 1;

@@ -1,6 +1,6 @@
 /**
- * Zstandard: loading its native library, and its seekable format. Nothing here knows the AOF, or
- * where the bytes are stored.
+ * Zstandard support: native library loading and the seekable format. Independent of the AOF and of
+ * the storage location.
  */
 @NullMarked
 package dev.millrace.aof.zstd;

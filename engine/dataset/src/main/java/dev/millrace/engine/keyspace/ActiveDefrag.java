@@ -5,19 +5,19 @@ import dev.millrace.engine.memory.SlabAllocator;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Starts passes of {@link Compaction} when slabs waste memory, and gives them their share of the
- * executor's time. Time is earned as it passes and spent after each round, so a slice is short when
- * rounds are short, and a client's latency grows by about that share and not by a fixed pause.
+ * Starts {@link Compaction} passes when slabs are fragmented, and limits them to a share of the
+ * executor's time. A time budget accrues continuously and is spent after each round, so short
+ * rounds get short slices, and latency grows proportionally rather than by a fixed pause.
  *
  * <p>Owned by: executor thread.
  */
 public final class ActiveDefrag {
   private static final long SLICE_NANOS_MAX = 1_000_000;
 
-  /** A fast writer adds tens of megabytes between two ticks: growth by this much is checked too. */
+  /** Growth that triggers an extra check; a fast writer can add tens of megabytes between ticks. */
   private static final long GROWTH_BYTES = 1 << 20;
 
-  /** After a pass that moved nothing, the same waste is left alone for this long. */
+  /** Back-off before retrying fragmentation that the last pass could not reduce. */
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final SlabAllocator memory;
@@ -30,7 +30,7 @@ public final class ActiveDefrag {
   /** 0 while no pass runs. */
   private int effortPercent;
 
-  /** Time earned and not spent; negative after a step that took longer than was saved. */
+  /** The remaining time budget; negative after a step has overrun it. */
   private long savedNanos;
 
   private long earnedUntilNanos;
@@ -50,7 +50,7 @@ public final class ActiveDefrag {
     this.compaction = new Compaction(keyspace, mover);
   }
 
-  /** Applies other directives, also to a pass that is running. */
+  /** Applies new settings, including to a running pass. */
   public void policy(DefragPolicy changed) {
     policy = changed;
     stuckBytes = 0;
@@ -65,22 +65,22 @@ public final class ActiveDefrag {
     }
   }
 
-  /** active_defrag_running: the percentage of the executor's time that it takes, or 0. */
+  /** active_defrag_running: the current percentage of executor time, or 0 when idle. */
   public int effortPercent() {
     return effortPercent;
   }
 
-  /** Measures the waste, and starts a pass or raises its effort; ten times a second. */
+  /** Measures fragmentation, and starts a pass or raises its effort. Called ten times a second. */
   public void check() {
     checkedReservedBytes = memory.reservedBytes();
     peakUsedBytes = Math.max(peakUsedBytes, memory.usedBytes());
     if (policy.enabled() && memory.usedBytes() < peakUsedBytes / 2) {
-      // A table that was about to grow will not, and a flush leaves no waste to start a pass.
+      // Usage has halved, so free prefaulted tables here; after a flush no pass would run to do it.
       peakUsedBytes = memory.usedBytes();
       memory.releasePrepared();
     }
     if (effortPercent > 0) {
-      // As in Redis it is not lowered during a pass, whose gain comes at its end.
+      // As in Redis, never lower the effort during a pass, because memory is freed only at its end.
       effortPercent = Math.max(effortPercent, neededEffort());
     } else if (isPassNeeded()) {
       savedNanos = 0;
@@ -90,9 +90,9 @@ public final class ActiveDefrag {
   }
 
   /**
-   * Compacts for the time that was earned since the last call; after each round.
+   * Defragments for the time budget accrued since the last call. Called after each round.
    *
-   * @return how long it worked, in nanoseconds
+   * @return the time spent, in nanoseconds
    */
   public long slice() {
     if (memory.reservedBytes() - checkedReservedBytes >= GROWTH_BYTES) {
@@ -140,7 +140,7 @@ public final class ActiveDefrag {
     checkedReservedBytes = memory.reservedBytes();
     stuckBytes = 0;
     if (mover.hits() == hitsBeforePass) {
-      // What remains are empty slabs kept for reuse, or blocks that no key holds.
+      // The remaining waste is in cached empty slabs, or in blocks that belong to no key.
       memory.trim();
       stuckBytes = memory.reclaimableBytes();
       stuckNanos = clock.nanos();

@@ -4,11 +4,11 @@ import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.EntryVisitor;
 
 /**
- * Deletes expired entries that nobody asks for, a slice at a time. Each slice goes on where the
- * last one stopped: round the databases, and in each by cursor over the entries that have an
- * expiry. A database is left as soon as few enough of those looked at had expired, so that the
- * effort follows the need; the budget bounds it in any case. {@link #isBehind} says whether it
- * ended a slice too soon; {@link ExpiryTurns} gives the next one.
+ * The active expiry cycle: deletes expired keys that are never accessed, in time-limited slices.
+ * Each slice resumes where the last one stopped, visiting databases round-robin and scanning their
+ * keys with a TTL. It moves to the next database once the expired fraction of a sample is low.
+ * {@link #isBehind} reports whether a slice ran out of time; {@link ExpiryTurns} schedules the
+ * next.
  *
  * <p>Owned by: executor thread.
  */
@@ -29,13 +29,13 @@ final class ActiveExpiry {
   private int nextFieldDatabase;
   private long ownCursor;
 
-  /** How many databases in a row were left because few of their entries had expired. */
+  /** The number of consecutive databases that had few expired keys. */
   private int calmDatabases;
 
   private boolean keysBehind;
   private boolean fieldsBehind;
 
-  // One loop's findings, gathered by the visitor.
+  // Sampling results of one loop, collected by the visitor.
   private long now;
   private long sampled;
   private long ttlSumMillis;
@@ -54,25 +54,24 @@ final class ActiveExpiry {
   }
 
   /**
-   * How much of the executor's time this may take while clients want it, in percent: more when more
-   * than a quarter of the entries that expire are only waiting to be deleted, for then they come
-   * faster than they go.
+   * The percentage of executor time allowed under load. It doubles when more than 25 % of the keys
+   * with a TTL have expired, because keys are then expiring faster than they are deleted.
    */
   int sharePercent() {
     int share = SHARE_PERCENT + 2 * effort;
     return keyspace.statistics().expiredStaleFraction > MUCH_STALE ? 2 * share : share;
   }
 
-  /** Whether the last slice ended for want of time, with more to be deleted. */
+  /** Whether the last slice ran out of time with expired data remaining. */
   boolean isBehind() {
     return keysBehind || fieldsBehind;
   }
 
   /**
-   * Deletes expired entries and expired fields of hashes for at most about the given time, which
-   * they share when there is much of both.
+   * Deletes expired keys and hash fields for about the given time, which is split if both have a
+   * backlog.
    *
-   * @return how many entries were deleted
+   * @return the number of keys deleted
    */
   int slice(long budgetNanos) {
     int expired = keySlice(fieldsBehind ? budgetNanos / 2 : budgetNanos);
@@ -80,7 +79,7 @@ final class ActiveExpiry {
     return expired;
   }
 
-  /** Deletes nothing, for it is not ours to do. */
+  /** Clears the backlog flags, for when this server must not expire keys itself. */
   void rest() {
     keysBehind = false;
     fieldsBehind = false;
@@ -127,8 +126,8 @@ final class ActiveExpiry {
   }
 
   /**
-   * Deletes expired entries whose expiry a replica's own client gave, for at most about the given
-   * time, and returns how many it deleted.
+   * On a replica, deletes expired keys whose TTL was set by a local client, for about the given
+   * time. Returns the number deleted.
    */
   int ownSlice(long budgetNanos) {
     long start = keyspace.clock().nanos();
@@ -160,8 +159,8 @@ final class ActiveExpiry {
   }
 
   /**
-   * Deletes expired fields of hashes for at most about the given time: round the databases once at
-   * most, and in each by cursor over the hashes that have fields with an expiry.
+   * Deletes expired hash fields for about the given time. Visits each database at most once,
+   * scanning its hashes that have field TTLs.
    */
   private void fieldSlice(long budgetNanos) {
     long deadline = keyspace.clock().nanos() + budgetNanos;
@@ -187,7 +186,7 @@ final class ActiveExpiry {
     }
   }
 
-  /** Deletes expired fields of one hash while there are some to be found at once. */
+  /** Deletes a hash's expired fields until a step finds none or the deadline passes. */
   private int expireFields(Database database, long entry, long deadline) {
     ValueType type = keyspace.store().typeOf(entry);
     long hash = keyspace.hashOf(entry);
@@ -196,14 +195,14 @@ final class ActiveExpiry {
     do {
       found = type.expireSome(database, entry, FIELDS_PER_STEP);
       all += found;
-      // With its last field the hash itself is gone.
+      // Deleting the last field also deletes the hash.
     } while (found > 0
         && database.tables().withExpiringFields().contains(entry, hash)
         && keyspace.clock().nanos() < deadline);
     return all;
   }
 
-  /** Looks at about {@link #KEYS_PER_LOOP} entries of one database and deletes the expired ones. */
+  /** Samples about {@link #KEYS_PER_LOOP} keys of one database and deletes the expired ones. */
   private int loop(Database database) {
     int keysPerLoop = KEYS_PER_LOOP + KEYS_PER_LOOP / 4 * effort;
     long wanted = Math.min(keysPerLoop, database.expiring());
@@ -214,7 +213,7 @@ final class ActiveExpiry {
     int expired = 0;
     for (int buckets = 0; sampled < wanted && buckets < keysPerLoop * BUCKETS_PER_KEY; buckets++) {
       database.tables().scanExpiring(look);
-      // A bucket is emptied before the next one is read, so that no entry is gathered twice.
+      // Delete a bucket's expired keys before scanning on, so that no key is collected twice.
       while (!past.isEmpty()) {
         long entry = past.remove();
         if (!database.tables().isCopy(entry)) {

@@ -4,14 +4,14 @@ import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.struct.Relocation;
 
 /**
- * A pass over the whole keyspace, in short steps, that offers every block to a {@link BlockMover}:
- * tables, entries, and what values hold outside their entries.
+ * An incremental defragmentation pass that offers every block of the keyspace to a {@link
+ * BlockMover}: tables, entries and the external memory of values.
  *
- * <p>Steps run between commands, and commands run between steps. A step changes addresses and
- * nothing that a client or a snapshot can see. Between steps the pass keeps positions, and the
- * entries of one bucket whose values are still to be compacted; as in {@link Eviction}, such an
- * entry is read only after its table has confirmed that it holds that address. What a pass misses
- * because of commands is left to the next pass. Decision 0029 lists all other holders of addresses.
+ * <p>Steps are interleaved with commands. A step changes only addresses, which clients and
+ * snapshots cannot observe. Between steps the pass retains cursors, and one bucket's entries whose
+ * values are pending; as in {@link Eviction}, such an address is validated against its table before
+ * it is read. Blocks missed because of commands are left to the next pass. Decision 0029 lists all
+ * other holders of addresses.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,10 +24,10 @@ public final class Compaction {
   private final CompactionCursor inTables = new CompactionCursor();
   private final CompactionCursor inValue = new CompactionCursor();
 
-  /** For each value that waits: its entry, its key's hash, and 1 if the entry itself was moved. */
+  /** Three longs per pending value: its entry, its key hash, and 1 if the entry was moved. */
   private final LongQueue waiting = new LongQueue();
 
-  /** One more than the last database is {@link Keyspace#aside}. */
+  /** The current database index; one past the last denotes {@link Keyspace#aside}. */
   private int database;
 
   // The value that is being compacted; the entry is 0 when there is none.
@@ -35,7 +35,6 @@ public final class Compaction {
   private long hash;
   private boolean keyHit;
 
-  /** A pass that is at its beginning. */
   public Compaction(Keyspace keyspace, BlockMover mover) {
     this.keyspace = keyspace;
     this.keys = new EntryKeys(keyspace.hashing());

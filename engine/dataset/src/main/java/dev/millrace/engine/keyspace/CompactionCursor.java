@@ -1,9 +1,9 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * How far the compaction of a value, or of a database's tables, has come. It holds numbers and no
- * address, and every number is checked against the structure before use: so it stays harmless
- * whatever commands do between two steps, even if they replace the value by one of another type.
+ * The defragmentation progress within a value or a database's tables. It holds no addresses, and
+ * its indexes are validated before use, so it stays safe even if a command replaces the value with
+ * another type between steps.
  *
  * <p>Owned by: executor thread.
  */
@@ -13,12 +13,12 @@ public final class CompactionCursor {
   private long group;
   private long consumer;
 
-  /** Which of the value's structures is being compacted, from 0. */
+  /** The zero-based index of the value's substructure being compacted. */
   public int part() {
     return part;
   }
 
-  /** The bucket or rank in that structure, 0 at its beginning. */
+  /** The bucket or rank within the current substructure, starting at 0. */
   public long position() {
     return position;
   }
@@ -28,12 +28,12 @@ public final class CompactionCursor {
     return group;
   }
 
-  /** The rank of a consumer in that group. */
+  /** The rank of a consumer within the current group. */
   public long consumer() {
     return consumer;
   }
 
-  /** Goes on at a position; 0 means that the part is finished, and begins the next. */
+  /** Sets the next position; 0 finishes the current part and starts the next. */
   public void advance(long nextPosition) {
     position = nextPosition;
     if (nextPosition == 0) {

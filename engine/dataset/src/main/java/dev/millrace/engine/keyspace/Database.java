@@ -4,33 +4,29 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * One database: its entries by key, and those of them that expire. Keys come as an address, a
- * length and {@link Keyspace#hash}; entries go out as addresses (see {@link Entry}).
+ * One database: its entries by key, and the subset with an expiry. Keys are passed as an address, a
+ * length and a {@link Keyspace#hash}; entries are returned as addresses (see {@link Entry}).
  *
- * <p>A method that returns an entry may have moved it: the address passed in is no longer good.
- * What is passed in as key or value must not lie inside the entry being replaced or changed.
+ * <p>A method that returns an entry may have moved it, invalidating the address passed in. Key and
+ * value arguments must not point into the entry being replaced or changed.
  *
- * <p>Which entries are <em>live</em> is decided by the {@link ExpiryMode}: in {@link
- * ExpiryMode#DELETE} an entry met past its expiry is deleted and reported before the method goes
- * on.
+ * <p>The {@link ExpiryMode} determines which entries are <em>live</em>. In {@link
+ * ExpiryMode#DELETE}, an expired entry is deleted and reported on access.
  *
  * <p>This class is the hot path: looking up, writing and deleting one key. The rarer operations are
- * in {@link KeyExpiry}, {@link KeyMoves} and {@link KeyIteration}, to which these rules apply too.
+ * in {@link KeyExpiry}, {@link KeyMoves} and {@link KeyIteration}, which follow the same rules.
  *
  * <p>No method here touches watchers or propagates anything, except through the listeners of {@link
  * Keyspace}. Owned by: executor thread.
  */
 public final class Database {
-  /** Passed as expiry: the entry does not expire. */
+  /** Expiry argument meaning that the key does not expire. */
   public static final long NO_EXPIRY = Entry.NO_EXPIRY;
 
-  /** Passed as expiry: what the replaced entry had, or none. */
+  /** Expiry argument that keeps the replaced entry's expiry, if any. */
   public static final long KEEP_EXPIRY = -2;
 
-  /**
-   * How long a synchronous flush frees before it returns: less than a millisecond with the rest
-   * (law L6).
-   */
+  /** Time that a synchronous flush spends freeing memory; keeps the command under 1 ms (L6). */
   static final long FLUSH_NANOS = 300_000;
 
   private final Keyspace keyspace;
@@ -78,7 +74,7 @@ public final class Database {
     return index;
   }
 
-  /** DBSIZE: entries, those past their expiry and not yet deleted included. */
+  /** DBSIZE: the number of keys, including expired keys that are not yet deleted. */
   public long size() {
     return tables.size();
   }
@@ -103,37 +99,33 @@ public final class Database {
     return expiring() == 0 ? 0 : (long) tables.averageTtlMillis();
   }
 
-  /** Reads ahead for a lookup that is about to come. */
+  /** Prefetch stage 1: loads the bucket for an upcoming lookup. */
   public void prefetch(long hash) {
     tables.touch(hash);
   }
 
-  /**
-   * The second step, once that is there: the entry that the lookup will most likely find, or 0, so
-   * that it can be read ahead.
-   */
+  /** Prefetch stage 2: returns the entry that the lookup will most likely find, or 0. */
   public long likely(long hash) {
     return tables.likely(hash);
   }
 
   /**
-   * The third step, for a lookup of a member in the value: the state of the dict it is looked up in
-   * (see {@link ValueType#membersDict}); 0 when there is none. It is judged by the key's hash
-   * alone.
+   * Prefetch stage 3, for member lookups: returns the state of the value's dict (see {@link
+   * ValueType#membersDict}), or 0 if it has none. Matches the key by hash only.
    */
   public long membersDict(long hash) {
     long entry = tables.likely(hash);
     return entry == 0 ? 0 : store.typeOf(entry).membersDict(entry);
   }
 
-  /** Makes room for that many entries before they are loaded, so that no table grows meanwhile. */
+  /** Presizes the tables, so that loading this many entries needs no rehash. */
   public void reserve(long entries, long withExpiry) {
     tables.reserve(entries, withExpiry);
   }
 
   // Lookups
 
-  /** The live entry or 0, for reading: counts a hit or a miss, and notes the access. */
+  /** Read lookup: returns the live entry or 0. Counts a hit or miss and updates LRU/LFU. */
   public long find(long keyAddress, int keyLength, long hash) {
     long entry = peek(keyAddress, keyLength, hash);
     if (entry != 0) {
@@ -142,7 +134,7 @@ public final class Database {
     return entry;
   }
 
-  /** The live entry or 0, for writing: notes the access, counts neither hit nor miss. */
+  /** Write lookup: returns the live entry or 0. Updates LRU/LFU but counts no hit or miss. */
   public long findForWrite(long keyAddress, int keyLength, long hash) {
     long entry = live(keyAddress, keyLength, hash);
     if (entry != 0) {
@@ -151,9 +143,7 @@ public final class Database {
     return entry;
   }
 
-  /**
-   * The live entry or 0: counts a hit or a miss, but leaves the access bits (TTL, TYPE, OBJECT).
-   */
+  /** Returns the live entry or 0. Counts a hit or miss but skips LRU/LFU (TTL, TYPE, OBJECT). */
   public long peek(long keyAddress, int keyLength, long hash) {
     long entry = inspect(keyAddress, keyLength, hash);
     if (entry == 0) {
@@ -173,23 +163,23 @@ public final class Database {
     return entry;
   }
 
-  /** The live entry or 0; deletes nothing, counts nothing, notes nothing. */
+  /** Returns the live entry or 0, without side effects. */
   public long glance(long keyAddress, int keyLength, long hash) {
     long entry = tables.find(keyAddress, keyLength, hash);
     return entry == 0 || keyspace.isPast(entry) ? 0 : entry;
   }
 
-  /** Whether a live entry exists; deletes nothing, counts nothing, notes nothing. */
+  /** Whether a live entry exists. Has no side effects. */
   public boolean exists(long keyAddress, int keyLength, long hash) {
     return glance(keyAddress, keyLength, hash) != 0;
   }
 
-  /** The entry or 0, past its expiry or not; deletes nothing, counts nothing, notes nothing. */
+  /** Returns the entry, even if expired, or 0. Has no side effects. */
   public long present(long keyAddress, int keyLength, long hash) {
     return tables.find(keyAddress, keyLength, hash);
   }
 
-  /** Whether an entry is there and past its expiry; deletes nothing. */
+  /** Whether the key is present but expired. Does not delete it. */
   public boolean isExpired(long keyAddress, int keyLength, long hash) {
     long entry = present(keyAddress, keyLength, hash);
     return entry != 0 && keyspace.isPast(entry);
@@ -207,7 +197,7 @@ public final class Database {
   }
 
   /**
-   * The entry to be replaced or deleted, past its expiry or not, unless it was deleted just now.
+   * Returns the entry to replace or delete, even if expired; 0 if absent or lazily deleted here.
    */
   private long occupant(long keyAddress, int keyLength, long hash) {
     long entry = tables.find(keyAddress, keyLength, hash);
@@ -221,7 +211,7 @@ public final class Database {
   // Writing
 
   /**
-   * Makes the key a string, whatever it was before. Canonical numbers become {@link Entry#INT}.
+   * Sets the key to a string, overwriting any type. Canonical integers become {@link Entry#INT}.
    *
    * @param expireAtMillis Unix milliseconds, {@link #NO_EXPIRY} or {@link #KEEP_EXPIRY}
    * @return the entry
@@ -249,7 +239,7 @@ public final class Database {
     return putBlob(keyAddress, keyLength, hash, blob, valueLength, expireAtMillis);
   }
 
-  /** Makes the key a string of zero bytes, or leaves it when there is no memory for that. */
+  /** Sets the key to a zero-filled string. The key is unchanged if allocation fails. */
   public long setZeros(long keyAddress, int keyLength, long hash, long length) {
     if (length > Entry.INLINE_STRING_BYTES) {
       long blob = store.memory().allocateZeroed(length);
@@ -277,7 +267,7 @@ public final class Database {
     return entry;
   }
 
-  /** Makes the key a string that is a number, whatever it was before; returns the entry. */
+  /** Sets the key to an integer-encoded string, overwriting any type; returns the entry. */
   public long setLong(long keyAddress, int keyLength, long hash, long value, long expireAtMillis) {
     long entry =
         put(
@@ -294,8 +284,8 @@ public final class Database {
   }
 
   /**
-   * Makes the key a value of any type, whatever it was before. The caller writes the inline value
-   * at {@link Entry#inlineAddress} before it calls anything else here.
+   * Sets the key to a value of the given type, overwriting any existing value. The caller must
+   * write the inline value at {@link Entry#inlineAddress} before any other call.
    *
    * @param external whether the value holds memory outside the entry
    * @param inlineBytes at most {@link Entry#INLINE_BYTES_MAX}
@@ -313,7 +303,7 @@ public final class Database {
     long old = occupant(keyAddress, keyLength, hash);
     long expireAt = expireAtMillis;
     if (expireAt == KEEP_EXPIRY) {
-      // A replica leaves what has expired to its master, but nothing takes after it.
+      // A replica keeps expired keys until the master deletes them; do not inherit their expiry.
       expireAt = old == 0 || keyspace.isPast(old) ? NO_EXPIRY : Entry.expireAt(old);
     } else if (expireAt < KEEP_EXPIRY) {
       expireAt = 0;
@@ -359,10 +349,10 @@ public final class Database {
   }
 
   /**
-   * Prepares a string for being changed in place: it becomes raw bytes, at least so many, zero
-   * beyond what it had. The caller then writes at {@link Entry#valueAddress}.
+   * Prepares a string for in-place modification: converts it to raw bytes and zero-pads it. The
+   * caller then writes at {@link Entry#valueAddress}.
    *
-   * @param newLength the length it must have at least; a longer string keeps its length
+   * @param newLength the minimum length; a longer string keeps its length
    * @return the entry
    */
   public long reserveString(long entry, long hash, long newLength) {
@@ -385,8 +375,8 @@ public final class Database {
   }
 
   /**
-   * Gives the inline value of an entry of any type another size, keeping what fits of it; what is
-   * new is unspecified.
+   * Resizes an entry's inline value, preserving the content that fits. Added bytes are
+   * uninitialized.
    *
    * @return the entry
    */
@@ -409,7 +399,7 @@ public final class Database {
     tables.encodingChanged(entry, hash, hadExpiringFields);
   }
 
-  /** Must come before any change of an entry's value in place that no method here makes. */
+  /** Must be called before modifying a value in place other than through this class. */
   public void aboutToChange(long hash) {
     tables.aboutToChange(hash);
   }
@@ -442,8 +432,8 @@ public final class Database {
   }
 
   /**
-   * An entry without a key, in no table, that takes over what a value has lost at once but is to
-   * free in slices. The caller writes its inline value and calls {@link #release}.
+   * Creates a keyless, unlinked entry to own data that was removed from a value and must be freed
+   * lazily. The caller writes its inline value and calls {@link #release}.
    */
   public long createDetached(int type, int encoding, int inlineBytes) {
     return store.create(0, 0, type, encoding, true, 0, inlineBytes, 0, NO_EXPIRY);
@@ -455,10 +445,10 @@ public final class Database {
   }
 
   /**
-   * FLUSHDB: the database is empty at once; the memory comes back in slices.
+   * FLUSHDB: empties the database immediately and frees the memory incrementally.
    *
-   * @param lazily false to free a first slice before returning, so that a small database is gone
-   * @return how many entries there were
+   * @param lazily false to free one slice before returning, which is enough for a small database
+   * @return the number of keys removed
    */
   public long flush(boolean lazily) {
     long removed = tables.size();
@@ -469,7 +459,7 @@ public final class Database {
     return removed;
   }
 
-  // For the rest of the keyspace
+  // Package-internal methods
 
   EntryTables tables() {
     return tables;

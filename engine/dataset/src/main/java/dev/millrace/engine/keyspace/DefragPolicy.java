@@ -1,17 +1,16 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * When active defragmentation runs, and with how much of the executor's time: the {@code
- * active-defrag-*} directives, with Redis's formulas. Waste is the memory of the slabs that a
- * compaction could empty.
+ * The {@code active-defrag-*} settings and Redis's formulas for when and how hard to defragment.
+ * Waste is the memory of the slabs that a compaction could empty.
  *
  * @param enabled {@code activedefrag}
- * @param ignoreBytes less waste than this starts no pass
- * @param thresholdLower less waste than this percentage of the used memory starts no pass
+ * @param ignoreBytes minimum waste to start a pass
+ * @param thresholdLower minimum waste to start a pass, as a percentage of used memory
  * @param thresholdUpper the percentage at which the effort reaches {@code cycleMax}
- * @param cycleMin the least effort, in percent of the executor's time
- * @param cycleMax the most effort while memory is within {@code maxmemoryBytes}
- * @param maxScanFields about how many blocks of one value are examined in one step
+ * @param cycleMin minimum effort, in percent of the executor's time
+ * @param cycleMax maximum effort while memory is within {@code maxmemoryBytes}
+ * @param maxScanFields approximate number of a value's blocks examined per step
  * @param maxmemoryBytes 0 for no limit
  */
 public record DefragPolicy(
@@ -23,10 +22,10 @@ public record DefragPolicy(
     int cycleMax,
     long maxScanFields,
     long maxmemoryBytes) {
-  /** Never runs. */
+  /** A policy that disables defragmentation. */
   public static final DefragPolicy OFF = new DefragPolicy(false, 1, 0, 0, 1, 1, 1, 0);
 
-  // Waste beyond maxmemory, in percent of it, at which the effort starts and stops to rise.
+  // The effort ramps up between these amounts of waste above maxmemory, in percent of maxmemory.
   private static final int EXCESS_LOWER = 5;
   private static final int EXCESS_UPPER = 20;
 

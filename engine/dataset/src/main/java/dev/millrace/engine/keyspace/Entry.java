@@ -4,8 +4,8 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Reads a key and its value from one off-heap allocation. An entry is named by its address; 0 is no
- * entry.
+ * Accessors for a key and its value, stored in one off-heap allocation. An entry is identified by
+ * its address; 0 means none.
  *
  * <pre>
  *  0        8            16 (when it expires)      (+4 when the key is long)
@@ -19,17 +19,17 @@ import dev.millrace.engine.memory.Memory;
  *           +---------------+-----------+------------------+--------+--------+------+
  * </pre>
  *
- * A key of 255 bytes or more has 255 in the header and its length in the 32-bit word before it. The
- * inline value is at most 65,535 bytes and is laid out by the entry's type: for a string the bytes
- * themselves ({@link #RAW}, {@link #EMBSTR}), a 64-bit number ({@link #INT}), or the address and
- * length of an allocation of its own ({@link #BLOB}). What the allocator gave beyond the inline
- * value is spare room and holds nothing.
+ * A key of 255 bytes or more has 255 in the header and its length in the preceding 32-bit word. The
+ * inline value is at most 65,535 bytes and its layout depends on the type. For a string it is the
+ * bytes themselves ({@link #RAW}, {@link #EMBSTR}), a 64-bit integer ({@link #INT}), or the address
+ * and length of a separate allocation ({@link #BLOB}). Any space after the inline value is spare
+ * capacity.
  *
- * <p>An address derived from an entry (its key, its value) is good until the next call that changes
- * that entry. Nothing here allocates, except the two methods that return a {@code byte[]}.
+ * <p>Key and value addresses are valid until the entry is next modified. Only the two methods that
+ * return a {@code byte[]} allocate.
  */
 public final class Entry {
-  /** Type of a value, numbered as Redis numbers its object types. */
+  /** Value types, with the same numbers as Redis's object types. */
   public static final int STRING = 0;
 
   public static final int LIST = 1;
@@ -52,10 +52,10 @@ public final class Entry {
    */
   public static final int EMBSTR = 2;
 
-  /** String encoding: address (8 bytes) and length (8 bytes) of an allocation of its own. */
+  /** String encoding: the address (8 bytes) and length (8 bytes) of a separate allocation. */
   public static final int BLOB = 3;
 
-  /** Hash encoding: a table whose items may have an expiry of their own. */
+  /** Hash encoding: a hash table with per-field expiry. */
   public static final int FIELDS_EXPIRE = 2;
 
   /** The longest string that OBJECT ENCODING calls embstr. */
@@ -64,10 +64,10 @@ public final class Entry {
   /** The longest string kept inside its entry; a longer one is a {@link #BLOB}. */
   public static final int INLINE_STRING_BYTES = 32 * 1024;
 
-  /** The most a type may keep inside an entry. */
+  /** The maximum size of an inline value. */
   public static final int INLINE_BYTES_MAX = 0xFFFF;
 
-  /** What {@link #expireAt} answers for an entry without expiry. */
+  /** Returned by {@link #expireAt} for an entry without expiry. */
   public static final long NO_EXPIRY = -1;
 
   static final int HEADER_BYTES = 8;
@@ -79,7 +79,7 @@ public final class Entry {
 
   static final int FLAG_EXPIRES = 1;
 
-  /** The value holds memory outside the entry: its type must be asked to free, copy and measure. */
+  /** The value owns external memory, so its type must handle freeing, copying and sizing. */
   static final int FLAG_EXTERNAL = 2;
 
   private static final int ENCODING_SHIFT = 4;
@@ -98,7 +98,7 @@ public final class Entry {
     return (int) (Memory.getLong(entry) & 0xF);
   }
 
-  /** Whether the value's type is a plugin's. */
+  /** Whether the value's type is defined by a plugin. */
   public static boolean isModuleValue(long entry) {
     return type(entry) >= FIRST_MODULE_TYPE;
   }
@@ -113,14 +113,14 @@ public final class Entry {
     return (Memory.getLong(entry) & 0xFF) == ((INT << ENCODING_SHIFT) | STRING);
   }
 
-  /** Whether the entry has an expiry, past or not. */
+  /** Whether the entry has an expiry, even one in the past. */
   public static boolean hasExpiry(long entry) {
     return (Memory.getLong(entry) & EXPIRES_BIT) != 0;
   }
 
   /**
-   * Whether the value is a hash some of whose fields may expire by themselves; known from the
-   * encoding {@link #FIELDS_EXPIRE}.
+   * Whether the value is a hash that may have field TTLs, that is, encoded as {@link
+   * #FIELDS_EXPIRE}.
    */
   public static boolean hasExpiringFields(long entry) {
     return (Memory.getLong(entry) & 0xFF) == ((FIELDS_EXPIRE << ENCODING_SHIFT) | HASH);
@@ -153,30 +153,30 @@ public final class Entry {
     return Memory.bytes(keyAddress(entry), keyLength(entry));
   }
 
-  /** Where the part of the value that lives inside the entry begins. */
+  /** The address of the inline value. */
   public static long inlineAddress(long entry) {
     return keyAddress(entry) + keyLength(entry);
   }
 
-  /** How many bytes of the value live inside the entry. */
+  /** The length of the inline value. */
   public static int inlineBytes(long entry) {
     return (int) (Memory.getLong(entry) >>> INLINE_SHIFT);
   }
 
-  /** The number of a string for which {@link #isInt} holds. */
+  /** The integer value of an {@link #isInt} string. */
   public static long longValue(long entry) {
     assert isInt(entry) : "not a number";
     return Memory.getLong(inlineAddress(entry));
   }
 
-  /** Where the bytes of a string that is not {@link #isInt} begin, wherever they live. */
+  /** The address of a string's bytes, inline or external. Invalid for {@link #isInt} strings. */
   public static long valueAddress(long entry) {
     assert type(entry) == STRING && !isInt(entry) : "not a string of bytes";
     long inline = inlineAddress(entry);
     return encoding(entry) == BLOB ? Memory.getLong(inline) : inline;
   }
 
-  /** The length of a string in any encoding, as STRLEN answers it. */
+  /** The length of a string in any encoding, as reported by STRLEN. */
   public static long valueLength(long entry) {
     assert type(entry) == STRING : "not a string";
     return switch (encoding(entry)) {
@@ -204,13 +204,13 @@ public final class Entry {
     Memory.putLong(entry, (header & ~ACCESS_MASK) | ((long) access << ACCESS_SHIFT));
   }
 
-  /** Bytes before the key, for a header word. */
+  /** The key's offset in an entry with this header. */
   private static int prefixBytes(long header) {
     int bytes = HEADER_BYTES + ((int) (header >>> FLAGS_SHIFT) & FLAG_EXPIRES) * EXPIRY_BYTES;
     return ((header >>> KEY_SHIFT) & 0xFF) == LONG_KEY ? bytes + LONG_KEY_BYTES : bytes;
   }
 
-  /** Bytes before the key of an entry with this key length and with or without an expiry. */
+  /** The key's offset in an entry with this key length and expiry flag. */
   static int prefixBytes(int keyLength, boolean expires) {
     return HEADER_BYTES
         + (expires ? EXPIRY_BYTES : 0)
@@ -260,7 +260,7 @@ public final class Entry {
     Memory.putLong(entry + HEADER_BYTES, expireAt);
   }
 
-  /** Changes how many bytes of the inline value are in use; the room must be there. */
+  /** Sets the length of the inline value; the allocation must be large enough. */
   static void putInlineBytes(long entry, int inlineBytes) {
     assert inlineBytes >= 0 && inlineBytes <= INLINE_BYTES_MAX : inlineBytes;
     long header = Memory.getLong(entry) & (-1L >>> (64 - INLINE_SHIFT));

@@ -4,7 +4,7 @@ import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.struct.Dict;
 
-/** How a dict sees entries. Stateless. */
+/** Key comparison and hashing for keyspace entries in a dict. Stateless. */
 final class EntryKeys implements Dict.Keys {
   private final KeyHashing hashing;
 

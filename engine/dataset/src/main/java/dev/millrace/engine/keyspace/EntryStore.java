@@ -6,8 +6,8 @@ import dev.millrace.engine.struct.BlockWalks;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes, reshapes and frees entries. It knows their layout and their memory, and nothing of the
- * tables that hold them: whoever moves an entry tells those tables. Owned by: executor thread.
+ * Allocates, resizes and frees entries. It does not access the tables that index them, so a caller
+ * that moves an entry must update those. Owned by: executor thread.
  */
 final class EntryStore {
   static final int TYPES = 16;
@@ -40,9 +40,7 @@ final class EntryStore {
     return type;
   }
 
-  /**
-   * A new entry whose inline value is still to be written, with room for at least so much of it.
-   */
+  /** Allocates an entry with an uninitialized inline value and capacity for {@code inlineRoom}. */
   long create(
       long keyAddress,
       int keyLength,
@@ -63,8 +61,8 @@ final class EntryStore {
   }
 
   /**
-   * Turns an entry that holds no external memory into one with another value and expiry under the
-   * same key, in its own allocation; it must {@link #fits fit}.
+   * Reuses an entry's allocation for a new value and expiry under the same key. The entry must own
+   * no external memory, and the new content must {@link #fits fit}.
    */
   void recreate(
       long entry,
@@ -84,7 +82,7 @@ final class EntryStore {
     Entry.putPrefix(entry, type, encoding, external, access, keyLength, inlineBytes, expireAt);
   }
 
-  /** Whether an allocation made for this entry now would be about the size of the one it has. */
+  /** Whether the new content fits the entry's allocation and wastes at most a quarter of it. */
   boolean fits(long entry, int inlineBytes, long expireAt) {
     int keyLength = Entry.keyLength(entry);
     int prefix = Entry.prefixBytes(keyLength, expireAt != Entry.NO_EXPIRY);
@@ -94,8 +92,8 @@ final class EntryStore {
   }
 
   /**
-   * A new entry under another key with the same value, expiry and access bits. Its inline value is
-   * a byte copy, so external memory belongs to both until the caller settles which.
+   * Makes a shallow copy of an entry under another key, with the given access bits. External memory
+   * is shared until the caller transfers or duplicates it.
    */
   long copyUnder(long entry, long keyAddress, int keyLength, int access) {
     int inlineBytes = Entry.inlineBytes(entry);
@@ -114,7 +112,7 @@ final class EntryStore {
     return copy;
   }
 
-  /** Gives a copy made by {@link #copyUnder} external memory of its own. */
+  /** Duplicates the external memory of a shallow copy made by {@link #copyUnder}. */
   void separate(long original, long copy) {
     if (Entry.isExternal(original)) {
       typeOf(original).duplicate(original, copy);
@@ -144,7 +142,7 @@ final class EntryStore {
     return true;
   }
 
-  /** The entry with an inline value of another size; the value's memory is handed over. */
+  /** Returns a copy with a resized inline value, which takes over any external memory. */
   long resized(long entry, int inlineBytes) {
     long copy =
         create(
@@ -162,9 +160,7 @@ final class EntryStore {
     return copy;
   }
 
-  /**
-   * A copy of the entry with another expiry and room for more; the value's memory is handed over.
-   */
+  /** Returns a copy with a new expiry and inline capacity, which takes over any external memory. */
   long moved(long entry, int inlineRoom, long expireAt) {
     int inlineBytes = Entry.inlineBytes(entry);
     long copy =
@@ -182,7 +178,7 @@ final class EntryStore {
     return copy;
   }
 
-  /** A blob of those bytes with that capacity. */
+  /** Allocates a blob of {@code capacity} bytes and copies the content into it. */
   long createBlob(long from, long bytes, long capacity) {
     assert capacity >= bytes;
     long blob = memory.allocate(capacity);
@@ -190,16 +186,14 @@ final class EntryStore {
     return blob;
   }
 
-  /** The inline value of a {@link Entry#BLOB}. */
+  /** Writes the inline value of a {@link Entry#BLOB}. */
   void putBlob(long entry, long blob, long length) {
     long inline = Entry.inlineAddress(entry);
     Memory.putLong(inline, blob);
     Memory.putLong(inline + 8, length);
   }
 
-  /**
-   * An entry in the place of this one whose value is that blob. The value there was is not freed.
-   */
+  /** Returns a replacement entry whose value is {@code blob}. Does not free the old value. */
   long withBlob(long entry, long blob, long length) {
     long copy =
         create(
@@ -216,12 +210,12 @@ final class EntryStore {
     return copy;
   }
 
-  /** How many bytes of inline value the allocation has room for. */
+  /** The entry's inline capacity in bytes. */
   long inlineRoom(long entry) {
     return memory.usableBytes(entry) - (Entry.inlineAddress(entry) - entry);
   }
 
-  /** Memory of the entry and of all its value holds, as handed out by the allocator. */
+  /** The allocated size of the entry and its external memory. */
   long bytes(long entry) {
     long bytes = memory.accountedBytesOf(entry);
     return Entry.isExternal(entry) ? bytes + typeOf(entry).externalBytes(entry) : bytes;
@@ -232,13 +226,13 @@ final class EntryStore {
     return Entry.isExternal(entry) && typeOf(entry).isBeingSaved(entry);
   }
 
-  /** How many frees the entry needs beyond its own. */
+  /** The number of free calls needed for the entry's external memory. */
   long freeEffort(long entry) {
     return Entry.isExternal(entry) ? typeOf(entry).freeEffort(entry) : 0;
   }
 
   /**
-   * Frees up to so many parts of an entry, and at last the entry.
+   * Frees up to {@code effort} parts of the value, and the entry once none are left.
    *
    * @return whether more remains
    */
@@ -250,7 +244,7 @@ final class EntryStore {
     return false;
   }
 
-  /** Frees the entry but not what its value holds outside, which has been handed over. */
+  /** Frees only the entry, after its external memory has been transferred to another. */
   void freeShell(long entry) {
     memory.free(entry);
   }

@@ -8,18 +8,18 @@ import dev.millrace.engine.struct.Walk;
 import java.util.random.RandomGenerator;
 
 /**
- * The tables of one database: all its entries by key, and those of them that expire. They are what
- * SWAPDB exchanges. An entry is in the second table exactly when it {@link Entry#hasExpiry has an
- * expiry}; only the first takes part in snapshots. Those whose expiry a replica's own client gave
- * are in one more, for no master will delete them.
+ * The tables of one database, which SWAPDB exchanges: the main table of all entries, and an expiry
+ * table of exactly those that {@link Entry#hasExpiry have an expiry}. Snapshots use only the main
+ * table. Another table tracks expiries set by a replica's local clients, because the master will
+ * not delete those keys.
  *
- * <p>In cluster mode {@link SlotTables} has the entries apart by slot. Everywhere else this is the
- * only class of its kind that is loaded, and a call of its methods is compiled as what they do.
+ * <p>In cluster mode {@link SlotTables} partitions the entries by slot. Otherwise no subclass is
+ * loaded, so the JIT compiler can inline these methods.
  *
  * <p>Owned by: executor thread.
  */
 class EntryTables implements AutoCloseable {
-  /** What one entry takes in one table. */
+  /** The memory used by one entry in one table. */
   static final long SLOT_BYTES = 8;
 
   private final EntryStore store;
@@ -39,21 +39,20 @@ class EntryTables implements AutoCloseable {
     this.ownExpiring = new Dict(store.memory(), keys);
   }
 
-  /** How many entries there are. */
   long size() {
     return entries.size();
   }
 
   /** The entry of a key, or 0. */
   long find(long keyAddress, int keyLength, long hash) {
-    // Nearly always the one, and compared without a call that other dicts' keys take as well.
+    // Fast path: the fingerprint match is nearly always right; check it without a virtual call.
     long likely = entries.likely(hash);
     return likely != 0 && EntryKeys.isKeyOf(likely, keyAddress, keyLength)
         ? likely
         : entries.find(keyAddress, keyLength, hash);
   }
 
-  /** Starts to load what {@link #find} of this hash will read first. */
+  /** Prefetches the bucket that {@link #find} will read for this hash. */
   void touch(long hash) {
     entries.touch(hash);
   }
@@ -73,22 +72,22 @@ class EntryTables implements AutoCloseable {
     return expiring;
   }
 
-  /** Puts an entry into the table of all, and there alone. */
+  /** Inserts an entry into the main table only. */
   void insertEntry(long entry, long hash) {
     entries.insert(entry, hash);
   }
 
-  /** Takes an entry out of the table of all, and of no other. */
+  /** Removes an entry from the main table only. */
   boolean removeEntry(long entry, long hash) {
     return entries.removeEntry(entry, hash);
   }
 
-  /** Puts an entry in the place of another in the table of all, and there alone. */
+  /** Replaces an entry in the main table only. */
   void replaceEntry(long old, long entry, long hash) {
     entries.replace(old, entry, hash);
   }
 
-  /** Takes an entry whose key is absent. */
+  /** Adds an entry to all applicable tables. Its key must be absent. */
   final void link(long entry, long hash) {
     insertEntry(entry, hash);
     if (Entry.hasExpiry(entry)) {
@@ -99,7 +98,7 @@ class EntryTables implements AutoCloseable {
     }
   }
 
-  /** Takes the entry out of the tables; its memory is the caller's to free. */
+  /** Removes the entry from all tables. The caller must free it. */
   final void unlink(long entry, long hash) {
     boolean removed = removeEntry(entry, hash);
     assert removed : "not an entry of this database";
@@ -113,7 +112,7 @@ class EntryTables implements AutoCloseable {
     }
   }
 
-  /** Puts an entry in the place of another with the same key, whose memory the caller frees. */
+  /** Replaces an entry with another that has the same key. The caller must free the old one. */
   final void replace(long old, long entry, long hash) {
     replaceEntry(old, entry, hash);
     replace(expiring, old, Entry.hasExpiry(old), entry, Entry.hasExpiry(entry), hash);
@@ -140,7 +139,7 @@ class EntryTables implements AutoCloseable {
     }
   }
 
-  /** An entry has another encoding and may have become a hash whose fields expire, or none. */
+  /** Updates the table of hashes with field TTLs after an entry's encoding changed. */
   void encodingChanged(long entry, long hash, boolean hadExpiringFields) {
     boolean has = Entry.hasExpiringFields(entry);
     if (has != hadExpiringFields) {
@@ -148,7 +147,7 @@ class EntryTables implements AutoCloseable {
     }
   }
 
-  /** An entry has changed in place and may have won or lost an expiry by it. */
+  /** Updates the expiry table after an in-place change that may have added or removed a TTL. */
   void expiryChanged(long entry, long hash, boolean expired) {
     boolean expires = Entry.hasExpiry(entry);
     if (expires && !expired) {
@@ -160,7 +159,7 @@ class EntryTables implements AutoCloseable {
     }
   }
 
-  /** The entry has its expiry from a replica's own client. */
+  /** Records that a replica's local client set the entry's expiry. */
   void expiryIsOwn(long entry, long hash) {
     if (!ownExpiring.contains(entry, hash)) {
       ownExpiring.insert(entry, hash);
@@ -171,31 +170,31 @@ class EntryTables implements AutoCloseable {
     return ownExpiring.size() > 0 && ownExpiring.removeEntry(entry, hash);
   }
 
-  /** The entries whose expiry a replica's own client gave. */
+  /** The entries whose expiry was set by a replica's local client. */
   Dict ownExpiring() {
     return ownExpiring;
   }
 
-  /** The entry's value has moved to a new entry under the same key; frees the old one's shell. */
+  /** Replaces an entry with its reallocated copy, and frees the old one but not its value. */
   void relocated(long old, long moved, long hash) {
     replace(old, moved, hash);
     store.freeShell(old);
   }
 
-  /** One bucket of expiring entries by the cursor of active expiry. */
+  /** Scans the next bucket of the expiry table, for active expiry. */
   void scanExpiring(EntryVisitor visitor) {
     expiryCursor = expiring.scan(expiryCursor, visitor);
   }
 
-  /** The hashes some of whose fields expire. */
+  /** The hashes that have field TTLs. */
   Dict withExpiringFields() {
     return withExpiringFields;
   }
 
   /**
-   * One bucket of the hashes some of whose fields expire, by a cursor of its own.
+   * Scans the next bucket of the hashes that have field TTLs.
    *
-   * @return false when it was the last
+   * @return false when the scan is complete
    */
   boolean scanExpiringFields(EntryVisitor visitor) {
     fieldCursor = withExpiringFields.scan(fieldCursor, visitor);
@@ -203,12 +202,12 @@ class EntryTables implements AutoCloseable {
   }
 
   void noteAverageTtl(long sampleMillis) {
-    // Each sample weighs 2%, the first one all.
+    // Exponential moving average with weight 2%, initialized from the first sample.
     averageTtlMillis =
         averageTtlMillis == 0 ? sampleMillis : averageTtlMillis * 0.98 + sampleMillis * 0.02;
   }
 
-  /** Nothing expires any more. */
+  /** Resets the average TTL, for when no key has an expiry. */
   void forgetAverageTtl() {
     averageTtlMillis = 0;
   }
@@ -217,12 +216,12 @@ class EntryTables implements AutoCloseable {
     return averageTtlMillis;
   }
 
-  /** Whether an entry is no more than a copy of another master's, who says when it goes. */
+  /** Whether the entry is a copy from another master, which is responsible for deleting it. */
   boolean isCopy(long entry) {
     return false;
   }
 
-  /** How many entries clients are shown. */
+  /** The number of entries visible to clients. */
   long shown() {
     return size();
   }
@@ -237,7 +236,7 @@ class EntryTables implements AutoCloseable {
     entries.forEach(visitor);
   }
 
-  /** The cut of a snapshot: the walk emits all entries as they are at this instant. */
+  /** Starts a point-in-time snapshot of all entries. */
   Walk startWalk(EntryVisitor emit) {
     return entries.startWalk(emit);
   }
@@ -247,7 +246,7 @@ class EntryTables implements AutoCloseable {
     return (expiringOnly ? expiring : entries).randomEntry(random);
   }
 
-  /** Whether that address is an entry here now; the address may be of freed memory. */
+  /** Whether the address is a current entry of this database. Safe for freed addresses. */
   boolean holds(long entry, long hash, boolean expiringOnly) {
     return (expiringOnly ? expiring : entries).contains(entry, hash);
   }
@@ -265,9 +264,9 @@ class EntryTables implements AutoCloseable {
   }
 
   /**
-   * One step of a compaction: a bucket of one of the tables.
+   * Defragments one bucket of one of the tables.
    *
-   * @param relocation is offered each entry once, and calls {@link #moved} if it moves it
+   * @param relocation is called once per entry, and must call {@link #moved} if it moves the entry
    * @return whether more steps are needed
    */
   final boolean compact(CompactionCursor cursor, BlockMover mover, Relocation relocation) {
@@ -284,12 +283,12 @@ class EntryTables implements AutoCloseable {
     return true;
   }
 
-  /** As {@link Dict#compact}, for the table of all entries. */
+  /** As {@link Dict#compact}, for the main table. */
   long compactEntries(long position, BlockMover mover, Relocation relocation) {
     return entries.compact(position, mover, relocation);
   }
 
-  /** Follows an entry that a compaction has moved, in every table but that of all entries. */
+  /** Updates all tables except the main one after defragmentation has moved an entry. */
   final void moved(long old, long entry, EntryKeys keys) {
     if (Entry.hasExpiry(entry)) {
       long hash = keys.hash(entry);
@@ -301,7 +300,7 @@ class EntryTables implements AutoCloseable {
     }
   }
 
-  /** Memory of the table of all keys alone. */
+  /** Memory used by the main table only. */
   long entriesBytes() {
     return entries.memoryBytes();
   }
@@ -314,8 +313,8 @@ class EntryTables implements AutoCloseable {
   }
 
   /**
-   * Empties the tables at once and leaves what was in them to be freed in slices. A snapshot walk
-   * that is on goes on over what was in them.
+   * Empties the tables immediately and frees their content lazily. An active snapshot walk
+   * continues over the old content.
    */
   void clear(LazyFree lazyFree) {
     lazyFree.takeTables(expiring, false);
@@ -327,7 +326,7 @@ class EntryTables implements AutoCloseable {
     averageTtlMillis = 0;
   }
 
-  /** Exchanges all that is in the tables; see {@link Keyspace#exchange}. */
+  /** Swaps the contents of all tables; see {@link Keyspace#exchange}. */
   void exchange(EntryTables other) {
     entries.exchange(other.entries);
     expiring.exchange(other.expiring);

@@ -1,20 +1,21 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * Takes what a {@link SnapshotWalk} emits. Called on the executor thread, either from {@link
- * SnapshotWalk#advance} or from inside a command that is about to change a bucket not walked yet,
- * so it must neither block nor change the keyspace, and must copy what it needs before it returns.
+ * Receives the entries of a {@link SnapshotWalk}. Called on the executor thread, from {@link
+ * SnapshotWalk#advance} or from a command that is about to modify an unvisited bucket. It must not
+ * block or modify the keyspace, and must copy any data it needs before returning.
  */
 @FunctionalInterface
 public interface EntryWriter {
   /**
-   * One entry with the content it has at the cut.
+   * Writes one entry as of the snapshot point.
    *
-   * @param database the index its database had at the cut; calls of different databases interleave
+   * @param database the database index at the snapshot point; calls for different databases
+   *     interleave
    */
   void write(int database, long entry);
 
-  /** Whether the walk may go on. Entries that commands are about to change come regardless. */
+  /** Whether the walk may advance. Entries about to be modified are written regardless. */
   default boolean hasRoom() {
     return true;
   }

@@ -4,13 +4,12 @@ import dev.millrace.engine.keyspace.EvictionPolicy.Choice;
 import java.util.Arrays;
 
 /**
- * Chooses what goes when memory runs out. Exact order by last use would cost memory in every entry,
- * so a few entries are sampled from each database and the best candidates seen so far are kept in a
- * small pool between evictions; the best of the pool goes.
+ * Selects keys to evict. Exact LRU would cost memory in every entry, so a few entries are sampled
+ * from each database into a small pool of candidates that persists between evictions. The best
+ * candidate is evicted.
  *
- * <p>The pool names entries by address and hash. An entry may have been freed or moved since it was
- * sampled, so before anything of it is read its dict is asked whether that very address is still in
- * it.
+ * <p>The pool stores addresses and hashes. A candidate may have been freed or moved since it was
+ * sampled, so its address is validated against the dict before it is read.
  *
  * <p>Owned by: executor thread.
  */
@@ -40,7 +39,7 @@ final class Eviction {
     samples = configured;
   }
 
-  /** Forgets the candidates: they were scored by another policy. */
+  /** Clears the pool, whose scores are invalid after a policy change. */
   void reset() {
     pooled = 0;
   }

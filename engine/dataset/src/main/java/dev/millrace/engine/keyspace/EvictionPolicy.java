@@ -2,7 +2,7 @@ package dev.millrace.engine.keyspace;
 
 import org.jspecify.annotations.Nullable;
 
-/** The values of {@code maxmemory-policy}: which entries may go, and by what they are chosen. */
+/** The values of {@code maxmemory-policy}: which keys are eligible and how they are ranked. */
 public enum EvictionPolicy {
   NOEVICTION("noeviction", false, Choice.NONE),
   ALLKEYS_LRU("allkeys-lru", false, Choice.LRU),
@@ -15,7 +15,7 @@ public enum EvictionPolicy {
   ALLKEYS_LRM("allkeys-lrm", false, Choice.LRU),
   VOLATILE_LRM("volatile-lrm", true, Choice.LRU);
 
-  /** By what an entry is chosen among the sampled ones. */
+  /** The criterion for choosing among sampled keys. */
   enum Choice {
     NONE,
     LRU,

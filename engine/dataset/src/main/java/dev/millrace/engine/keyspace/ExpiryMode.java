@@ -1,11 +1,11 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * What an entry past its expiry means to the command being executed. The executor sets it before
- * each command whose mode differs from the last one's.
+ * How the current command treats expired keys. The executor switches the mode between commands as
+ * needed.
  */
 public enum ExpiryMode {
-  /** A master's clients: the entry is deleted when it is met, and the deletion is reported. */
+  /** For a master's clients: an expired key is deleted on access, and the deletion is reported. */
   DELETE,
 
   /**
@@ -14,6 +14,6 @@ public enum ExpiryMode {
    */
   HIDE,
 
-  /** The master's stream on a replica, and loading: the entry is there as if it had not expired. */
+  /** For the master's stream on a replica, and for loading: expired keys remain visible. */
   IGNORE
 }

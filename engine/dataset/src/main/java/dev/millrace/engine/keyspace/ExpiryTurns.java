@@ -1,10 +1,9 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * Gives active expiry its time. Ten times a second there is a first slice, which finds out how much
- * has expired. While that is much, slices go on between the rounds of the executor: a share of the
- * time while clients want some, nearly all of it while they do not, and no slice longer than a
- * client may wait.
+ * Schedules active expiry. An initial slice runs ten times a second and measures how much has
+ * expired. While a backlog remains, more slices run between executor rounds, using a share of the
+ * time under load and nearly all of it when idle. Each slice is capped to bound client latency.
  *
  * <p>Owned by: executor thread.
  */
@@ -12,13 +11,13 @@ public final class ExpiryTurns {
   private static final long FIRST_SLICE_NANOS = 1_000_000;
   private static final long SLICE_NANOS_MAX = 500_000;
 
-  /** Shorter ones are saved up: what a slice costs besides its deletions would be too much. */
+  /** Smaller budgets are accumulated, because a slice's fixed overhead would dominate. */
   private static final long SLICE_NANOS_MIN = 50_000;
 
   private final Keyspace keyspace;
   private final ActiveExpiry expiry;
 
-  /** What the time that passed has brought and no slice has used; negative after a long slice. */
+  /** The accrued, unspent time budget; negative after a slice has overrun it. */
   private long savedNanos;
 
   private long lookedNanos;
@@ -28,16 +27,16 @@ public final class ExpiryTurns {
     this.expiry = expiry;
   }
 
-  /** The first slice; ten times a second. */
+  /** Runs the initial slice. Called ten times a second. */
   public void begin() {
     slice(FIRST_SLICE_NANOS);
   }
 
   /**
-   * Another slice, if there is need of it and time for it; after each round.
+   * Runs another slice if a backlog remains and the budget allows. Called after each round.
    *
-   * @param busy whether clients wanted something since the last call
-   * @return whether there is need of yet another
+   * @param busy whether there were client requests since the last call
+   * @return whether a backlog still remains
    */
   public boolean goOn(boolean busy) {
     if (!expiry.isBehind()) {

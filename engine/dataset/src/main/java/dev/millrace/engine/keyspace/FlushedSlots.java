@@ -9,8 +9,8 @@ import dev.millrace.engine.struct.EntryVisitor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The dicts of all slots of a database that was emptied at once, to be freed a slice at a time,
- * slot by slot. A walk that was on goes on over them.
+ * Incrementally frees the per-slot dicts of a flushed database. An active snapshot walk continues
+ * over them.
  *
  * <p>Owned by: executor thread.
  */

@@ -1,8 +1,8 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * What can be said about one entry of any database: OBJECT, TYPE, MEMORY USAGE, and the access
- * times that DUMP, RESTORE and loading carry over. Owned by: executor thread.
+ * Key introspection: OBJECT, TYPE, MEMORY USAGE, and the LRU/LFU data that DUMP, RESTORE and
+ * loading preserve. Owned by: executor thread.
  */
 public final class Inspection {
   private static final int COUNTER_MAX = 255;
@@ -15,18 +15,18 @@ public final class Inspection {
     this.recency = recency;
   }
 
-  /** Memory the entry takes: its allocation, what its value holds, and its places in the tables. */
+  /** The memory used by the entry, its value and its table slots. */
   public long memoryUsage(long entry) {
     int tables = Entry.hasExpiry(entry) ? 2 : 1;
     return store.bytes(entry) + tables * EntryTables.SLOT_BYTES;
   }
 
-  /** The entry's type as TYPE answers it. */
+  /** The entry's type, as reported by TYPE. */
   public String typeName(long entry) {
     return store.typeOf(entry).name();
   }
 
-  /** The entry's encoding as OBJECT ENCODING answers it. */
+  /** The entry's encoding, as reported by OBJECT ENCODING. */
   public String encodingName(long entry) {
     return store.typeOf(entry).encodingName(entry);
   }
@@ -36,23 +36,19 @@ public final class Inspection {
     return recency.idleMillis(Entry.access(entry)) / 1000;
   }
 
-  /** OBJECT FREQ: the LFU counter, decay taken off; meaningless unless the policy is LFU. */
+  /** OBJECT FREQ: the LFU counter after decay; meaningless unless the policy is LFU. */
   public int frequency(long entry) {
     return recency.frequency(Entry.access(entry));
   }
 
-  /**
-   * Makes the entry unused for that long (RESTORE, loading); without effect under an LFU policy.
-   */
+  /** Sets the entry's idle time (RESTORE, loading). No effect under an LFU policy. */
   public void setIdleSeconds(long entry, long seconds) {
     if (!recency.isLfu()) {
       Entry.setAccess(entry, recency.idleFor(seconds));
     }
   }
 
-  /**
-   * Gives the entry that LFU counter (RESTORE, loading); without effect unless the policy is LFU.
-   */
+  /** Sets the entry's LFU counter (RESTORE, loading). No effect unless the policy is LFU. */
   public void setFrequency(long entry, int counter) {
     if (counter < 0 || counter > COUNTER_MAX) {
       throw new IllegalArgumentException("counter " + counter);

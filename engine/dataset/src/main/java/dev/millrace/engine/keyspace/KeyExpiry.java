@@ -19,7 +19,7 @@ public final class KeyExpiry {
     this.store = keyspace.store();
   }
 
-  /** Starts to load the bucket that a key with this hash has among the expiring entries. */
+  /** Prefetches the key's bucket in the expiry table. */
   public void prefetch(long hash) {
     database.tables().expiring().touch(hash);
   }
@@ -49,7 +49,7 @@ public final class KeyExpiry {
     return moved;
   }
 
-  /** Takes the entry's expiry away; false when it had none. The entry does not move. */
+  /** Removes the entry's expiry; returns false if it had none. The entry does not move. */
   public boolean persist(long entry, long hash) {
     if (!Entry.hasExpiry(entry)) {
       return false;

@@ -4,10 +4,10 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.struct.EntryVisitor;
 
 /**
- * Finds the live entries of one database without a key: by cursor, or at random.
+ * Iterates over or randomly samples the live entries of one database.
  *
- * <p>A table must not change while one of its buckets is visited, so expired entries that a scan
- * meets are queued and deleted after the step. The queue is empty between calls.
+ * <p>A table must not change while one of its buckets is visited, so expired entries found by a
+ * scan are queued and deleted after the step. The queue is empty between calls.
  *
  * <p>Owned by: executor thread.
  */
@@ -15,7 +15,7 @@ public final class KeyIteration {
   private static final long RANDOM_TRIES = 1000;
   private static final long ALL_VOLATILE_TRIES = 100;
 
-  /** So many entries are loaded from memory side by side. */
+  /** The number of entries prefetched together. */
   private static final int BATCH = 32;
 
   private final Keyspace keyspace;
@@ -32,7 +32,7 @@ public final class KeyIteration {
     this.database = database;
   }
 
-  /** RANDOMKEY: some live entry, or 0 when none was met in a bounded number of tries. */
+  /** RANDOMKEY: a random live entry, or 0 if none is found in a bounded number of tries. */
   public long randomKey() {
     EntryTables tables = database.tables();
     for (long tries = 1; tries <= RANDOM_TRIES && tables.size() > 0; tries++) {
@@ -43,7 +43,7 @@ public final class KeyIteration {
       if (keyspace.expiryMode() == ExpiryMode.DELETE) {
         database.expiry().expireNow(entry);
       } else if (tables.expiring().size() == tables.size() && tries == ALL_VOLATILE_TRIES) {
-        // Perhaps all are past their expiry and wait for the master's word; Redis names one then.
+        // All keys may be expired and awaiting the master's DEL. Like Redis, return an expired key.
         return entry;
       }
     }
@@ -75,10 +75,10 @@ public final class KeyIteration {
   }
 
   /**
-   * SCAN: one step of a walk that meets every entry present throughout it at least once.
+   * One SCAN step. An entry that is present for the whole scan is visited at least once.
    *
-   * @param cursor 0 to begin, then what the last call returned
-   * @param visitor sees live entries; it must not change the keyspace
+   * @param cursor 0 to begin, then the previous result
+   * @param visitor receives live entries; must not change the keyspace
    * @return the next cursor, 0 at the end
    */
   public long scan(long cursor, EntryVisitor visitor) {

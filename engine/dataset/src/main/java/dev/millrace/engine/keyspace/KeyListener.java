@@ -1,8 +1,8 @@
 package dev.millrace.engine.keyspace;
 
-/** Is told of a key that was added, or looked for in vain. */
+/** Notified when a key is added or a lookup misses. */
 @FunctionalInterface
 public interface KeyListener {
-  /** Called in the midst of it: must change no key, nor read the value of one just added. */
+  /** Called mid-operation: must not modify any key or read a newly added key's value. */
   void happened(Database database, long keyAddress, int keyLength);
 }

@@ -20,15 +20,15 @@ public final class KeyMoves {
   }
 
   /**
-   * RENAME: puts the entry under another key, of this or another database, with its value, expiry
-   * and access bits. A value outside the entry is handed over, not copied.
+   * RENAME: moves the entry to a new key with its value, expiry and access bits. External memory is
+   * transferred, not copied.
    *
-   * @param to where it goes; that key must be absent there
-   * @return the entry
+   * @param to the target database, in which the new key must be absent
+   * @return the new entry
    */
   public long rename(
       long entry, long hash, Database to, long newKeyAddress, int newKeyLength, long newHash) {
-    // A snapshot that writes the value in slices notes that in it: before it is copied.
+    // Must precede the copy, because an incremental snapshot stores its state in the value.
     from.tables().aboutToChange(hash);
     long renamed = store.copyUnder(entry, newKeyAddress, newKeyLength, Entry.access(entry));
     from.tables().unlink(entry, hash);
@@ -44,7 +44,7 @@ public final class KeyMoves {
   }
 
   /**
-   * COPY: a copy of the entry under a key that must be absent, of this or another database.
+   * COPY: duplicates the entry under a new key, which must be absent in the target database.
    *
    * @return the copy
    */

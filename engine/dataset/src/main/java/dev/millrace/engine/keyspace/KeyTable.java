@@ -6,20 +6,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that clients watch or wait for, by database number and name, whether such entries exist
- * or not. The bytes of a name are an allocation of their own; to look one up allocates nothing.
+ * The keys that clients watch or block on, by database and name, whether or not they exist. Each
+ * name is copied to its own allocation; lookups do not allocate.
  *
  * <p>Owned by: executor thread.
  */
 public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable {
   private static final int INITIAL_BUCKETS = 64;
 
-  /** What the table knows of a key; whoever keeps the table adds the clients. */
+  /** A table entry. Subclasses add the interested clients. */
   public abstract static class Key<K extends Key<K>> {
     public final int database;
     public final long hash;
 
-    /** Where the name is, until the key is removed. */
+    /** The address of the name, valid until the key is removed. */
     public final long address;
 
     public final int length;
@@ -44,7 +44,7 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
   /** Makes a key object. */
   @FunctionalInterface
   public interface Maker<K> {
-    /** The arguments are {@link Key}'s. */
+    /** Takes the same arguments as the {@link Key} constructor. */
     K make(int database, long hash, long address, int length);
   }
 
@@ -59,12 +59,11 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
     this.maker = maker;
   }
 
-  @SuppressWarnings("unchecked") // nothing but K is put there
+  @SuppressWarnings("unchecked") // the array only ever holds K
   private static <K extends Key<K>> @Nullable K[] buckets(int count) {
     return (@Nullable K[]) new @Nullable Key<?>[count];
   }
 
-  /** How many keys there are. */
   public int size() {
     return size;
   }
@@ -78,7 +77,7 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
     return key;
   }
 
-  /** The key of that name, a new one when there is none. */
+  /** Returns the key with this name, adding it if absent. */
   public K findOrAdd(int database, long keyAddress, int keyLength, long hash) {
     K found = find(database, keyAddress, keyLength, hash);
     if (found != null) {
@@ -95,8 +94,8 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
     return key;
   }
 
-  /** Takes a key out and frees its name. */
-  @SuppressWarnings("ReferenceEquality") // this very key, of which there is one
+  /** Removes a key and frees its name. */
+  @SuppressWarnings("ReferenceEquality") // key objects are unique, so compare by identity
   public void remove(K removed) {
     int bucket = bucketOf(removed.hash);
     K before = null;
@@ -121,7 +120,7 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
     }
   }
 
-  /** Forgets every key and frees the names; the table can be used again. */
+  /** Removes all keys and frees their names; the table remains usable. */
   @Override
   public void close() {
     forEach(key -> memory.free(key.address));

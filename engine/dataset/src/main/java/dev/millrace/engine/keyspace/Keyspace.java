@@ -8,17 +8,17 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All databases, and the work on them that is done in slices between commands: active expiry,
- * eviction, freeing, table growth, and the snapshot walk. None of it pauses for the size of the
- * data (L6); each slice takes a time budget and is bounded by it up to one small step.
+ * All databases, plus the background work that runs in slices between commands: active expiry,
+ * eviction, lazy freeing, rehashing and the snapshot walk. No pause grows with the data size (L6):
+ * a slice exceeds its time budget by at most one small step.
  *
- * <p>Commands work on a {@link Database}. The executor sets the {@link ExpiryMode} before a command
- * that needs another one than the last.
+ * <p>Commands operate on a {@link Database}. The executor switches the {@link ExpiryMode} between
+ * commands as needed.
  *
  * <p>Owned by: executor thread.
  */
 public final class Keyspace implements AutoCloseable {
-  /** Types of value are numbered below this. */
+  /** The exclusive upper bound for value type numbers. */
   public static final int TYPES = EntryStore.TYPES;
 
   private static final int BUCKETS_PER_REHASH = 64;
@@ -53,20 +53,20 @@ public final class Keyspace implements AutoCloseable {
   private @Nullable SnapshotWalk walk;
   private int nextRehashed;
 
-  /** An empty keyspace that knows no hash slots. */
+  /** Creates an empty keyspace without cluster hash slots. */
   public Keyspace(
       SlabAllocator memory, KeyspaceClock clock, RandomGenerator random, int databases) {
     this(memory, clock, random, databases, KeyHashing.PLAIN);
   }
 
   /**
-   * An empty keyspace.
+   * Creates an empty keyspace.
    *
-   * @param memory where entries and tables live; the keyspace does not close it
+   * @param memory the allocator for entries and tables; the keyspace does not close it
    * @param random for sampling and the LFU counter
-   * @param databases how many, at least one
-   * @param hashing of all keys; when it {@link KeyHashing#tellsSlots tells slots}, the first
-   *     database, the only one that a cluster has, keeps its keys by {@link #slots}
+   * @param databases the number of databases, at least one
+   * @param hashing the key hash; if it {@link KeyHashing#tellsSlots encodes slots}, database 0 (the
+   *     only one in a cluster) is partitioned by {@link #slots}
    */
   public Keyspace(
       SlabAllocator memory,
@@ -101,7 +101,7 @@ public final class Keyspace implements AutoCloseable {
     this.slots = bySlots ? new Slots(this) : null;
   }
 
-  /** The hash of a key, by which every method finds it that is given one. */
+  /** Computes the key hash that all lookup methods expect. */
   public long hash(long keyAddress, long keyLength) {
     return hashing.hash(keyAddress, keyLength);
   }
@@ -111,7 +111,7 @@ public final class Keyspace implements AutoCloseable {
     return keys.hash(entry);
   }
 
-  /** What gives keys their hashes, for whoever hashes them before they come here. */
+  /** The key hash function, for callers that hash keys in advance. */
   public KeyHashing hashing() {
     return hashing;
   }
@@ -119,7 +119,7 @@ public final class Keyspace implements AutoCloseable {
   /**
    * The keys by hash slot.
    *
-   * @throws IllegalStateException when they are not kept so
+   * @throws IllegalStateException if the keyspace is not partitioned by slot
    */
   public Slots slots() {
     if (slots == null) {
@@ -133,19 +133,19 @@ public final class Keyspace implements AutoCloseable {
     return slots != null;
   }
 
-  /** Teaches the keyspace a type of value besides strings; before the first entry of that type. */
+  /** Registers a non-string value type. Call before creating any entry of that type. */
   public void register(int type, ValueType valueType) {
     store.register(type, valueType);
   }
 
-  /** What was registered for a type of value, or null. */
+  /** The implementation registered for a type number, or null. */
   public @Nullable ValueType valueType(int type) {
     return store.type(type);
   }
 
   /**
-   * A place for entries that are out of the way for a moment, beside all databases: nothing here
-   * expires, is evicted, or is part of a snapshot. A command leaves it empty.
+   * A hidden database for holding entries temporarily. It is exempt from expiry, eviction and
+   * snapshots, and must be empty when a command ends.
    */
   public Database aside() {
     return aside;
@@ -162,9 +162,9 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /**
-   * SWAPDB: exchanges the contents of two databases. Tell {@link Watches#swapping} first.
+   * SWAPDB: exchanges the contents of two databases. Call {@link Watches#swapping} first.
    *
-   * @throws IllegalStateException when there are {@link #slots}: one database alone has them
+   * @throws IllegalStateException if there are {@link #slots}, which only database 0 supports
    */
   public void swap(int a, int b) {
     if (slots != null) {
@@ -176,11 +176,11 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /**
-   * FLUSHALL: every database is empty at once; the memory comes back in slices. Tell {@link
+   * FLUSHALL: empties all databases immediately and frees the memory incrementally. Call {@link
    * Watches#flushingAll} first.
    *
-   * @param lazily false to free a first slice before returning, so that small databases are gone
-   * @return how many entries there were
+   * @param lazily false to free one slice before returning, which is enough for small databases
+   * @return the number of keys removed
    */
   public long flush(boolean lazily) {
     long removed = 0;
@@ -193,7 +193,7 @@ public final class Keyspace implements AutoCloseable {
     return removed;
   }
 
-  /** What entries past their expiry mean from now on. */
+  /** Sets how subsequent commands treat expired keys. */
   public void expiryMode(ExpiryMode mode) {
     expiryMode = mode;
   }
@@ -202,22 +202,22 @@ public final class Keyspace implements AutoCloseable {
     return expiryMode;
   }
 
-  /** Replaces who hears of expired entries. */
+  /** Sets the listener for expired keys. */
   public void onExpired(ExpiredListener listener) {
     expiredListener = listener;
   }
 
-  /** Replaces who hears of evicted entries. */
+  /** Sets the listener for evicted keys. */
   public void onEvicted(EvictedListener listener) {
     evictedListener = listener;
   }
 
-  /** Replaces who hears of entries added under keys that had none. */
+  /** Sets the listener for newly created keys. */
   public void onAdded(KeyListener listener) {
     addedListener = listener;
   }
 
-  /** Replaces who hears of keys that were to be read and are not there. */
+  /** Sets the listener for read misses. */
   public void onMissed(KeyListener listener) {
     missedListener = listener;
   }
@@ -250,19 +250,19 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /**
-   * Bytes handed out by the allocator, exactly: entries, values, tables, what waits to be freed,
-   * and whatever else the executor keeps in the same allocator.
+   * The exact allocated size of entries, values, tables, pending lazy frees, and anything else the
+   * executor stores in the same allocator.
    */
   public long usedBytes() {
     return memory.usedBytes();
   }
 
-  /** How many {@link #usedBytes} there may be without a key having to go; for what may wait. */
+  /** Sets the {@link #usedBytes} level that triggers eviction, which optional allocations avoid. */
   public void room(long bytes) {
     memory.room(bytes);
   }
 
-  /** Bytes of the tables that find entries. */
+  /** Memory used by the hash tables of all databases. */
   public long tableBytes() {
     long bytes = aside.tables().bytes();
     for (Database database : databases) {
@@ -271,18 +271,18 @@ public final class Keyspace implements AutoCloseable {
     return bytes;
   }
 
-  /** Bytes of the table of all keys of one database. */
+  /** Memory used by one database's main table. */
   public long keyTableBytes(int database) {
     return databases[database].tables().entriesBytes();
   }
 
-  /** Bytes of the tables of what expires in one database. */
+  /** Memory used by one database's expiry tables. */
   public long expiryTableBytes(int database) {
     EntryTables tables = databases[database].tables();
     return tables.bytes() - tables.entriesBytes();
   }
 
-  /** Entries that have their expiry from a replica's own clients. */
+  /** The number of keys whose expiry was set by a replica's local clients. */
   public long ownExpiring() {
     long own = 0;
     for (Database database : databases) {
@@ -291,12 +291,12 @@ public final class Keyspace implements AutoCloseable {
     return own;
   }
 
-  /** Entries of a database that clients are shown: all but {@link Slots#copies}. */
+  /** The number of keys visible to clients, which excludes {@link Slots#copies}. */
   public long shown(Database database) {
     return database.tables().shown();
   }
 
-  /** Entries of all databases. */
+  /** The number of keys in all databases. */
   public long size() {
     long size = 0;
     for (Database database : databases) {
@@ -309,14 +309,12 @@ public final class Keyspace implements AutoCloseable {
     return statistics;
   }
 
-  /** What was left out because this server lacks its type. */
+  /** Counts of the data that was skipped because its type is unsupported. */
   public SkippedData skipped() {
     return skipped;
   }
 
-  /**
-   * Whether the clients of a writable replica have changed it, which no replication stream shows.
-   */
+  /** Whether a writable replica's clients made changes, which are not in the replication stream. */
   public boolean hasLocalWrites() {
     return hasLocalWrites;
   }
@@ -325,7 +323,7 @@ public final class Keyspace implements AutoCloseable {
     hasLocalWrites = has;
   }
 
-  /** The dialect of the commands that a master or an AOF applies to these keys. Any thread. */
+  /** The JSON dialect of the commands applied from a master or an AOF. Any thread. */
   public JsonDialect jsonDialect() {
     return jsonDialect;
   }
@@ -334,14 +332,14 @@ public final class Keyspace implements AutoCloseable {
     jsonDialect = dialect;
   }
 
-  /** What can be said about one entry. */
+  /** Per-key introspection, as for OBJECT and MEMORY USAGE. */
   public Inspection inspection() {
     return inspection;
   }
 
   /**
-   * Lends the bytes of a large string: they stay as they are until they are given back, whatever
-   * becomes of the key. Null when they have to be copied instead.
+   * Lends a large string's bytes, which stay unchanged until returned even if the key is modified
+   * or deleted. Returns null if the caller must copy them instead.
    */
   public @Nullable Loan lendString(long entry) {
     return Entry.encoding(entry) == Entry.BLOB ? memory.lend(Entry.valueAddress(entry)) : null;
@@ -352,17 +350,17 @@ public final class Keyspace implements AutoCloseable {
     return store.blockWalks();
   }
 
-  /** What waits to be freed. */
+  /** The queue of memory to be freed incrementally. */
   public LazyFree lazyFree() {
     return lazyFree;
   }
 
   /**
-   * Deletes expired entries nobody asked for, for at most about that long, and then expired fields
-   * of hashes for as long. On a replica ({@link ExpiryMode#HIDE}) only entries that have their
-   * expiry from its own clients.
+   * Runs active expiry on keys and then on hash fields, each for up to about {@code budgetNanos}.
+   * On a replica ({@link ExpiryMode#HIDE}), only deletes keys whose expiry was set by local
+   * clients.
    *
-   * @return how many entries were deleted
+   * @return the number of keys deleted
    */
   public int expireSlice(long budgetNanos) {
     long start = clock.nanos();
@@ -381,27 +379,27 @@ public final class Keyspace implements AutoCloseable {
     return expired;
   }
 
-  /** How the deletion of expired entries nobody asked for gets its time. */
+  /** The scheduler for active expiry. */
   public ExpiryTurns expiryTurns() {
     return expiryTurns;
   }
 
-  /** What returns the memory of sparse slabs to the system. */
+  /** The active defragmenter, which returns sparse slabs to the OS. */
   public ActiveDefrag defrag() {
     return defrag;
   }
 
-  /** Frees what waits to be freed, for at most about that long; returns whether more remains. */
+  /** Runs lazy freeing for up to about {@code budgetNanos}; returns whether more remains. */
   public boolean lazyFreeSlice(long budgetNanos) {
     memory.settleLoans();
     return lazyFree.slice(budgetNanos);
   }
 
   /**
-   * Moves growing and shrinking tables on, for at most about that long. It rests while a snapshot
-   * is walked, because moving a bucket emits it: commands move what they touch, and that suffices.
+   * Rehashes tables for up to about {@code budgetNanos}. Paused during a snapshot, because moving a
+   * bucket emits it; the rehashing done by commands is enough then.
    *
-   * @return whether more remains to be moved now
+   * @return whether more can be rehashed now
    */
   public boolean rehashSlice(long budgetNanos) {
     if (walk != null) {
@@ -422,19 +420,19 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /**
-   * Deletes one entry by the eviction policy and reports it to the listener. The caller repeats it
-   * while memory is over its limit, a few per command; a large value's memory comes back in slices.
+   * Evicts one key according to the policy and notifies the listener. The caller repeats this, a
+   * few times per command, while memory is over the limit. Large values are freed lazily.
    *
-   * @return the bytes the entry occupied, or 0 when the policy allows none to go
+   * @return the bytes the entry occupied, or 0 if no key is eligible
    */
   public long evictOne() {
     return eviction.evictOne(policy);
   }
 
   /**
-   * Makes the cut: the walk emits every entry of every database as it is now.
+   * Starts a point-in-time snapshot of all databases.
    *
-   * @throws IllegalStateException when a walk is on already
+   * @throws IllegalStateException if a walk is already active
    */
   public SnapshotWalk startWalk(EntryWriter out) {
     if (walk != null) {
@@ -448,18 +446,18 @@ public final class Keyspace implements AutoCloseable {
     return started;
   }
 
-  /** The walk that is on, or null. */
+  /** The active snapshot walk, or null. */
   public @Nullable SnapshotWalk walk() {
     return walk;
   }
 
   /**
-   * Takes over all entries of another keyspace and its memory, in one go whatever the size of
-   * either; the other has ours then, good only for {@link SlabAllocator#abandon}. Tell {@link
-   * Watches#flushingAll} before and after.
+   * Swaps entries and memory with another keyspace in constant time. Afterwards {@code other} can
+   * only be discarded with {@link SlabAllocator#abandon}. Call {@link Watches#flushingAll} before
+   * and after.
    *
-   * @param other one like this, in an allocator of its own that holds nothing else, as ours does;
-   *     never snapshot, and handed over by its thread
+   * @param other a keyspace with the same configuration, never snapshotted, and handed over by its
+   *     thread. Each keyspace must be the sole user of its allocator
    */
   public void exchange(Keyspace other) {
     if (walk != null
@@ -502,12 +500,12 @@ public final class Keyspace implements AutoCloseable {
     walk = null;
   }
 
-  /** Whether a moment at which something expires counts as past, in the present mode. */
+  /** Whether an expiry time counts as passed in the current expiry mode. */
   public boolean isPastMoment(long atMillis) {
     return expiryMode != ExpiryMode.IGNORE && clock.millis() > atMillis;
   }
 
-  /** Whether what is to live until then is gone at once: that moment is now, or was. */
+  /** Whether setting this expiry time expires the data immediately: it is now or in the past. */
   public boolean endsAtOnce(long atMillis) {
     return expiryMode != ExpiryMode.IGNORE && clock.millis() >= atMillis;
   }
@@ -536,20 +534,20 @@ public final class Keyspace implements AutoCloseable {
     missedListener.happened(database, keyAddress, keyLength);
   }
 
-  /** The time by which keys expire. */
+  /** The clock used for expiry. */
   public KeyspaceClock clock() {
     return clock;
   }
 
-  /** The source of chance for all that works on the data. */
+  /** The random generator for all operations on the dataset. */
   public RandomGenerator random() {
     return random;
   }
 
   /**
-   * Sets whether lookups leave alone when an entry was used last, and how often.
+   * Sets whether lookups skip LRU/LFU updates.
    *
-   * @return whether they did before
+   * @return the previous setting
    */
   public boolean withoutTouch(boolean value) {
     boolean before = recency.frozen();

@@ -3,9 +3,8 @@ package dev.millrace.engine.keyspace;
 import java.util.function.LongSupplier;
 
 /**
- * The time a keyspace lives by, injected so that tests turn it by hand. The executor holds {@link
- * #millis} still while one command, transaction or script runs, so that a key cannot expire in its
- * middle.
+ * The keyspace's clock, injected so that tests can control it. The executor freezes {@link #millis}
+ * during a command, transaction or script, so that no key expires partway through.
  */
 public interface KeyspaceClock {
   /** Unix time in milliseconds, as of the command being executed. */
@@ -16,10 +15,10 @@ public interface KeyspaceClock {
     return 0;
   }
 
-  /** A monotonic time in nanoseconds that goes on within a command; budgets are measured by it. */
+  /** Monotonic nanoseconds for time budgets; not frozen during a command. */
   long nanos();
 
-  /** The system's time for budgets, and {@code millis} for all else. */
+  /** Returns a clock that uses {@code millis} for wall time and System.nanoTime for budgets. */
   static KeyspaceClock of(LongSupplier millis) {
     return of(millis, System::nanoTime);
   }

@@ -50,17 +50,17 @@ public final class KeyspaceStatistics {
     return lazyFreedObjects;
   }
 
-  /** expired_time_cap_reached_count: slices of active expiry that their budget ended. */
+  /** expired_time_cap_reached_count: active expiry slices that ran out of time. */
   public long expireTimeCapReached() {
     return expireTimeCapReached;
   }
 
-  /** expire_cycle_cpu_milliseconds, here in ns: what active expiry took of the executor. */
+  /** expire_cycle_cpu_milliseconds, in ns: executor time spent on active expiry. */
   public long expiryNanos() {
     return expiryNanos;
   }
 
-  /** expired_stale_perc: estimated share of expiring keys that are past their time, 0 to 1. */
+  /** expired_stale_perc: the estimated fraction of keys with a TTL that have expired, 0 to 1. */
   public double expiredStaleFraction() {
     return expiredStaleFraction;
   }
@@ -75,7 +75,7 @@ public final class KeyspaceStatistics {
     return defragMisses;
   }
 
-  /** active_defrag_key_hits: keys of which a block was moved. */
+  /** active_defrag_key_hits: keys with at least one moved block. */
   public long defragKeyHits() {
     return defragKeyHits;
   }
@@ -90,7 +90,7 @@ public final class KeyspaceStatistics {
     return defragNanos;
   }
 
-  /** current_active_defrag_time, here in ns: the same since it last started; 0 while it rests. */
+  /** current_active_defrag_time, in ns: time since defragmentation last started; 0 when idle. */
   public long currentDefragNanos() {
     return currentDefragNanos;
   }
@@ -121,12 +121,12 @@ public final class KeyspaceStatistics {
     return expiredFields;
   }
 
-  /** The part of {@link #expiredKeys} that active expiry found, not a command. */
+  /** The number of {@link #expiredKeys} deleted by active expiry rather than on access. */
   public long activelyExpiredKeys() {
     return activelyExpiredKeys;
   }
 
-  /** The same part of {@link #expiredFields}. */
+  /** The number of {@link #expiredFields} deleted by active expiry rather than on access. */
   public long activelyExpiredFields() {
     return activelyExpiredFields;
   }

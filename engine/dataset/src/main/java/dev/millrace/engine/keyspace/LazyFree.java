@@ -7,13 +7,12 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Memory that is out of reach and still to be freed: tables of flushed databases, and entries whose
- * values take many frees. It is freed in slices so that neither FLUSHALL nor DEL of a large value
- * pauses the executor. What waits here is still counted as used, so it is bounded by the memory it
- * occupied before.
+ * Frees unreachable memory incrementally, so that FLUSHALL or DEL of a large value does not stall
+ * the executor. Handles the tables of flushed databases and values with many allocations. Pending
+ * memory still counts as used, so it is bounded by the previous usage.
  *
- * <p>A deleted value that a snapshot is still saving waits here until it is saved, so that a
- * deletion copies nothing.
+ * <p>A deleted value that a snapshot is still saving stays here until it is saved, so that deletion
+ * needs no copy.
  *
  * <p>Owned by: executor thread.
  */
@@ -23,13 +22,13 @@ public final class LazyFree {
 
   private static final int BUCKETS_PER_STEP = 8;
 
-  /** A part of a value that is out of reach while the value is not. */
+  /** A removed part of a value that is itself still live. */
   @FunctionalInterface
   public interface Remains {
     /**
-     * Frees some of it.
+     * Frees the next portion.
      *
-     * @param effort about how many frees to do
+     * @param effort the approximate number of blocks to free
      * @return whether more remains
      */
     boolean freeSome(int effort);
@@ -42,7 +41,7 @@ public final class LazyFree {
     boolean freeStep(int buckets, EntryVisitor free);
   }
 
-  /** What was flushed, and how many of its entries are still to be freed. */
+  /** A flushed table and the number of its entries not yet freed. */
   private static final class Table {
     final Flushed flushed;
     final boolean ownsEntries;
@@ -76,9 +75,9 @@ public final class LazyFree {
   }
 
   /**
-   * Frees an entry that has left its tables: at once when that is cheap, otherwise in slices.
+   * Frees an unlinked entry immediately if that is cheap, otherwise incrementally.
    *
-   * @return whether it is free already
+   * @return whether it was freed immediately
    */
   boolean release(long entry) {
     if (store.isBeingSaved(entry)) {
@@ -102,7 +101,7 @@ public final class LazyFree {
     }
   }
 
-  /** Takes over all that a dict holds and leaves it empty. */
+  /** Empties a dict and queues its content for freeing. */
   void takeTables(Dict dict, boolean ownsEntries) {
     long size = dict.size();
     if (size > 0) {
@@ -110,7 +109,7 @@ public final class LazyFree {
     }
   }
 
-  /** Takes over tables with so many entries, which go with them. */
+  /** Queues flushed tables for freeing, together with their entries. */
   void take(Flushed flushed, long entries) {
     tables.add(new Table(flushed, true, entries));
   }
@@ -159,7 +158,7 @@ public final class LazyFree {
     return entry;
   }
 
-  /** Forgets what waits: its memory goes as a whole. */
+  /** Drops all pending work, because the allocator's memory is being discarded as a whole. */
   void forget() {
     while (!beingSaved.isEmpty()) {
       takeSaved();

@@ -3,9 +3,9 @@ package dev.millrace.engine.keyspace;
 import java.util.random.RandomGenerator;
 
 /**
- * The 24 access bits of an entry, which say how recently or how often it was used. Which of the two
- * depends on the eviction policy, and the bits are not rewritten when the policy changes: an
- * entry's bits are misread until its next access, as in Redis.
+ * Manages an entry's 24 access bits, which hold an LRU time or an LFU counter depending on the
+ * eviction policy. As in Redis, a policy change does not rewrite them, so they are misinterpreted
+ * until the entry's next access.
  *
  * <pre>
  *  LRU   23                      0      LFU   23              8 7         0
@@ -14,15 +14,15 @@ import java.util.random.RandomGenerator;
  *        +-----------------------+            +----------------+----------+
  * </pre>
  *
- * The LFU counter is logarithmic: the chance that an access raises it falls with its height, and it
- * loses one for every decay time that passed since its minutes.
+ * The LFU counter is logarithmic: the probability of an increment falls as it grows. It is
+ * decremented once per decay period since the stored minute.
  *
  * <p>Owned by: executor thread.
  */
 final class Recency {
   static final int ACCESS_MAX = (1 << 24) - 1;
 
-  /** Where a new entry's LFU counter begins, so that it is not the first to go. */
+  /** A new entry's LFU counter, above zero so that it is not evicted first. */
   static final int LFU_INITIAL = 5;
 
   private static final int LFU_MAX = 255;
@@ -55,7 +55,7 @@ final class Recency {
     decayMinutes = newDecayMinutes;
   }
 
-  /** Whether accesses are not noted. */
+  /** Whether access tracking is suspended. */
   boolean frozen() {
     return frozen;
   }
@@ -68,7 +68,7 @@ final class Recency {
     return lfu;
   }
 
-  /** The bits of a new entry. */
+  /** The access bits for a new entry. */
   int initial() {
     return lfu ? lfuBits(LFU_INITIAL) : lruNow();
   }
@@ -77,14 +77,14 @@ final class Recency {
     ignoresReads = wanted;
   }
 
-  /** Notes a read of the entry. */
+  /** Records a read of the entry. */
   void touchForRead(long entry) {
     if (!ignoresReads) {
       touch(entry);
     }
   }
 
-  /** Notes an access to the entry. */
+  /** Records an access to the entry. */
   void touch(long entry) {
     if (frozen) {
       return;
@@ -96,16 +96,14 @@ final class Recency {
     }
   }
 
-  /**
-   * How long ago the bits were last set, in milliseconds, right up to one turn of the LRU clock.
-   */
+  /** The idle time in milliseconds; correct within one wraparound of the LRU clock. */
   long idleMillis(int access) {
     int now = lruNow();
     int seconds = now >= access ? now - access : now + (ACCESS_MAX - access);
     return seconds * MILLIS_PER_SECOND;
   }
 
-  /** The LFU counter with the decay that is due taken off. */
+  /** The LFU counter after applying decay. */
   int frequency(int access) {
     int counter = access & 0xFF;
     if (decayMinutes == 0) {
@@ -117,12 +115,12 @@ final class Recency {
     return Math.max(0, counter - elapsed / decayMinutes);
   }
 
-  /** The bits of an entry unused for that long. */
+  /** The LRU bits for an entry that has been idle for {@code idleSeconds}. */
   int idleFor(long idleSeconds) {
     return (int) ((clock.millis() / MILLIS_PER_SECOND - idleSeconds) & ACCESS_MAX);
   }
 
-  /** The bits of an entry with that LFU counter now. */
+  /** The LFU bits for the given counter and the current time. */
   int lfuBits(int counter) {
     return (minutesNow() << 8) | counter;
   }

@@ -10,8 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a keyspace leaves out the types that this server lacks, and counts of what it has left
- * out. RDB files carry the counts. The keys themselves are not remembered (L7).
+ * Tracks whether unsupported types may be skipped, and counts the skipped data. The counts are
+ * saved in RDB files. The skipped keys themselves are not stored (L7).
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
@@ -19,7 +19,7 @@ public final class SkippedData {
   /** The directive that allows skipping. */
   public static final String DIRECTIVE = "skip-unsupported-types";
 
-  /** Ends a refusal that the directive would have avoided. */
+  /** Appended to errors that the directive would have avoided. */
   public static final String HINT = "a server skips it with " + DIRECTIVE + " yes";
 
   private static final Logger LOG = LoggerFactory.getLogger(SkippedData.class);
@@ -28,17 +28,17 @@ public final class SkippedData {
   private static final int EXAMPLES_MAX = 3;
   private static final int EXAMPLE_BYTES_MAX = 64;
 
-  /** What is counted. */
+  /** The category of a skipped item. */
   public enum Kind {
     /** Values in an RDB or in the payload of RESTORE. */
     KEYS,
     COMMANDS,
-    /** What a module stores apart from values, such as the definition of a search index. */
+    /** A module's auxiliary data, such as the definition of a search index. */
     MODULE_DATA,
     /** Writes of a master or an AOF that failed because the data differs, by command. */
     FAILED_WRITES;
 
-    /** Its name in INFO and in the log. */
+    /** The name used in INFO and the server log. */
     public String label() {
       return name().toLowerCase(Locale.ROOT);
     }
@@ -84,19 +84,17 @@ public final class SkippedData {
     return tallies.computeIfAbsent(category, _ -> new Tally());
   }
 
-  /** Whether nothing was left out. */
+  /** Whether nothing was skipped. */
   public boolean isEmpty() {
     return tallies.isEmpty();
   }
 
-  /** Whether a key of this type was left out. */
+  /** Whether any key of this type was skipped. */
   public boolean lacksKeysOf(String type) {
     return tallies.containsKey(new Category(Kind.KEYS, type));
   }
 
-  /**
-   * The counts as RDB aux fields: the kind, the type, the count and the examples, between spaces.
-   */
+  /** The counts as RDB aux fields, each with space-separated kind, type, count and examples. */
   public Map<String, String> auxFields() {
     Map<String, String> fields = new LinkedHashMap<>();
     tallies.forEach((category, tally) ->
@@ -112,7 +110,7 @@ public final class SkippedData {
     return fields;
   }
 
-  /** Takes over a count of {@link #auxFields}, and ignores any other field. */
+  /** Restores a count written by {@link #auxFields}, and ignores any other field. */
   public void restore(String name, String value) {
     if (!name.startsWith(AUX_PREFIX)
         || !value.matches("\\w+ [!-~]{1,80} \\d{1,18}( [!-~]{1,80}){0,3}")) {
@@ -122,7 +120,7 @@ public final class SkippedData {
     for (Kind kind : Kind.values()) {
       if (kind.label().equals(words.getFirst())) {
         Tally tally = tally(kind, words.get(1));
-        // DEBUG RELOAD brings counts that are here already.
+        // Use the maximum, because DEBUG RELOAD restores counts that are already present.
         tally.count = Math.max(tally.count, Long.parseLong(words.get(2)));
         if (tally.examples.isEmpty()) {
           tally.examples.addAll(words.subList(3, words.size()));
@@ -177,7 +175,7 @@ public final class SkippedData {
 
   private void logGrownBy(int factor) {
     tallies.forEach((category, tally) -> {
-      // A failed write is logged with its error, where it is unexpected.
+      // Unexpected failed writes are logged elsewhere, with their error.
       if (category.kind() != Kind.FAILED_WRITES
           && tally.count > tally.logged
           && tally.count >= tally.logged * factor) {
@@ -187,7 +185,7 @@ public final class SkippedData {
     });
   }
 
-  /** The counts move with the keys that they were left out of. */
+  /** Swaps the counts when two keyspaces swap their data. */
   void exchange(SkippedData other) {
     Map<Category, Tally> ours = tallies;
     tallies = other.tallies;

@@ -3,8 +3,8 @@ package dev.millrace.engine.keyspace;
 import dev.millrace.engine.memory.SlotHashing;
 
 /**
- * How many keys each hash slot has. A second count for every group of slots shortens the way to the
- * slot of the n-th key, or to the next one that has any.
+ * Key counts per hash slot. Totals per group of slots speed up finding the slot of the n-th key and
+ * the next non-empty slot.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,13 +26,13 @@ final class SlotCounts {
     return slots[slot];
   }
 
-  /** Keys of all slots. */
+  /** The total number of keys. */
   long all() {
     return all;
   }
 
   /**
-   * The slot of a key when keys are numbered through all slots in order.
+   * Returns the slot of the n-th key, counting in slot order.
    *
    * @param number from 0 to {@link #all} - 1
    */
@@ -49,7 +49,7 @@ final class SlotCounts {
     return slot;
   }
 
-  /** The first slot from there on that has keys, or {@link SlotHashing#SLOTS}. */
+  /** The first non-empty slot at or after {@code from}, or {@link SlotHashing#SLOTS}. */
   int withKeys(int from) {
     int slot = from;
     while (slot < SlotHashing.SLOTS && slots[slot] == 0) {

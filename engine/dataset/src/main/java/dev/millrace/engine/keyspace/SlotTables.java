@@ -14,13 +14,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tables of a database that knows its hash slots. The entries of a slot are a dict of their
- * own, made with the first of them and kept until the database is flushed; the table that all
- * entries share elsewhere stays empty. What expires is in one table for all slots.
+ * The tables of a database in cluster mode. Each hash slot has its own dict, created on first
+ * insert and kept until a flush; the inherited main table stays empty. All slots share one expiry
+ * table.
  *
- * <p>With this many dicts what tells where they are is in no cache when it is wanted, so it is kept
- * small. A key is looked up by one word for its slot; only when an entry comes or goes is the
- * slot's dict taken up, by the one object there is, from a cache line off-heap.
+ * <p>With so many dicts, their metadata tends to miss the CPU cache, so it is kept small. A lookup
+ * reads one long per slot. Only inserts and removals load the slot's full state, one off-heap cache
+ * line, into the shared flyweight.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,21 +33,21 @@ final class SlotTables extends EntryTables {
   private final EntryKeys keys;
   private final DictWalks walks = new DictWalks();
 
-  /** The slot's dict that was taken up last. */
+  /** The flyweight, bound to the most recently loaded slot. */
   private final Dict dict;
 
-  /** What {@link Dict#store} writes, for each slot in turn; zeros for one without a dict. */
+  /** An array of {@link Dict#store} states, one per slot; zeroed for a slot without a dict. */
   private long states;
 
   private SlotCounts counts = new SlotCounts();
 
-  /** Each slot's {@link Dict#packed}; 0 where it has no dict, or one that is growing. */
+  /** Each slot's {@link Dict#packed}; 0 if the slot has no dict or is being rehashed. */
   private long[] packed = new long[SlotHashing.SLOTS];
 
   /** Slots whose dicts were growing or shrinking when they last changed. */
   private BitSet rehashing = new BitSet(SlotHashing.SLOTS);
 
-  /** How many entries a slot's dict has room for from the beginning. */
+  /** The initial capacity of a slot's dict. */
   private long reserved;
 
   /** Slots with copies of another master's keys. */
@@ -67,8 +67,8 @@ final class SlotTables extends EntryTables {
   }
 
   /**
-   * Empty tables. Declared as what they are one kind of, because the verifier loads a class that it
-   * has to compare with another, and outside cluster mode this one must not be loaded.
+   * Creates empty tables. Returns the supertype so that the bytecode verifier does not load this
+   * class for the caller; it must stay unloaded outside cluster mode.
    */
   static EntryTables create(EntryStore store, EntryKeys keys) {
     return new SlotTables(store, keys);
@@ -78,7 +78,7 @@ final class SlotTables extends EntryTables {
     return counts;
   }
 
-  /** Where the dict of a slot is kept. */
+  /** The address of a slot's dict state. */
   static long state(long states, int slot) {
     return states + ((long) slot << STATE_SHIFT);
   }
@@ -98,7 +98,7 @@ final class SlotTables extends EntryTables {
     if (table != 0) {
       return PackedTable.find(table, keys, keyAddress, keyLength, hash);
     }
-    // The dict is not taken up: this may be asked by whoever visits entries of another slot.
+    // Do not rebind the flyweight: the caller may be a visitor that is scanning another slot.
     long state = stateOf(hash);
     return Dict.isStored(state) ? Dict.findStored(state, keys, keyAddress, keyLength, hash) : 0;
   }
@@ -131,7 +131,7 @@ final class SlotTables extends EntryTables {
     return dict;
   }
 
-  /** Takes up the dict of a slot that is about to change. */
+  /** Loads the dict of a slot that is about to change. */
   private Dict changing(long hash) {
     if (walk != null) {
       walk.begin(SlotHashing.slotOf(hash));
@@ -139,7 +139,7 @@ final class SlotTables extends EntryTables {
     return takeUp(stateOf(hash));
   }
 
-  /** Puts the dict back that has so many entries more. */
+  /** Stores the modified dict and adjusts the slot's key count by {@code more}. */
   private void changed(long hash, int more) {
     int slot = SlotHashing.slotOf(hash);
     dict.store(state(states, slot));
@@ -195,7 +195,7 @@ final class SlotTables extends EntryTables {
     return counts.all() - copies.stream().mapToLong(counts::of).sum();
   }
 
-  /** The lowest bits of the cursor are the slot, those above the cursor in the slot's dict. */
+  /** The cursor's low bits are the slot, and its high bits are the cursor in that slot's dict. */
   @Override
   long scan(long cursor, EntryVisitor visitor) {
     int slot = (int) cursor & SlotHashing.SLOTS - 1;
@@ -241,7 +241,7 @@ final class SlotTables extends EntryTables {
     }
   }
 
-  /** Where most are copies, none may be found. */
+  /** May return 0 if most keys are copies from another master. */
   @Override
   long sample(boolean expiringOnly, RandomGenerator random) {
     for (int tries = 0; tries < SAMPLE_TRIES; tries++) {
@@ -261,7 +261,7 @@ final class SlotTables extends EntryTables {
     return takeUp(state(states, slot)).randomEntry(random);
   }
 
-  /** Which slots the entries will be in is not known; no slot in use has fewer on the average. */
+  /** The slot distribution is unknown, so reserve the average over all slots, a lower bound. */
   @Override
   void reserve(long all, long withExpiry) {
     super.reserve(0, withExpiry);
@@ -283,7 +283,7 @@ final class SlotTables extends EntryTables {
     return more || !rehashing.isEmpty();
   }
 
-  /** The position is composed as the cursor of {@link #scan(long, EntryVisitor)} is. */
+  /** The position is encoded like the cursor of {@link #scan(long, EntryVisitor)}. */
   @Override
   long compactEntries(long position, BlockMover mover, Relocation relocation) {
     int slot = (int) position & SlotHashing.SLOTS - 1;

@@ -10,9 +10,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A walk over the entries of all slots as they are at one instant. The cut costs the same however
- * many slots have keys: until a slot changes it is as it was, so its own walk begins with its first
- * change, or when this one comes to it.
+ * A point-in-time snapshot of all hash slots. Starting it takes constant time, because each slot's
+ * walk starts lazily: on the slot's first change, or when this walk reaches it.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,7 +25,7 @@ final class SlotWalk implements Walk {
   private int slot;
   private boolean ended;
 
-  /** Makes the cut of the dicts at {@code states}. */
+  /** Starts a snapshot of the dicts at {@code states}. */
   SlotWalk(DictWalks dictWalks, long states, EntryVisitor emit, Consumer<SlotWalk> whenEnded) {
     this.dictWalks = dictWalks;
     this.states = states;
@@ -34,7 +33,7 @@ final class SlotWalk implements Walk {
     this.whenEnded = whenEnded;
   }
 
-  /** Must come before anything in the slot changes. */
+  /** Must be called before the slot is modified. */
   void begin(int changing) {
     if (ended || begun.get(changing)) {
       return;

@@ -5,8 +5,8 @@ import dev.millrace.engine.struct.EntryVisitor;
 import java.util.BitSet;
 
 /**
- * The keys of a keyspace by hash slot, for a node of a cluster: to count them, to list them, to
- * walk over one slot. {@link SlotHashing} tells the slot of a key.
+ * Counts, lists and scans a cluster node's keys by hash slot. {@link SlotHashing} computes a key's
+ * slot.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,29 +19,28 @@ public final class Slots {
     this.tables = (SlotTables) database.tables();
   }
 
-  /** How many keys a slot has, those past their expiry and not yet deleted included. */
+  /** The number of keys in a slot, including expired keys that are not yet deleted. */
   public long keys(int slot) {
     return tables.counts().of(slot);
   }
 
   /**
-   * Says in which slots keys are no more than copies of another master's. Clients are not shown
-   * them, and they neither expire nor are evicted: that is for their master to say.
+   * Sets the slots whose keys are copies from another master. Those keys are hidden from clients,
+   * and only their master expires or evicts them.
    *
-   * @param slots may change later
+   * @param slots a live set that the caller may modify later
    */
   public void copies(BitSet slots) {
     tables.copies(slots);
   }
 
-  /** How many keys all slots have. */
+  /** The total number of keys in all slots. */
   public long keys() {
     return tables.size();
   }
 
   /**
-   * Visits as many entries of a slot as are wanted, or as there are {@link #keys(int)}, whichever
-   * is less.
+   * Visits up to {@code wanted} of a slot's {@link #keys(int) keys}.
    *
    * @param visitor must not change the keyspace
    */
@@ -63,15 +62,15 @@ public final class Slots {
   }
 
   /**
-   * One step of a walk over a slot, as {@link KeyIteration#scan} is one over the database: it meets
-   * every entry present throughout it at least once, whatever changes between the steps.
+   * Like {@link KeyIteration#scan}, for a single slot. An entry that is present for the whole scan
+   * is visited at least once.
    *
-   * @param cursor 0 to begin, then what the last call returned
-   * @param visitor sees live entries; it must not change the keyspace
+   * @param cursor 0 to begin, then the previous result
+   * @param visitor receives live entries; must not change the keyspace
    * @return the next cursor, 0 at the end
    */
   public long scan(int slot, long cursor, EntryVisitor visitor) {
-    // The slot's part of the walk over all: its cursors end with the slot, and begin with it alone.
+    // Reuse the database scan: its cursor's low bits are the slot, so the slot number is the start.
     long next = database.iteration().scan(cursor == 0 ? slot : cursor, visitor);
     return (next & SlotHashing.SLOTS - 1) == slot ? next : 0;
   }

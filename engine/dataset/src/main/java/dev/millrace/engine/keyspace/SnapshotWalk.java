@@ -5,13 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A walk over all databases as they were at one instant, the cut, while commands go on changing
- * them. Each entry that existed at the cut is emitted exactly once with the content it had then:
- * either when the walk reaches its bucket, or just before a command changes that bucket.
+ * A point-in-time snapshot of all databases while commands continue to modify them. Each entry is
+ * emitted exactly once with its content at the snapshot point: when the walk reaches its bucket, or
+ * just before a command changes that bucket.
  *
- * <p>The databases keep their numbers of the cut in what is emitted, whatever SWAPDB does
- * meanwhile. The walk goes on over the tables of a database that is flushed during it, and what it
- * still owes of them is emitted before lazy freeing frees it.
+ * <p>Entries are emitted with their original database numbers, regardless of later SWAPDBs. If a
+ * database is flushed, its pending entries are emitted before they are lazily freed.
  *
  * <p>Owned by: executor thread. The caller drives it with {@link #advance} and may {@link #cancel}
  * it.
@@ -31,7 +30,7 @@ public final class SnapshotWalk {
     this.out = out;
   }
 
-  /** Makes the cut for one database. All databases are added before anything else happens. */
+  /** Adds a database to the snapshot. All databases must be added before any other operation. */
   void add(int database, EntryTables tables) {
     walks.add(
         tables.startWalk(entry -> {
@@ -41,9 +40,9 @@ public final class SnapshotWalk {
   }
 
   /**
-   * Walks up to so many buckets, while the writer has room.
+   * Walks up to {@code buckets} buckets, while the writer has space.
    *
-   * @return whether more remains; when it does not, every entry of the cut has been emitted
+   * @return false once every entry has been emitted
    */
   public boolean advance(int buckets) {
     for (int done = 0; done < buckets && current < walks.size() && out.hasRoom(); done++) {
@@ -58,7 +57,7 @@ public final class SnapshotWalk {
   }
 
   /**
-   * Walks up to so many buckets and for at most about so long, whichever ends first.
+   * Walks up to {@code buckets} buckets, or for about {@code budgetNanos} if that ends first.
    *
    * @return whether more remains
    */

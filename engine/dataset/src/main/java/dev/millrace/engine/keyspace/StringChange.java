@@ -4,9 +4,9 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Grows strings for being changed in place. A string that has been changed once is likely to be
- * changed again, so it gets spare room: as much again up to 1 MiB, then an eighth. Owned by:
- * executor thread.
+ * Grows strings for in-place modification. A modified string is likely to grow again, so it is
+ * over-allocated: doubled up to 1 MiB, then by an eighth (at least 1 MiB). Owned by: executor
+ * thread.
  */
 final class StringChange {
   private static final long DOUBLING_BYTES = 1024 * 1024;
@@ -18,11 +18,11 @@ final class StringChange {
   }
 
   /**
-   * Makes the string raw bytes, at least {@code newLength}, zero beyond what it had. The caller may
-   * then write to the bytes {@code [from, newLength)}.
+   * Converts the string to raw bytes and zero-pads it to at least {@code newLength}. The caller may
+   * then write to {@code [from, newLength)}.
    *
-   * @return the entry, or a new one that has taken over its value and that the caller puts in the
-   *     tables in the old one's place before it frees the old one's shell
+   * @return the same entry, or a new one that owns the value; the caller must then replace the old
+   *     entry in the tables and free it without its value
    */
   long reserve(long entry, long from, long newLength) {
     long oldLength = Entry.valueLength(entry);
@@ -70,7 +70,7 @@ final class StringChange {
     return store.withBlob(entry, blob, length);
   }
 
-  /** Whoever is still being sent the string gets it as it was: the entry goes on with a copy. */
+  /** Copy-on-write: if the string is still being sent to a client, switches the entry to a copy. */
   private void leaveToBorrowers(long entry, long length) {
     long blob = Entry.valueAddress(entry);
     if (store.memory().isLent(blob)) {

@@ -1,10 +1,10 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * {@code hide-user-data-from-log}: every key name or text of a client passes through here before it
- * enters a message for the server log. Like the log, the setting belongs to the process.
+ * Implements {@code hide-user-data-from-log}. All key names and client text must pass through here
+ * before reaching the server log. The setting is process-wide.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 public final class UserData {
   private static volatile boolean hidden;
@@ -16,7 +16,7 @@ public final class UserData {
     hidden = hide;
   }
 
-  /** The text, or Redis's placeholder for it. */
+  /** Returns the text, or Redis's placeholder if user data is hidden. */
   public static String forLog(String text) {
     return hidden ? "*redacted*" : text;
   }

@@ -4,68 +4,65 @@ import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.struct.Dict;
 
 /**
- * What the keyspace must know about one type of value. The inline part of a value (see {@link
- * Entry}) is the keyspace's to move and copy as bytes; a type is asked only about what the value
- * holds outside its entry, and only for entries it marked as external.
+ * The type-specific operations that the keyspace needs. The keyspace moves and copies a value's
+ * inline part (see {@link Entry}) as plain bytes. The type handles only external memory, and only
+ * for entries that it marked as external.
  *
  * <p>Registered once per type by {@link Keyspace#register}. Owned by: executor thread.
  */
 public interface ValueType {
-  /** The type's name as TYPE answers it. */
+  /** The type's name, as reported by TYPE. */
   String name();
 
-  /** The value's encoding as OBJECT ENCODING answers it. */
+  /** The value's encoding, as reported by OBJECT ENCODING. */
   String encodingName(long entry);
 
-  /** Memory held outside the entry, as handed out by the allocator. */
+  /** The allocated size of the value's external memory. */
   long externalBytes(long entry);
 
   /**
-   * About how many separate frees the value needs. Up to {@link LazyFree#EAGER_EFFORT} are done at
-   * once; a value that needs more is freed in slices.
+   * The approximate number of blocks to free. A value with more than {@link LazyFree#EAGER_EFFORT}
+   * is freed incrementally.
    */
   long freeEffort(long entry);
 
-  /**
-   * Whether a snapshot still reads what the value holds outside its entry. It is not freed then.
-   */
+  /** Whether a snapshot is still reading the value's external memory, which delays freeing. */
   default boolean isBeingSaved(long entry) {
     return false;
   }
 
   /**
-   * Frees a part of what the value holds outside its entry; the value is unreachable by then.
+   * Frees part of an unreachable value's external memory.
    *
-   * @param effort about how many frees to do
+   * @param effort the approximate number of blocks to free
    * @return whether more remains
    */
   boolean freeSome(long entry, int effort);
 
   /**
-   * Where the value keeps the state of the dict (see {@link Dict#store}) that a member is looked up
-   * in; 0 when it has none, or not yet.
+   * The state address (see {@link Dict#store}) of the dict used for member lookups, or 0 if the
+   * value has none.
    */
   default long membersDict(long entry) {
     return 0;
   }
 
   /**
-   * Deletes some of the parts of a value that have expired by themselves, and the key with the last
-   * of them; only for an entry that {@link Entry#hasExpiringFields}.
+   * Deletes some expired fields, and the key if it becomes empty. Called only for an entry that
+   * {@link Entry#hasExpiringFields}.
    *
-   * @param effort about how many parts to look at
-   * @return how many were deleted
+   * @param effort the approximate number of fields to examine
+   * @return the number deleted
    */
   default int expireSome(Database database, long entry, int effort) {
     return 0;
   }
 
   /**
-   * One short step of a compaction: offers a few of the blocks that the value holds outside its
-   * entry for moving. The value stays the same for clients and for a snapshot, so nothing is
-   * announced by {@link Database#aboutToChange}.
+   * Defragments a few of the value's external blocks. The logical content does not change, so
+   * {@link Database#aboutToChange} is not called.
    *
-   * @param cursor where to go on; the step advances it
+   * @param cursor the resume position, advanced by this step
    * @return whether more steps are needed
    */
   boolean compact(long entry, CompactionCursor cursor, BlockMover mover);

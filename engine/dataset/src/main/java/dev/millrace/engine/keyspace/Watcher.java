@@ -3,8 +3,8 @@ package dev.millrace.engine.keyspace;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's side of WATCH: whether something it watched has changed. A client that never watches
- * needs none. Changed only by {@link Watches}. Owned by: executor thread.
+ * One client's WATCH state: whether a watched key has changed. Needed only by clients that use
+ * WATCH, and modified only by {@link Watches}. Owned by: executor thread.
  */
 public final class Watcher {
   boolean changed;
@@ -22,12 +22,12 @@ public final class Watcher {
     return keys;
   }
 
-  /** About the memory of what it watches. */
+  /** The approximate memory used by this client's watches. */
   public long memoryBytes() {
     return bytes;
   }
 
-  /** Whether a watched key has changed since; {@link Watches#mustAbort} also asks the clock. */
+  /** Whether a watched key has changed. {@link Watches#mustAbort} also checks for expiry. */
   public boolean hasSeenChange() {
     return changed;
   }

@@ -4,17 +4,16 @@ import dev.millrace.engine.memory.SlabAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which clients watch which keys (WATCH), by database number and key. Commands report every change
- * of a key with {@link #touched}; while nobody watches, that is one comparison.
+ * The WATCH registry, indexed by database and key. Commands report every key change with {@link
+ * #touched}, which costs one comparison while no key is watched.
  *
- * <p>Expired keys follow Redis 7.0: a key that was already past its expiry when it was watched may
- * be deleted without aborting the transaction, and one that passes its expiry while watched aborts
- * it even if nothing has deleted it yet.
+ * <p>Expiry follows Redis 7.0: deleting a key that had already expired when it was watched does not
+ * abort the transaction. A key that expires while watched aborts it, even before it is deleted.
  *
  * <p>Owned by: executor thread.
  */
 public final class Watches implements AutoCloseable {
-  /** One key somebody watches. */
+  /** A watched key. */
   static final class Key extends KeyTable.Key<Key> {
     @Nullable Watch first;
 
@@ -23,7 +22,7 @@ public final class Watches implements AutoCloseable {
     }
   }
 
-  /** One client watching one key: a link in the key's chain and in the client's. */
+  /** One client watching one key; a node in both the key's and the client's linked list. */
   static final class Watch {
     final Key key;
     final Watcher watcher;
@@ -43,13 +42,13 @@ public final class Watches implements AutoCloseable {
     }
   }
 
-  /** The objects that stand for one client's watching one key. */
+  /** Estimated heap size of one watch. */
   private static final int WATCH_BYTES = 128;
 
   private final Keyspace keyspace;
   private final KeyTable<Key> keys;
 
-  /** A registry in which nobody watches anything. */
+  /** Creates an empty registry. */
   public Watches(Keyspace keyspace, SlabAllocator memory) {
     this.keyspace = keyspace;
     this.keys = new KeyTable<>(memory, Key::new);
@@ -60,13 +59,13 @@ public final class Watches implements AutoCloseable {
     return keys.size();
   }
 
-  /** WATCH of one key. Without effect when the client's transaction is to be aborted anyway. */
+  /** Watches one key. Does nothing if the client's transaction is already bound to abort. */
   public void watch(Watcher watcher, Database database, long keyAddress, int keyLength, long hash) {
     if (watcher.changed) {
       return;
     }
     Key key = keys.findOrAdd(database.index(), keyAddress, keyLength, hash);
-    // Whether it is watched already is told by the shorter of the two chains.
+    // A duplicate would be in both lists, so stop at the end of the shorter one.
     Watch mine = watcher.first;
     Watch others = key.first;
     while (mine != null && others != null) {
@@ -87,15 +86,13 @@ public final class Watches implements AutoCloseable {
     key.first = watch;
   }
 
-  /**
-   * UNWATCH, and the end of EXEC, DISCARD and of the client: it watches nothing and may begin anew.
-   */
+  /** Removes a client's watches and clears its dirty flag: UNWATCH, EXEC, DISCARD, disconnect. */
   public void unwatch(Watcher watcher) {
     forget(watcher);
     watcher.changed = false;
   }
 
-  /** A key has been written, deleted, expired or evicted; after the change. */
+  /** Call after a key has been written, deleted, expired or evicted. */
   public void touched(Database database, long keyAddress, int keyLength, long hash) {
     if (keys.size() == 0) {
       return;
@@ -107,20 +104,20 @@ public final class Watches implements AutoCloseable {
     boolean gone = database.present(keyAddress, keyLength, hash) == 0;
     Watch watch = key.first;
     while (watch != null) {
-      // Read now: telling the watcher takes its watches out of all chains.
+      // Save the next link first, because flagging a watcher unlinks all its watches.
       Watch next = watch.nextOfKey;
       if (!watch.expired) {
         watch.watcher.changed = true;
         forget(watch.watcher);
       } else if (gone) {
-        // What was expired is now deleted: to the client nothing has changed.
+        // Deleting an already expired key is not a visible change.
         watch.expired = false;
       }
       watch = next;
     }
   }
 
-  /** The same for a listener that has no hash at hand. */
+  /** Reports a key change, for callers that do not have the key's hash. */
   public void touched(Database database, long keyAddress, int keyLength) {
     if (keys.size() != 0) {
       touched(database, keyAddress, keyLength, keyspace.hash(keyAddress, keyLength));
@@ -132,7 +129,7 @@ public final class Watches implements AutoCloseable {
     replacing(database, null);
   }
 
-  /** All databases are about to be flushed, or replaced by what a master sends. */
+  /** Call before all databases are flushed, or replaced by a full sync. */
   public void flushingAll() {
     for (int i = 0; i < keyspace.databases(); i++) {
       flushing(keyspace.database(i));
@@ -162,7 +159,7 @@ public final class Watches implements AutoCloseable {
     return false;
   }
 
-  /** Forgets everything; whoever still watched is told that something changed. */
+  /** Removes all watches and marks every remaining watcher as dirty. */
   @Override
   public void close() {
     keys.forEach(key -> {
@@ -197,7 +194,7 @@ public final class Watches implements AutoCloseable {
       } else if (!watch.expired && !was && willBeExpired) {
         watch.expired = true;
       } else if (!watch.expired || !willBeExpired) {
-        // Its watches stay chained until it unwatches, for this walk stands in the chains.
+        // Leave its watches linked until UNWATCH, because the lists are being iterated.
         watch.watcher.changed = true;
       }
     }

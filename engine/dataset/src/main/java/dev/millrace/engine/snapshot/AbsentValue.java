@@ -6,8 +6,8 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Reads past a value of a type that this server lacks: a module's value after its ID, or an array
- * of Redis 8.8.
+ * Skips a value of an unsupported type: a module value whose ID has been read, or a Redis 8.8
+ * array.
  *
  * <pre>
  * array    count  0 | 1 insert-index  { index  tag  string | 8 bytes }*
@@ -21,7 +21,7 @@ final class AbsentValue {
 
   private AbsentValue() {}
 
-  /** Continues where {@link ValueFormatException#absentType} was thrown. */
+  /** Skips the rest of the value after {@link ValueFormatException#absentType} was thrown. */
   static void skip(int rdbType, ValueSource from) throws IOException {
     if (rdbType == ModuleRdb.TYPE) {
       skipFields(from);

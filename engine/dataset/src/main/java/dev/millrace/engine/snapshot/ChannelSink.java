@@ -6,8 +6,8 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Copies the parts of a value into a snapshot's chunks as they come; the snapshot thread encodes
- * them. Nothing is allocated.
+ * Copies the parts of a value into snapshot chunks, without allocating. The snapshot thread encodes
+ * them.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,12 +32,12 @@ class ChannelSink implements ValueSink {
     this.channel = channel;
   }
 
-  /** The lane for the next part, ready to take it. */
+  /** Prepares and returns the lane for the next part. */
   SnapshotLane lane() {
     return SnapshotLane.MAIN;
   }
 
-  /** The value that comes is this key's; its type comes first. */
+  /** Sets the key and metadata for the next value, which must start with its type. */
   void key(
       int ofDatabase, long address, int length, long expireAt, long idle, int accessFrequency) {
     database = ofDatabase;
@@ -48,7 +48,7 @@ class ChannelSink implements ValueSink {
     frequency = accessFrequency;
   }
 
-  /** The value is complete. */
+  /** Marks the end of the value. */
   void end() {
     channel.part(lane(), SnapshotChunk.PART_END, 0);
   }

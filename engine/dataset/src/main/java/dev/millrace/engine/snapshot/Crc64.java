@@ -6,21 +6,19 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
 /**
- * The checksum at the end of RDB files and DUMP payloads: CRC-64 with the polynomial of D. T. Jones
- * ({@code 0xad93d23594c935a9}), input and output reflected, starting at 0, nothing inverted.
+ * The checksum of RDB files and DUMP payloads: CRC-64 with the polynomial of D. T. Jones ({@code
+ * 0xad93d23594c935a9}), reflected input and output, initial value 0, no final XOR. The check value
+ * for "123456789" is {@code e9c6d914c4b8d9ca}.
  *
- * <p>The check value, the checksum of the ASCII digits "123456789", is {@code e9c6d914c4b8d9ca}.
- * Eight bytes are taken per step by the slicing method of M. Kounavis and F. Berry: table k holds
- * the effect of a byte that is followed by k zero bytes, so that the eight lookups of a step do not
- * wait for each other. A step still waits for the one before it, so off-heap memory is taken in
- * four interleaved lanes, whose steps each move a word over those of the other three (M. Adler's
- * braids).
+ * <p>Uses slicing-by-8 (M. Kounavis and F. Berry): table k holds the CRC of a byte followed by k
+ * zero bytes, so a step's eight lookups are independent. To also break the dependency between
+ * steps, off-heap memory is processed in four interleaved lanes (M. Adler's braided CRC).
  *
- * <p>Incremental: the result over a first part is the {@code crc} given with the next. Thread-safe:
- * the tables never change.
+ * <p>Incremental: pass the previous result as {@code crc}. Thread-safe, because the tables are
+ * immutable.
  */
 public final class Crc64 {
-  /** The checksum of no bytes. */
+  /** The checksum of empty input. */
   public static final long EMPTY = 0;
 
   private static final long REFLECTED_POLYNOMIAL = Long.reverse(0xad93d23594c935a9L);
@@ -28,7 +26,7 @@ public final class Crc64 {
   private static final int ROW = 256;
   private static final int BLOCK_BYTES = 4 * SLICES;
 
-  /** Short calls get the loop compiled early, and once: a long one is compiled in mid-run too. */
+  /** Short calls get the loop JIT-compiled early and only once, avoiding on-stack replacement. */
   private static final int BLOCKS_PER_CALL = 64;
 
   private static final int NEXT_WORD = 0;
@@ -96,7 +94,7 @@ public final class Crc64 {
     return step(state ^ fourth ^ Memory.getLong(last + 3 * SLICES), NEXT_WORD);
   }
 
-  /** The effect of a word on the one that the tables from {@code rows} on lead to. */
+  /** A word's CRC contribution, advanced by one word or one block as selected by {@code rows}. */
   private static long step(long word, int rows) {
     int low = (int) word;
     int high = (int) (word >>> 32);

@@ -6,8 +6,7 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * What DUMP answers and RESTORE takes: one value as RDB has it, then the RDB version and the
- * checksum of all that.
+ * The payload of DUMP and RESTORE: an RDB-encoded value, the RDB version and a checksum.
  *
  * <pre>
  * type (1 byte)  value  annotations  version (2 bytes, little-endian)  crc64 (8 bytes, little-endian)
@@ -15,18 +14,18 @@ import java.io.IOException;
  *
  * <p>Redis and Valkey stop reading after the value, so they accept a payload with annotations.
  *
- * <p>An instance encodes or decodes one payload at a time; the result stays until the next call.
+ * <p>An instance encodes or decodes one payload at a time; the result is valid until the next call.
  *
  * <p>Owned by: executor thread.
  */
 public final class DumpPayload implements AutoCloseable {
-  /** What a payload is worth. */
+  /** The result of decoding a payload. */
   public enum Verdict {
-    /** The value is there to be taken. */
+    /** The payload is accepted and its value can be read. */
     SOUND,
-    /** Answer {@code ERR DUMP payload version or checksum are wrong}. */
+    /** Reply with {@code ERR DUMP payload version or checksum are wrong}. */
     WRONG_VERSION_OR_CHECKSUM,
-    /** Answer {@code ERR Bad data format}. */
+    /** Reply with {@code ERR Bad data format}. */
     BAD_FORMAT
   }
 
@@ -79,9 +78,9 @@ public final class DumpPayload implements AutoCloseable {
   /**
    * Encodes a value of any type.
    *
-   * @param types how values that are not strings are written
+   * @param types the serializers for non-string values
    * @param compress the setting {@code rdbcompression}
-   * @return false when the payload would be longer than 2 GiB
+   * @return false if the payload would exceed 2 GiB
    */
   public boolean encode(long entry, StoredTypes types, boolean compress) {
     if (Entry.isInt(entry)) {
@@ -105,7 +104,7 @@ public final class DumpPayload implements AutoCloseable {
     }
   }
 
-  /** Where the encoded payload is. */
+  /** The address of the encoded payload. */
   public long address() {
     return out.address();
   }
@@ -115,12 +114,12 @@ public final class DumpPayload implements AutoCloseable {
     return (int) out.bytes();
   }
 
-  /** Whether payloads are decoded whose checksum is wrong, so that damaged ones can be tried. */
+  /** Disables checksum validation, for testing with corrupt payloads. */
   public void ignoresChecksum(boolean ignores) {
     ignoresChecksum = ignores;
   }
 
-  /** Decodes a payload, which must stay in its place while the value is used. */
+  /** Decodes a payload, whose memory must stay valid while the value is in use. */
   public Verdict decode(long address, long bytes) {
     value.clear();
     type = -1;
@@ -154,17 +153,17 @@ public final class DumpPayload implements AutoCloseable {
     return type;
   }
 
-  /** Whether the decoded payload is of an RDB version that Redis 7.0 does not read. */
+  /** Whether the decoded payload's RDB version is too new for Redis 7.0. */
   public boolean isOfLaterVersion() {
     return ofLaterVersion;
   }
 
-  /** Whether the decoded value is a string; any other is still to be taken from {@link #source}. */
+  /** Whether the decoded value is a string. Other types must be read from {@link #source}. */
   public boolean isString() {
     return type == RdbFormat.TYPE_STRING;
   }
 
-  /** Gives the decoded value that is not a string, once: nothing in it has been looked at yet. */
+  /** The single-use source for a non-string value, which has not been validated yet. */
   public ValueSource source() {
     return source;
   }
@@ -179,7 +178,7 @@ public final class DumpPayload implements AutoCloseable {
     return in.integer();
   }
 
-  /** Where the decoded string is, when not {@link #isInteger}. */
+  /** The address of the decoded string, when not {@link #isInteger}. */
   public long valueAddress() {
     return in.stringAddress();
   }
@@ -205,7 +204,7 @@ public final class DumpPayload implements AutoCloseable {
             || Crc64.update(Crc64.EMPTY, address, summed) == Memory.getLong(address + summed));
   }
 
-  /** Gives the buffers back. */
+  /** Frees the buffers. */
   @Override
   public void close() {
     strings.close();

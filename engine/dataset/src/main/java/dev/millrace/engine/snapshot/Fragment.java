@@ -3,15 +3,15 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * The header of a fragment: consecutive parts of one value that is saved in slices. A chunk of the
+ * The header of a fragment: consecutive parts of an incrementally saved value. A chunk of the
  * {@link SnapshotLane#SLICES} lane is a sequence of fragments.
  *
  * <pre>
  *   0       4       8      12    16     24    32     40
  *   | value | bytes | kind | gap | high | low | next | the parts, as in a {@link SnapshotChunk} |
  *
- *   bytes           of the whole fragment
- *   gap, high, low  where it belongs in its value, unless it is CONTINUED
+ *   bytes           the length of the whole fragment
+ *   gap, high, low  its sort key within the value, unless it is CONTINUED
  *   next            in the scratch file: the fragment that continues it, or 0
  * </pre>
  *
@@ -21,13 +21,13 @@ final class Fragment {
   static final int HEADER_BYTES = 40;
   static final int NEXT = 32;
 
-  /** It continues the last fragment of its value. */
+  /** A fragment that continues the previous fragment of the same value. */
   static final int CONTINUED = 0;
 
-  /** It has a place of its own in its value. */
+  /** A fragment with its own sort key within the value. */
   static final int PLACED = 1;
 
-  /** It has a place of its own, and its value is complete with it. */
+  /** Like {@link #PLACED}, and completes the value. */
   static final int LAST = 2;
 
   private static final int BYTES = 4;

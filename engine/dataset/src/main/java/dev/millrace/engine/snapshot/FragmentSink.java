@@ -3,8 +3,8 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.value.SliceSink;
 
 /**
- * Copies the parts of one value that is saved in slices into {@link Fragment}s. The stretches of
- * the frame have the even gap numbers, and the gaps between them the odd ones.
+ * Copies the parts of an incrementally saved value into {@link Fragment}s. The sections written up
+ * front (the frame) have even gap numbers; the gaps that are filled later have odd ones.
  *
  * <p>Owned by: executor thread.
  */
@@ -14,11 +14,11 @@ final class FragmentSink extends ChannelSink implements SliceSink {
   private final int value;
   private int frameGap;
 
-  // Where the last range ended: one that begins there continues its fragment.
+  // The end of the previous range. An adjacent range extends the same fragment.
   private int rangeGap;
   private long rangeEnd = NO_RANGE;
 
-  /** Begins a value with a number that no other value of the snapshot has. */
+  /** Starts a value; {@code value} is an ID that is unique within the snapshot. */
   FragmentSink(SnapshotChannel channel, int value) {
     super(channel);
     this.value = value;

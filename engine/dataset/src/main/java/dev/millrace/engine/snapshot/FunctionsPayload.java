@@ -10,14 +10,14 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * What FUNCTION DUMP answers and FUNCTION RESTORE takes: the sources of libraries as RDB has them,
- * then the RDB version and the checksum of all that.
+ * The payload of FUNCTION DUMP and FUNCTION RESTORE: RDB-encoded library sources, the RDB version
+ * and a checksum.
  *
  * <pre>
  * { 245 (1 byte)  source (a string) }  version (2 bytes, little-endian)  crc64 (8 bytes)
  * </pre>
  *
- * <p>Stateless; any thread.
+ * <p>Stateless and thread-safe.
  */
 public final class FunctionsPayload {
   private static final int VERSION_BYTES = 2;
@@ -26,7 +26,7 @@ public final class FunctionsPayload {
 
   private FunctionsPayload() {}
 
-  /** A payload that cannot be taken; the message is what is answered, without its code. */
+  /** Thrown for an invalid payload. The message is the error reply without its prefix. */
   public static final class BadPayloadException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -34,20 +34,20 @@ public final class FunctionsPayload {
       super(message);
     }
 
-    /** What is answered. */
+    /** The text of the error reply. */
     public String text() {
       String text = getMessage();
       return text == null ? "" : text;
     }
   }
 
-  /** Takes a payload, which is there until this returns. */
+  /** Receives a payload that is valid only during the call. */
   @FunctionalInterface
   public interface Taker {
     void take(long address, long bytes);
   }
 
-  /** Gives the payload of some libraries, which together may be longer than the heap bears. */
+  /** Encodes libraries off-heap, because the payload may be too large for the Java heap. */
   public static void encode(Collection<byte[]> sources, boolean compress, Taker taker) {
     try (RdbOutput out = new RdbOutput(null, BUFFER_BYTES, true);
         StringEncoder strings = new StringEncoder(out, compress)) {
@@ -67,10 +67,10 @@ public final class FunctionsPayload {
   }
 
   /**
-   * The sources of the libraries in a payload.
+   * Decodes the library sources in a payload.
    *
-   * @throws BadPayloadException when it is damaged, or holds something else
-   * @throws MemoryRefusedError when they are too long for the heap
+   * @throws BadPayloadException if it is corrupt or contains other data
+   * @throws MemoryRefusedError if the sources are too large for the heap
    */
   public static List<byte[]> decode(long address, long bytes) throws BadPayloadException {
     if (bytes < FOOTER_BYTES || !footerHolds(address, bytes)) {

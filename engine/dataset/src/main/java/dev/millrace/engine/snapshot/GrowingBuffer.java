@@ -5,8 +5,8 @@ import dev.millrace.engine.memory.Region;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes off-heap, appended at the end; the memory is taken at the first append, doubles when it is
- * full, and moves then.
+ * An append-only off-heap buffer. It is allocated on the first append, and moves to an allocation
+ * of twice the size when full.
  *
  * <p>Owned by: one thread.
  */
@@ -19,7 +19,7 @@ final class GrowingBuffer implements AutoCloseable {
     this.initialBytes = initialBytes;
   }
 
-  /** Where the first byte is, until the next append; 0 before the first. */
+  /** The buffer's address, valid until the next append; 0 if not yet allocated. */
   long address() {
     return region == null ? 0 : region.address();
   }
@@ -28,7 +28,7 @@ final class GrowingBuffer implements AutoCloseable {
     return size;
   }
 
-  /** Forgets the content, and gives back memory that one large content has taken. */
+  /** Empties the buffer, and frees its memory if it has grown large. */
   void clear() {
     size = 0;
     if (region != null && region.bytes() > 16L * initialBytes) {
@@ -36,7 +36,7 @@ final class GrowingBuffer implements AutoCloseable {
     }
   }
 
-  /** Appends {@code bytes} bytes of unknown content and returns their address. */
+  /** Appends {@code bytes} uninitialized bytes and returns their address. */
   long extend(long bytes) {
     long needed = size + bytes;
     Region room = region;

@@ -6,16 +6,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Slows a snapshot down, for tests ({@code rdb-key-save-delay}). Immutable; the snapshot thread
- * rests.
+ * Slows down the snapshot thread, for tests ({@code rdb-key-save-delay}). Immutable.
  *
- * @param microsPerKey how long for each key; when negative, one microsecond for so many keys
+ * @param microsPerKey the delay per key; a negative value -n means one microsecond per n keys
  */
 public record KeySaveRest(int microsPerKey) {
-  /** No rest. */
+  /** No delay. */
   public static final KeySaveRest NONE = new KeySaveRest(0);
 
-  /** Rests for that many keys, in pieces, so that who gives the snapshot up does not wait. */
+  /** Sleeps for the delay of {@code keys} keys, returning early if the snapshot is cancelled. */
   void after(Environment environment, long keys, BooleanSupplier givenUp) {
     if (keys <= 0 || microsPerKey == 0) {
       return;

@@ -16,15 +16,15 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Puts what an {@link RdbReader} reads into a keyspace. A key that is there already is replaced.
+ * Loads the output of an {@link RdbReader} into a keyspace, replacing existing keys.
  *
- * <p>Owned by: the thread that owns the keyspace, which is also the one that reads.
+ * <p>Owned by: the thread that owns the keyspace, which also runs the reader.
  */
 public final class KeyspaceLoader implements RdbVisitor {
-  /** In place of a time: keep expired keys too. */
+  /** Pass as the current time to load expired keys too. */
   public static final long KEEP_EXPIRED = Long.MIN_VALUE;
 
-  /** A key, its value and their lengths take no less in a file, but for the very shortest. */
+  /** A lower bound for the encoded size of all but the shortest key-value pairs. */
   private static final int KEY_BYTES_MIN = 8;
 
   private final Keyspace keyspace;
@@ -43,9 +43,9 @@ public final class KeyspaceLoader implements RdbVisitor {
   private Predicate<RdbEntry> wanted = entry -> true;
 
   /**
-   * @param nowMillis keys that expired before this time (Unix milliseconds) are left out, as a
-   *     master does; {@link #KEEP_EXPIRED} for a replica or where a log of commands follows, since
-   *     there a DEL will come
+   * @param nowMillis keys that expired before this time (Unix milliseconds) are skipped, as on a
+   *     master. Use {@link #KEEP_EXPIRED} on a replica or before an AOF replay, where a DEL will
+   *     follow
    */
   public KeyspaceLoader(Keyspace keyspace, long nowMillis) {
     this.keyspace = keyspace;
@@ -55,39 +55,39 @@ public final class KeyspaceLoader implements RdbVisitor {
     this.countedBefore = nowMillis;
   }
 
-  /** What the file says about itself: {@code repl-id}, {@code repl-offset} and so on. */
+  /** The file's aux fields, such as {@code repl-id} and {@code repl-offset}. */
   public Map<String, String> aux() {
     return aux;
   }
 
-  /** Counts keys as expired by this time (Unix milliseconds), also where they are kept. */
+  /** Sets the time (Unix milliseconds) for counting keys as expired, even if they are loaded. */
   public KeyspaceLoader countingExpiredAt(long millis) {
     countedBefore = millis;
     return this;
   }
 
-  /** Sets who is told the source of each function library; what it throws ends the reading. */
+  /** Sets the listener for function library sources. An exception from it aborts the load. */
   public KeyspaceLoader onFunctionLibrary(Consumer<byte[]> listener) {
     libraries = listener;
     return this;
   }
 
-  /** Sets what is done after each key (setting {@code key-load-delay}). */
+  /** Sets a callback to run after each key, for {@code key-load-delay}. */
   public KeyspaceLoader afterEachKey(Runnable work) {
     afterKey = work;
     return this;
   }
 
   /**
-   * Makes room beforehand for the keys the file announces, as far as so many bytes can hold them,
-   * so that the table does not grow step by step.
+   * Enables presizing tables from the file's key counts, to avoid rehashing. The counts are capped
+   * at the number of keys that fit in {@code fileBytes}.
    */
   public KeyspaceLoader reservingFor(long fileBytes) {
     keysAtMost = fileBytes / KEY_BYTES_MIN;
     return this;
   }
 
-  /** Leaves out the keys that fail this test. */
+  /** Loads only the keys that match the predicate. */
   public KeyspaceLoader only(Predicate<RdbEntry> test) {
     wanted = test;
     return this;
@@ -103,12 +103,12 @@ public final class KeyspaceLoader implements RdbVisitor {
     return keysLoaded;
   }
 
-  /** Number of keys that had expired, whether they were left out or kept. */
+  /** Number of expired keys, whether skipped or loaded. */
   public long keysExpired() {
     return keysExpired;
   }
 
-  /** Number of keys left out because their collections were empty, which no server should write. */
+  /** Number of keys skipped as empty collections, which no server should write. */
   public long keysEmpty() {
     return keysEmpty;
   }
@@ -136,9 +136,7 @@ public final class KeyspaceLoader implements RdbVisitor {
     keyspace.database(database).reserve(room, Math.min(expiring, room));
   }
 
-  /**
-   * In a table larger than the caches, the miss on its bucket is most of what a short key costs.
-   */
+  /** Prefetches the bucket: in a large table, its cache miss dominates the cost of a short key. */
   @Override
   public void expect(int database, long hash, boolean expires) {
     Database into = keyspace.database(database);
@@ -210,7 +208,7 @@ public final class KeyspaceLoader implements RdbVisitor {
     int length = entry.keyLength();
     long hash = keyspace.hash(entry.keyAddress(), length);
     if (isLeftOut(entry)) {
-      // It has to be read to be passed over.
+      // The value must be parsed in order to skip it.
       Database aside = keyspace.aside();
       long past =
           type.load(rdbType, from, aside, entry.keyAddress(), length, hash, Database.NO_EXPIRY);

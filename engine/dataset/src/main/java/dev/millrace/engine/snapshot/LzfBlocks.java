@@ -5,12 +5,11 @@ import com.ning.compress.lzf.LZFChunk;
 import com.ning.compress.lzf.util.ChunkEncoderFactory;
 
 /**
- * LZF compression block by block.
+ * Block-wise LZF compression.
  *
- * <p>RDB stores bare LZF: a sequence of literal runs ({@code 000nnnnn}, then n + 1 bytes) and back
- * references. The library writes chunks that begin with a 7-byte header, so the bytes after it are
- * what RDB wants; and since a reference reaches back inside its own chunk only, chunks laid one
- * after the other are again one LZF string.
+ * <p>RDB stores raw LZF: literal runs ({@code 000nnnnn}, then n + 1 bytes) and back references. The
+ * library's chunks are raw LZF after a 7-byte header. References never cross chunks, so the
+ * concatenated chunk bodies form a valid LZF string.
  *
  * <p>Owned by: one thread.
  */
@@ -24,7 +23,7 @@ final class LzfBlocks {
   private final ChunkEncoder encoder = ChunkEncoderFactory.safeInstance(BLOCK_BYTES);
   private final byte[] packed = new byte[LZFChunk.MAX_HEADER_LEN + BLOCK_BYTES + LITERAL_OVERHEAD];
 
-  /** The array that the last pack filled, from {@link #packedOffset}. */
+  /** The output buffer; the last result starts at {@link #packedOffset}. */
   byte[] packed() {
     return packed;
   }
@@ -33,14 +32,14 @@ final class LzfBlocks {
     return LZFChunk.HEADER_LEN_COMPRESSED;
   }
 
-  /** Compresses a block; returns the number of packed bytes, or -1 when they would not be fewer. */
+  /** Compresses a block; returns the compressed size, or -1 if it would not be smaller. */
   int pack(byte[] block, int length) {
     int end = encoder.appendEncodedIfCompresses(block, 1.0, 0, length, packed, 0);
     int bytes = end - LZFChunk.HEADER_LEN_COMPRESSED;
     return end < 0 || bytes >= length ? -1 : bytes;
   }
 
-  /** Writes a block as literal runs; returns the number of packed bytes, a 32nd more than given. */
+  /** Encodes a block as literal runs; returns the output size, which is 1/32 larger. */
   int packLiterally(byte[] block, int length) {
     int to = packedOffset();
     for (int from = 0; from < length; from += LITERAL_RUN_BYTES) {

@@ -3,12 +3,12 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Expands one LZF string from memory to memory, trusting nothing in it.
+ * Decompresses an untrusted LZF string between off-heap buffers.
  *
- * <p>The library's decoder works on its own chunks in arrays and leaves some damage to array
- * bounds; here source and target are off-heap, and every read and every write is checked against
- * its range before it is made. Most runs are a few bytes, for which a call of {@link Memory#copy}
- * costs more than the copy: they are copied in whole words, past their end where both ranges allow.
+ * <p>The library's decoder needs its own chunk format in arrays, and relies on array bounds checks
+ * to catch some corruption. This decoder checks every read and write explicitly. Most runs are too
+ * short to justify calling {@link Memory#copy}, so they are copied in whole words, overshooting
+ * where both buffers allow.
  *
  * <pre>
  * 000nnnnn                    n + 1 literal bytes follow
@@ -17,7 +17,7 @@ import dev.millrace.engine.memory.Memory;
  * </pre>
  */
 final class LzfDecoder {
-  /** No more than this many bytes can come out of each byte of input (3 bytes give 264). */
+  /** The maximum expansion ratio: 3 input bytes can produce 264. */
   static final int EXPANSION_MAX = 88;
 
   private static final int LITERAL_MAX = 32;
@@ -26,9 +26,9 @@ final class LzfDecoder {
   private LzfDecoder() {}
 
   /**
-   * Expands {@code sourceBytes} bytes into exactly {@code targetBytes}.
+   * Decompresses {@code sourceBytes} bytes into exactly {@code targetBytes}.
    *
-   * @return false when the input is damaged: the target's content is then undefined
+   * @return false if the input is corrupt; the target's content is then undefined
    */
   static boolean expand(long source, long sourceBytes, long target, long targetBytes) {
     long in = source;
@@ -78,19 +78,17 @@ final class LzfDecoder {
     return out == outEnd;
   }
 
-  /** The second word is read after the first is written, so it may overlap it. */
+  /** Reads the second word after writing the first, so the ranges may overlap by one word. */
   private static void copyTwoWords(long from, long to) {
     Memory.putLong(to, Memory.getLong(from));
     Memory.putLong(to + WORD, Memory.getLong(from + WORD));
   }
 
-  /**
-   * Copies exactly {@code length} bytes; those just written are read again where ranges overlap.
-   */
+  /** Copies a back reference of exactly {@code length} bytes, repeating the pattern on overlap. */
   private static void copyBack(long out, long distance, int length) {
     long from = out - distance;
     long end = out + length;
-    // Each copy doubles the repetitions that the next one can take.
+    // Each copy doubles the length available to the next one.
     for (long to = out; to < end; to += to - from) {
       Memory.copy(from, to, Math.min(to - from, end - to));
     }

@@ -3,20 +3,20 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.value.ModuleRdb;
 import java.io.IOException;
 
-/** Passes over what modules have put into an RDB: it says by itself how long it is. */
+/** Skips module data in an RDB, which is self-delimiting. */
 final class ModuleData {
   private static final int CLASS_BYTES = 4;
 
   private ModuleData() {}
 
-  /** What a module keeps beside the keys; returns the name of its type. */
+  /** Skips a module's aux data and returns the name of its type. */
   static String skipBesideKeys(RdbInput in) throws IOException {
     long id = in.readNumber("a module's identity");
     skip(in);
     return ModuleRdb.name(id);
   }
 
-  /** What modules keep with the key that follows, since Redis 8.6. */
+  /** Skips the module metadata of the next key (Redis 8.6 and later). */
   static void skipWithKey(RdbInput in) throws IOException {
     for (long left = in.readLength("a key's metadata"); left > 0; left--) {
       in.skip(CLASS_BYTES, "a key's metadata");

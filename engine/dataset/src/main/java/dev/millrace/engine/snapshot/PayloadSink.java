@@ -5,9 +5,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encodes the parts of a value at once, into an output that has no file behind it. What goes wrong
- * (the output has grown beyond 2 GiB) is kept until it is {@link #rethrow asked} for; what comes
- * after it is dropped.
+ * Encodes the parts of a value directly into an in-memory output. A failure (output over 2 GiB) is
+ * deferred until {@link #rethrow}, and later parts are dropped.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,7 +23,7 @@ final class PayloadSink implements ValueSink {
     this.strings = strings;
   }
 
-  /** Throws what went wrong since the last call. */
+  /** Throws and clears the deferred failure, if any. */
   void rethrow() throws IOException {
     IOException thrown = failure;
     failure = null;

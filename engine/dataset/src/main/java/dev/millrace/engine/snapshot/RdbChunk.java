@@ -4,17 +4,17 @@ import dev.millrace.engine.memory.Region;
 import java.nio.ByteBuffer;
 
 /**
- * A part of an RDB file as it was read, with room before it for what the part before left over, so
- * that no string lies in two places.
+ * A chunk of an RDB file. The unconsumed end of the previous chunk is copied in front of it, so
+ * that strings stay contiguous.
  *
  * <pre>
- *   [ room for up to {@value #ROOM_BYTES} bytes | the part | its hints ]
+ *   [ carry-over of up to {@value #ROOM_BYTES} bytes | data | hints ]
  * </pre>
  *
  * <p>Owned by: one thread at a time; handing it over publishes it.
  */
 final class RdbChunk implements AutoCloseable {
-  /** The longest string that is given in place. */
+  /** The longest string that is returned in place, without copying. */
   static final int ROOM_BYTES = 128 << 10;
 
   static final int DATA_BYTES = 256 << 10;
@@ -22,21 +22,21 @@ final class RdbChunk implements AutoCloseable {
   private final Region region = new Region(ROOM_BYTES + DATA_BYTES + RdbHints.BYTES);
   private final ByteBuffer view = region.view();
 
-  /** What was prepared for the strings and keys that end in this part. */
+  /** Precomputed results for the strings and keys that end in this chunk. */
   final RdbHints hints = new RdbHints(region.address() + ROOM_BYTES + DATA_BYTES);
 
   /** Number of bytes read. */
   int bytes;
 
-  /** The checksum of everything in the file before them. */
+  /** The checksum of the file up to the start of this chunk. */
   long crcBefore;
 
-  /** Where they begin. */
+  /** The address of the chunk's data. */
   long address() {
     return region.address() + ROOM_BYTES;
   }
 
-  /** The whole place for them, to be filled. */
+  /** A buffer over the whole data area, for reading into. */
   ByteBuffer space() {
     return view.clear().position(ROOM_BYTES).limit(ROOM_BYTES + DATA_BYTES);
   }

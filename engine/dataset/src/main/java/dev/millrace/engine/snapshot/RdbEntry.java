@@ -3,13 +3,13 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * The key a reader stands at: a cursor, filled anew for each key. Its addresses hold during the
- * call of the visitor only.
+ * The reader's current key and its metadata, reused for each key. Its addresses are valid only
+ * during the visitor call.
  *
  * <p>Owned by: the reader's thread.
  */
 public final class RdbEntry {
-  /** In place of a time, an age or a counter that the file does not give. */
+  /** Marks an expiry, idle time or LFU counter that is absent from the file. */
   public static final int NONE = -1;
 
   private int database;
@@ -24,7 +24,7 @@ public final class RdbEntry {
     return database;
   }
 
-  /** Where the key's bytes are. */
+  /** The address of the key's bytes. */
   public long keyAddress() {
     return keyAddress;
   }
@@ -44,7 +44,7 @@ public final class RdbEntry {
     return expireAtMillis;
   }
 
-  /** How long ago the key was last used when the file was written; {@link #NONE} when not given. */
+  /** The key's idle time when the file was written, or {@link #NONE} if absent. */
   public long idleSeconds() {
     return idleSeconds;
   }

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The numbers of the RDB format, after Redis's published description of it.
+ * Constants of the RDB format, based on Redis's published description.
  *
  * <pre>
  * "REDIS" version(4 digits) or "VALKEY" version(3 digits)
@@ -22,37 +22,34 @@ import java.nio.charset.StandardCharsets;
  *                      11000011 length(compressed) length(plain) LZF bytes
  * </pre>
  *
- * Numbers outside lengths are little-endian. The checksum (from version 5 on) covers everything
- * before it; eight zero bytes in its place mean that none was computed.
+ * Numbers other than lengths are little-endian. The checksum (from version 5 on) covers everything
+ * before it; a value of zero means that none was computed.
  */
 public final class RdbFormat {
   /** The version written: that of Redis 7.0, which every later server reads. */
   public static final int VERSION_WRITTEN = 10;
 
   /**
-   * The newest version whose types are all known, that of Redis 8.10. Newer files are read as far
-   * as they hold nothing else.
+   * The newest version whose types are all known, that of Redis 8.10. Newer files can be read if
+   * they contain only known types.
    */
   public static final int VERSION_NEWEST = 15;
 
   /**
-   * The first version that is Valkey's own, of 9.0, and the newest whose types are all known. Its
+   * The first Valkey-specific version (Valkey 9.0), and the newest whose types are all known. Its
    * files begin with VALKEY and three digits.
    */
   public static final int VERSION_VALKEY = 80;
 
-  /**
-   * Added to the type numbers that Valkey has given out by itself, for Redis has given out the same
-   * ones.
-   */
+  /** Added to Valkey-specific type numbers, which collide with those of Redis. */
   public static final int TYPE_OF_VALKEY = 0x100;
 
   private static final int TYPE_VALKEY_FIRST = 22;
 
-  /** So many bytes of a file tell whether it begins with an RDB; see {@link #isMagic}. */
+  /** The number of leading bytes needed to detect an RDB; see {@link #isMagic}. */
   public static final int MAGIC_BYTES = 5;
 
-  /** Magic and version together, in either form. */
+  /** Length of the magic plus the version, for both Redis and Valkey. */
   static final int HEADER_BYTES = 9;
 
   static final String MAGIC = "REDIS";
@@ -65,10 +62,10 @@ public final class RdbFormat {
 
   static final int OPCODE_HASH_TEMPLATE = 242;
 
-  /** In Redis; see {@link #OPCODE_SLOT_IMPORT}. */
+  /** Redis only; Valkey uses this number for {@link #OPCODE_SLOT_IMPORT}. */
   static final int OPCODE_KEY_METADATA = 243;
 
-  /** In Valkey; see {@link #OPCODE_KEY_METADATA}. */
+  /** Valkey only; Redis uses this number for {@link #OPCODE_KEY_METADATA}. */
   static final int OPCODE_SLOT_IMPORT = 243;
 
   static final int OPCODE_SLOT_INFO = 244;
@@ -106,12 +103,12 @@ public final class RdbFormat {
   /** The value type of an array of Redis 8.8. */
   public static final int TYPE_ARRAY = 28;
 
-  /** What TYPE calls it. */
+  /** The name that TYPE reports for an array. */
   public static final String ARRAY_NAME = "array";
 
   private RdbFormat() {}
 
-  /** Whether an RDB begins with these {@link #MAGIC_BYTES}. */
+  /** Whether these {@link #MAGIC_BYTES} bytes are the start of an RDB. */
   public static boolean isMagic(ByteBuffer first) {
     String begin = StandardCharsets.ISO_8859_1.decode(first).toString();
     return begin.startsWith(Envelope.MAGIC)
@@ -123,7 +120,7 @@ public final class RdbFormat {
     return version >= VERSION_VALKEY;
   }
 
-  /** Whether the payload of a DUMP by that version is taken. */
+  /** Whether DUMP payloads of this RDB version are accepted. */
   static boolean takesPayloadOf(int version) {
     return version <= VERSION_NEWEST || version == VERSION_VALKEY;
   }
@@ -133,7 +130,7 @@ public final class RdbFormat {
     return isOfValkey(version) && octet >= TYPE_VALKEY_FIRST ? TYPE_OF_VALKEY + octet : octet;
   }
 
-  /** What a value type code stands for, or {@code "unknown"}. */
+  /** A readable name for a value type code, or {@code "unknown"}. */
   public static String typeName(int type) {
     return switch (type) {
       case TYPE_STRING -> "string";

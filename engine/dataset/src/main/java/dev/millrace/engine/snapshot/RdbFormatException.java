@@ -2,7 +2,7 @@ package dev.millrace.engine.snapshot;
 
 import java.io.IOException;
 
-/** Bytes that are not RDB as this server reads it: damaged, cut off, or newer than it knows. */
+/** Thrown for RDB data that is corrupt, truncated or in an unsupported newer format. */
 public final class RdbFormatException extends IOException {
   private final long offset;
 
@@ -15,7 +15,7 @@ public final class RdbFormatException extends IOException {
     this.offset = offset;
   }
 
-  /** Where the bytes are wrong, counted from the start of the file or payload. */
+  /** The byte offset of the error within the file or payload. */
   public long offset() {
     return offset;
   }

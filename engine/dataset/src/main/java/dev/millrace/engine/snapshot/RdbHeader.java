@@ -4,14 +4,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an RDB file says about itself before its first key (its "aux fields").
+ * The aux fields at the start of an RDB file.
  *
- * @param redisVersion the Redis release whose behaviour is kept, for example {@code 7.0.15}
- * @param createdSeconds when the snapshot was taken, in seconds since 1970
+ * @param redisVersion the emulated Redis release, for example {@code 7.0.15}
+ * @param createdSeconds when the snapshot was taken, in Unix seconds
  * @param usedMemoryBytes memory in use at that time
- * @param replication where the dataset stands in the replication stream; null when it does not say
- * @param aofBase true for the base file of an append-only directory
- * @param more further fields, by name
+ * @param replication the snapshot's replication position; null if not recorded
+ * @param aofBase true for an AOF base file
+ * @param more additional fields, by name
  */
 public record RdbHeader(
     String redisVersion,
@@ -21,7 +21,7 @@ public record RdbHeader(
     boolean aofBase,
     Map<String, String> more) {
 
-  /** With Redis's fields only. */
+  /** Creates a header with only the standard Redis fields. */
   public RdbHeader(
       String redisVersion,
       long createdSeconds,
@@ -45,7 +45,7 @@ public record RdbHeader(
     /** The aux field of {@link #hasLocalWrites}. */
     public static final String LOCAL_WRITES = "millrace-local-writes";
 
-    /** Of a dataset that is exactly what the stream has made. */
+    /** Creates a position for a dataset without local writes. */
     public ReplicationPoint(String id, long offset, int selectedDatabase) {
       this(id, offset, selectedDatabase, false);
     }

@@ -3,9 +3,9 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * What {@link RdbScanner} has prepared for the reader of one chunk: expanded strings and the hashes
- * of keys, each with its offset in the RDB. Both lists are in the order of the RDB and are taken in
- * that order. What does not fit is left out.
+ * The decompressed strings and key hashes that {@link RdbScanner} precomputes for one chunk, each
+ * with its RDB offset. Both lists are written and consumed in file order. Hints that do not fit are
+ * dropped.
  *
  * <pre>
  * string   long offset of its encoding   long length   its bytes
@@ -15,7 +15,7 @@ import dev.millrace.engine.memory.Memory;
  * <p>Owned by: one thread at a time, with its chunk.
  */
 final class RdbHints {
-  /** Keys announced together; a core has about as many cache misses under way at once. */
+  /** Keys prefetched per batch; about the number of cache misses that a core can overlap. */
   private static final int KEY_GROUP = 16;
 
   private static final int RECORD_BYTES = 2 * Long.BYTES;
@@ -32,7 +32,7 @@ final class RdbHints {
   private long nextKey;
   private long keysEnd;
 
-  /** Uses the {@link #BYTES} at that address. */
+  /** Stores the hints in the {@link #BYTES} bytes at {@code address}. */
   RdbHints(long address) {
     strings = address;
     keys = address + STRINGS_BYTES;
@@ -84,7 +84,7 @@ final class RdbHints {
     }
   }
 
-  /** Announces the next group of keys if the reader, at {@code offset}, has read its first. */
+  /** Announces the next batch of keys for prefetching once the reader has reached its first key. */
   void announceKeys(long offset, int database, RdbVisitor visitor) {
     if (nextKey == keysEnd || Memory.getLong(nextKey) >>> 1 > offset) {
       return;

@@ -11,16 +11,15 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * RDB's numbers, lengths and strings, read from a channel through one buffer of fixed size, or from
- * a range of memory.
+ * Decodes RDB numbers, lengths and strings from a channel, through a fixed buffer, or from memory.
  *
- * <p>No length that is read leads to an allocation of that size: memory grows only as the bytes
- * arrive (an LZF string to at most {@value LzfDecoder#EXPANSION_MAX} times its compressed bytes).
+ * <p>Declared lengths are not trusted for allocation: memory grows only as bytes arrive (for an LZF
+ * string, to at most {@value LzfDecoder#EXPANSION_MAX} times its compressed size).
  *
  * <p>Owned by: one thread.
  */
 final class RdbInput implements AutoCloseable {
-  /** The longest string read; a longer one is taken for damage. */
+  /** The maximum string length; anything longer is treated as corruption. */
   static final long STRING_MAX_BYTES = Integer.MAX_VALUE;
 
   private final @Nullable EnvelopeReader source;
@@ -30,7 +29,7 @@ final class RdbInput implements AutoCloseable {
   private final boolean checksum;
   private final GrowingBuffer packed = new GrowingBuffer(64 << 10);
 
-  /** The part that another thread read, and in which the position is. */
+  /** The current chunk from the read-ahead thread. */
   private @Nullable RdbChunk chunk;
 
   private long base;
@@ -55,7 +54,7 @@ final class RdbInput implements AutoCloseable {
     this.base = region.address();
   }
 
-  /** Takes what another thread reads. */
+  /** Reads chunks from a read-ahead thread. */
   RdbInput(RdbReadAhead ahead, boolean checksum) {
     this.source = null;
     this.region = null;
@@ -64,7 +63,7 @@ final class RdbInput implements AutoCloseable {
     this.checksum = checksum;
   }
 
-  /** Reads memory, given by {@link #wrap}. */
+  /** Reads from a memory range set by {@link #wrap}. */
   RdbInput() {
     this.source = null;
     this.region = null;
@@ -73,7 +72,7 @@ final class RdbInput implements AutoCloseable {
     this.checksum = false;
   }
 
-  /** Begins at the first of these bytes; they must stay as they are while they are read. */
+  /** Starts reading a memory range, which must not change while it is being read. */
   void wrap(long address, long bytes) {
     base = address;
     position = 0;
@@ -111,7 +110,7 @@ final class RdbInput implements AutoCloseable {
   private long crcIn(RdbChunk part) {
     long consumed = base + position - part.address();
     if (consumed <= 0) {
-      // Never at an RDB's end: the opcode there was read from this part.
+      // Cannot happen at the end of an RDB, because the EOF opcode was read from this chunk.
       throw new IllegalStateException("the checksum of bytes that were given back");
     }
     return checksum ? Crc64.update(part.crcBefore, part.address(), consumed) : part.crcBefore;
@@ -153,13 +152,13 @@ final class RdbInput implements AutoCloseable {
     position += bytes;
   }
 
-  /** A length, or a number written as one. */
+  /** Reads a length-encoded non-negative number. */
   long readLength(String what) throws IOException {
     long at = offset();
     return length(readByte(what), at, what);
   }
 
-  /** The same where all 64 bits count, as in a stream's IDs. */
+  /** Reads a length-encoded number that may use all 64 bits, such as half of a stream ID. */
   long readNumber(String what) throws IOException {
     long at = offset();
     int first = readByte(what);
@@ -168,7 +167,7 @@ final class RdbInput implements AutoCloseable {
         : length(first, at, what);
   }
 
-  /** The same where only a 64-bit pattern is wanted, as in module data. */
+  /** Skips a length-encoded number of up to 64 bits, as in module data. */
   void skipLength(String what) throws IOException {
     readNumber(what);
   }
@@ -194,8 +193,8 @@ final class RdbInput implements AutoCloseable {
   }
 
   /**
-   * Reads a string. When it returns true the string is stored as a number, {@link #integer}; else
-   * it lies at {@link #stringAddress}, in {@code holder} or in the buffer, until the next read.
+   * Reads a string. Returns true if it is integer-encoded; see {@link #integer}. Otherwise it is at
+   * {@link #stringAddress}, in {@code holder} or the input buffer, until the next read.
    */
   boolean readString(GrowingBuffer holder, String what) throws IOException {
     long at = offset();
@@ -220,7 +219,9 @@ final class RdbInput implements AutoCloseable {
     return true;
   }
 
-  /** Reads a string as text into {@code holder}, whatever its encoding; it stays there. */
+  /**
+   * Reads a string of any encoding into {@code holder} as text, where it survives further reads.
+   */
   void readText(GrowingBuffer holder, String what) throws IOException {
     if (readString(holder, what)) {
       holder.clear();
@@ -234,7 +235,7 @@ final class RdbInput implements AutoCloseable {
     stringLength = holder.size();
   }
 
-  /** Passes over a string without keeping it. */
+  /** Skips a string without decoding it. */
   void skipString(String what) throws IOException {
     long at = offset();
     int first = readByte(what);
@@ -258,14 +259,14 @@ final class RdbInput implements AutoCloseable {
     }
   }
 
-  /** After a key was read: tells the visitor of the keys to come, where they are known. */
+  /** Passes the hashes of upcoming keys to the visitor, if known. Call after reading a key. */
   void announceKeys(int database, RdbVisitor visitor) {
     if (chunk != null) {
       chunk.hints.announceKeys(offset(), database, visitor);
     }
   }
 
-  /** What {@link #offset} would be if no string were compressed. */
+  /** The value that {@link #offset} would have without string compression. */
   long plainOffset() {
     return offset() + savedBytes;
   }
@@ -344,14 +345,14 @@ final class RdbInput implements AutoCloseable {
     return length;
   }
 
-  /** Makes sure that this many bytes lie in the buffer from the position on. */
+  /** Ensures that at least {@code bytes} unread bytes are buffered. */
   private void need(long bytes, String what) throws IOException {
     if (limit - position < bytes) {
       refill(bytes, what);
     }
   }
 
-  /** The JIT compiler does not inline this (config/server.flags): every read would contain it. */
+  /** Excluded from JIT inlining (config/server.flags), because it would bloat every read method. */
   private void refill(long bytes, String what) throws IOException {
     while (limit - position < bytes) {
       if (ahead != null) {
@@ -381,7 +382,7 @@ final class RdbInput implements AutoCloseable {
     }
   }
 
-  /** Goes on to the next part, before which what is left of this one is put. */
+  /** Switches to the next chunk, copying the unread rest of the current one in front of it. */
   private void nextChunk(RdbReadAhead from, String what) throws IOException {
     RdbChunk next = from.next();
     if (next == null) {

@@ -3,8 +3,8 @@ package dev.millrace.engine.snapshot;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What follows each opcode and value type in an RDB, as far as {@link RdbScanner} needs it to find
- * the strings. A layout has one character per field:
+ * The field layout of each RDB opcode and value type, in enough detail for {@link RdbScanner} to
+ * find the strings. A layout has one character per field:
  *
  * <pre>
  * k        a key                     s        a string
@@ -17,7 +17,7 @@ final class RdbLayouts {
   /** The deepest nesting of counts: a stream's groups, their consumers, and their entries. */
   static final int DEPTH_MAX = 3;
 
-  /** A field that stands for a layout that is not known here, or for the end of the RDB. */
+  /** Marks an unknown layout or the end of the RDB. */
   static final byte UNKNOWN = '?';
 
   private static final int OCTETS = 256;
@@ -62,7 +62,7 @@ final class RdbLayouts {
     };
   }
 
-  /** {@link RdbFormat#typeName} names the numbers. */
+  /** See {@link RdbFormat#typeName} for the meaning of the numbers. */
   private static String ofType(int type) {
     return switch (type) {
       case 0, 9, 10, 11, 12, 13, 16, 17, 20, 23, 30 -> "ks";

@@ -8,12 +8,11 @@ import java.nio.channels.WritableByteChannel;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where encoded bytes go: through one buffer of fixed size to a channel, or, without a channel,
- * into a buffer that grows (a DUMP payload, which is one value and must be whole before its length
- * can be sent).
+ * The output of the RDB encoder: either a fixed buffer in front of a channel, or a growing buffer
+ * for a DUMP payload, which must be complete before its length can be sent.
  *
- * <p>The checksum of everything put so far is kept as the bytes leave the buffer, so that it runs
- * over long pieces still in the cache.
+ * <p>The checksum is updated on flush, so that it processes large blocks that are still in the CPU
+ * cache.
  *
  * <p>Owned by: one thread.
  */
@@ -34,12 +33,12 @@ final class RdbOutput implements AutoCloseable {
     this.buffer = new Region(bufferBytes);
   }
 
-  /** Number of bytes put since the start. */
+  /** The total number of bytes written. */
   long bytes() {
     return flushedBytes + position;
   }
 
-  /** The bytes put since the last flush. */
+  /** The address of the bytes written since the last flush. */
   long address() {
     return buffer.address();
   }
@@ -97,7 +96,7 @@ final class RdbOutput implements AutoCloseable {
     }
   }
 
-  /** The checksum of all bytes put so far. */
+  /** The checksum of all bytes written so far. */
   long crc() {
     if (checksum && summedTo < position) {
       int bytes = position - summedTo;
@@ -107,7 +106,7 @@ final class RdbOutput implements AutoCloseable {
     return crc;
   }
 
-  /** Hands what is buffered to the channel. */
+  /** Writes the buffered bytes to the channel. */
   void flush() throws IOException {
     if (channel == null || position == 0) {
       return;
@@ -123,7 +122,7 @@ final class RdbOutput implements AutoCloseable {
     summedTo = 0;
   }
 
-  /** Starts over, for the next payload; gives back memory that one large payload has taken. */
+  /** Resets for the next payload, and shrinks the buffer if it has grown large. */
   void restart() {
     position = 0;
     summedTo = 0;

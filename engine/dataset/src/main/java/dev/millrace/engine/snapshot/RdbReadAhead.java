@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 public final class RdbReadAhead implements AutoCloseable {
   private static final int CHUNKS = 6;
 
-  /** Is called on the inserting thread for each chunk, and while that thread waits for one. */
+  /** Called on the inserting thread for each chunk, and while that thread waits for one. */
   @FunctionalInterface
   public interface Progress {
-    /** This many bytes of the source were taken in total. An exception ends the load. */
+    /** Reports the total bytes consumed from the source. An exception aborts the load. */
     void taken(long bytes) throws IOException;
   }
 
@@ -34,11 +34,11 @@ public final class RdbReadAhead implements AutoCloseable {
   private long bytesTaken;
 
   /**
-   * Starts to read at once.
+   * Starts reading immediately.
    *
    * @param source a blocking channel; not closed here, and not used after {@link #close}
-   * @param checksum compute it (setting {@code rdbchecksum})
-   * @param hashing of the keyspace that the keys go to
+   * @param checksum whether to compute the checksum ({@code rdbchecksum})
+   * @param hashing the hash function of the target keyspace
    */
   public RdbReadAhead(
       Environment environment,
@@ -61,7 +61,7 @@ public final class RdbReadAhead implements AutoCloseable {
     }
   }
 
-  /** The next chunk, to be given back; null when there is no more. */
+  /** Returns the next chunk, which the caller must give back, or null at end of input. */
   @Nullable RdbChunk next() throws IOException {
     RdbChunk chunk = ahead.take(() -> progress.taken(sourceBytes()));
     if (chunk != null) {
@@ -84,7 +84,7 @@ public final class RdbReadAhead implements AutoCloseable {
     ahead.giveBack(chunk);
   }
 
-  /** Once a reader has finished: whether the source ends with the last chunk that it took. */
+  /** Whether no further chunk follows. Call after the reader has finished. */
   public boolean isAtEnd() throws IOException {
     return next() == null;
   }

@@ -13,16 +13,16 @@ import java.util.Map;
 import java.util.StringJoiner;
 
 /**
- * Reads an RDB stream of Redis or Valkey as its bytes arrive: all versions up to Redis 8.10 and
- * Valkey 9.0, and newer ones that hold no type of value these do not know.
+ * A streaming parser for Redis and Valkey RDB data. Supports all versions up to Redis 8.10 and
+ * Valkey 9.0, and newer ones that contain only known value types.
  *
  * <p>The source is a blocking channel: a file, a socket, or {@code Channels.newChannel(stream)}.
- * The memory used is one buffer plus the largest string, and grows only with bytes that really
- * came, so a damaged length cannot exhaust it. Whatever is damaged ends in an {@link
- * RdbFormatException} with the offset; what the source throws passes through as it is.
+ * Memory use is one buffer plus the largest string, and grows only with bytes received, so a
+ * corrupt length cannot exhaust memory. Corruption raises an {@link RdbFormatException} with the
+ * offset; exceptions from the source propagate unchanged.
  *
- * <p>The buffer may hold bytes that follow the RDB in the source (an append-only file that begins
- * with one, a replication stream): {@link #following} gives them.
+ * <p>The reader may buffer bytes past the end of the RDB, as in an AOF with an RDB preamble or a
+ * replication stream. {@link #following} returns them.
  *
  * <p>Owned by: one thread.
  */
@@ -48,15 +48,15 @@ public final class RdbReader implements AutoCloseable {
 
   /**
    * @param source a blocking channel; not closed here
-   * @param databases how many databases there are: a key in a later one is refused
-   * @param checksum verify the checksum at the end (setting {@code rdbchecksum})
+   * @param databases the number of databases; a higher database index is rejected
+   * @param checksum whether to verify the checksum at the end ({@code rdbchecksum})
    */
   public RdbReader(ReadableByteChannel source, int databases, boolean checksum) {
     this(source, databases, checksum, BUFFER_BYTES);
   }
 
   /**
-   * Reads what another thread reads ahead, and its checksum with it.
+   * Reads from a read-ahead thread, which also computes the checksum.
    *
    * @param ahead not closed here
    */
@@ -76,10 +76,10 @@ public final class RdbReader implements AutoCloseable {
   }
 
   /**
-   * Reads everything to the end of the RDB, checksum included.
+   * Reads the whole RDB, including the checksum.
    *
-   * @throws RdbFormatException when the bytes are not a whole and sound RDB this server can hold
-   * @throws IOException when the source fails
+   * @throws RdbFormatException if it is truncated, corrupt or unsupported
+   * @throws IOException if the source fails
    */
   public void read(RdbVisitor visitor) throws IOException {
     readVersion();
@@ -133,9 +133,9 @@ public final class RdbReader implements AutoCloseable {
   }
 
   /**
-   * Reads what the RDB says of itself before its first key, and no further.
+   * Reads only the leading aux fields.
    *
-   * @throws RdbFormatException when it does not begin as an RDB does
+   * @throws RdbFormatException if the input does not start with an RDB header
    */
   public Map<String, String> readHeader() throws IOException {
     Map<String, String> told = new HashMap<>();
@@ -190,7 +190,7 @@ public final class RdbReader implements AutoCloseable {
     version = number;
   }
 
-  /** A library as Redis 7.0 had it before its release: what is its first line now is told apart. */
+  /** Reads a library in the pre-release Redis 7.0 format, and builds its shebang line. */
   private void readEarlyFunction(RdbVisitor visitor) throws IOException {
     in.readText(value, "a function library");
     String name = text(in.stringAddress(), in.stringLength());
@@ -209,7 +209,7 @@ public final class RdbReader implements AutoCloseable {
     value.clear();
   }
 
-  /** Which slots were on their way to the server; their keys are in the file like any others. */
+  /** Reads the slot ranges of an unfinished import; its keys are stored like any others. */
   private void readSlotImport(RdbVisitor visitor, long at) throws IOException {
     in.readText(value, "a slot import");
     String name = text(in.stringAddress(), in.stringLength());
@@ -227,7 +227,7 @@ public final class RdbReader implements AutoCloseable {
 
   private void readAux(RdbVisitor visitor) throws IOException {
     String name = readAuxField();
-    // An annotation is read with its value, so one that is met here follows a skipped value.
+    // Annotations are read with their value, so one seen here belongs to a skipped value.
     if (!name.equals(RdbFormat.AUX_ANNOTATION)) {
       visitor.aux(name, text(in.stringAddress(), in.stringLength()));
     }
@@ -277,7 +277,9 @@ public final class RdbReader implements AutoCloseable {
     entry.clearAttributes();
   }
 
-  /** Every value type is followed by its key; an opcode or a corrupt byte need not be. */
+  /**
+   * Tries to read the key for the error message. An unknown opcode or corrupt byte may have none.
+   */
   private String keyOfUnknownType() throws IOException {
     try {
       in.readText(key, "a key");
@@ -331,7 +333,7 @@ public final class RdbReader implements AutoCloseable {
     return new String(Memory.bytes(address, (int) bytes), StandardCharsets.UTF_8);
   }
 
-  /** Gives the buffers back; the source stays open. */
+  /** Frees the buffers; the source stays open. */
   @Override
   public void close() {
     in.close();

@@ -5,17 +5,17 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 
 /**
- * Finds the keys and the compressed strings in consecutive chunks of an RDB, and leaves their
- * hashes and their expanded bytes in each chunk's {@link RdbHints}.
+ * Finds the keys and compressed strings in consecutive RDB chunks, and stores their hashes and
+ * decompressed bytes in each chunk's {@link RdbHints}.
  *
- * <p>It validates nothing and reports no error. {@link RdbReader} parses the same bytes afterwards,
- * and does itself whatever was not done here. So the scanner may skip a string, and it stops for
- * good at bytes that it does not understand: that costs time, and changes no result or message.
+ * <p>This is only an optimization, and reports no errors. {@link RdbReader} parses the same bytes
+ * afterwards and computes anything missing. The scanner may therefore skip strings, and stops
+ * permanently at input it cannot parse, without affecting results or error messages.
  *
- * <p>Owned by: the thread that reads ahead.
+ * <p>Owned by: the read-ahead thread.
  */
 final class RdbScanner implements AutoCloseable {
-  /** The most that precedes a string's bytes: the mark of LZF and two 64-bit lengths. */
+  /** The maximum size of a string header: the LZF marker and two 64-bit lengths. */
   private static final int FIELD_HEAD_BYTES = 19;
 
   private static final int STRING_BYTES_MAX = RdbChunk.ROOM_BYTES - FIELD_HEAD_BYTES;
@@ -24,7 +24,7 @@ final class RdbScanner implements AutoCloseable {
 
   private final KeyHashing hashing;
 
-  /** The start of a field that the last chunk did not hold whole. */
+  /** The incomplete field carried over from the previous chunk. */
   private final Region rest = new Region(RdbChunk.ROOM_BYTES);
 
   private long restBytes;
@@ -33,7 +33,7 @@ final class RdbScanner implements AutoCloseable {
   private byte[] layout = BETWEEN_ENTRIES;
   private int field;
 
-  // By depth: the repetitions that are left, and their first field.
+  // Per nesting level: the remaining repetitions, and the first repeated field.
   private final long[] repetitions = new long[RdbLayouts.DEPTH_MAX];
   private final int[] repeatedFrom = new int[RdbLayouts.DEPTH_MAX];
   private int depth;
@@ -46,7 +46,7 @@ final class RdbScanner implements AutoCloseable {
 
   private long bytesScanned;
 
-  // Addresses in the current chunk, and what turns one into an offset in the RDB.
+  // Addresses in the current chunk, and the delta that converts an address to an RDB offset.
   private long at;
   private long end;
   private long toOffset;
@@ -79,7 +79,7 @@ final class RdbScanner implements AutoCloseable {
     return layout[field] == RdbLayouts.UNKNOWN;
   }
 
-  /** Passes one field; false if it needs the next chunk, or the scanner has stopped. */
+  /** Scans one field; returns false if it needs the next chunk or the scanner has stopped. */
   private boolean nextField(RdbHints hints) {
     int kind = layout[field];
     if (kind == 'k' || kind == 's' || atModuleString) {
@@ -185,7 +185,7 @@ final class RdbScanner implements AutoCloseable {
     return true;
   }
 
-  /** Reads a length; if there is none, the scanner stops. */
+  /** Reads a length, and stops the scanner if the encoding is invalid. */
   private long number() {
     int first = Memory.getByte(at++) & 0xff;
     if (first < RdbFormat.LENGTH_14_BITS) {

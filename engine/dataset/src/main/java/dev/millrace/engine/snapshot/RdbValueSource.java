@@ -13,8 +13,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Gives the parts of a value as they are read. Where the bytes are damaged it throws an {@link
- * RdbFormatException}.
+ * Reads the parts of a value from RDB input. Throws {@link RdbFormatException} on corruption.
  *
  * <p>Owned by: the reader's thread.
  */
@@ -29,7 +28,7 @@ final class RdbValueSource implements ValueSource {
           .put(RdbFormat.AUX_ANNOTATION.getBytes(StandardCharsets.US_ASCII))
           .array();
 
-  /** They are on the heap, and meant to be few. */
+  /** Limit for hash templates, which are on the Java heap and expected to be few. */
   private static final long TEMPLATE_BYTES_MAX = 64 << 20;
 
   private static final int TEMPLATE_FIELD_BYTES = 32;
@@ -43,7 +42,7 @@ final class RdbValueSource implements ValueSource {
   private long bytes;
 
   /**
-   * @param holder keeps strings that do not lie whole in the input
+   * @param holder the buffer for strings that cannot be read in place
    * @param untrusted whether a client sent the bytes
    */
   RdbValueSource(RdbInput in, GrowingBuffer holder, boolean untrusted) {
@@ -112,7 +111,7 @@ final class RdbValueSource implements ValueSource {
     return untrusted;
   }
 
-  /** Reads the names of fields that hashes to come refer to by a number. */
+  /** Reads a hash template: a list of field names that later hashes reference by ID. */
   void readTemplate() throws IOException {
     long at = in.offset();
     long id = length();

@@ -4,54 +4,54 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * What an RDB file holds, in the order it holds it. Called on the reader's thread; what a method
- * throws ends the reading. Addresses hold during the call only.
+ * Receives the content of an RDB file in file order, on the reader's thread. An exception aborts
+ * the read. Addresses are valid only during the call.
  *
- * <p>An expired key is reported like any other: whether it is to be kept depends on who reads (a
- * replica keeps it, and waits for its master's DEL).
+ * <p>Expired keys are reported too, and the visitor decides whether to keep them. A replica does,
+ * and waits for its master's DEL.
  */
 public interface RdbVisitor {
-  /** Something the file says about itself, for example {@code repl-offset}. */
+  /** Receives an aux field, for example {@code repl-offset}. */
   default void aux(String name, String value) {}
 
-  /** A hint: how many keys this database has, how many of them with an expiry. */
+  /** A sizing hint: the database's number of keys, and of keys with an expiry. */
   default void sizes(int database, long keys, long expiring) {}
 
   /**
-   * A hint: a key with this hash comes soon, most likely in this database. Only a reader with an
-   * {@link RdbReadAhead} gives it, for several keys at a time.
+   * A prefetch hint for an upcoming key, probably in this database. Called in batches, and only by
+   * a reader with an {@link RdbReadAhead}.
    */
   default void expect(int database, long hash, boolean expires) {}
 
-  /** Data of this module, apart from values, was passed over. */
+  /** Reports that a module's aux data was skipped. */
   default void moduleData(String name) {}
 
   /** The source of a function library. */
   default void functionLibrary(long address, long bytes) {}
 
   /**
-   * Whether the value of a key is of interest. One that is not is passed over where that is quicker
-   * than to read it; where it is not, it comes all the same.
+   * Whether the visitor needs this key's value. Only a hint: an unwanted value is still delivered
+   * if it cannot be skipped cheaply.
    */
   default boolean wants(RdbEntry entry) {
     return true;
   }
 
   /**
-   * A key with a value that is not a string.
+   * Receives a key with a non-string value.
    *
    * @param rdbType its type byte
-   * @param from gives the value, which the visitor must take whole: the reading goes on where it
-   *     leaves off
-   * @throws IOException what {@code from} throws, or a {@link
-   *     dev.millrace.engine.value.ValueFormatException} when the value is not sound or of no type
-   *     there is
+   * @param from the value, which the visitor must consume completely because parsing resumes after
+   *     it
+   * @throws IOException if {@code from} fails, or a {@link
+   *     dev.millrace.engine.value.ValueFormatException} if the value is invalid or of an unknown
+   *     type
    */
   void value(RdbEntry entry, int rdbType, ValueSource from) throws IOException;
 
   /** A key with a string value. */
   void string(RdbEntry entry, long valueAddress, long valueLength);
 
-  /** A key with a string value that is stored as a number: its text is the number in decimal. */
+  /** A key with an integer-encoded string value. */
   void integer(RdbEntry entry, long value);
 }

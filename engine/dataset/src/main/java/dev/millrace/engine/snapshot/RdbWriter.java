@@ -9,15 +9,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * Writes an RDB file, version 10, to a channel, through one buffer of 256 KiB whatever the size of
- * the dataset or of a value.
+ * Writes a version 10 RDB file to a channel through a single 256 KiB buffer, regardless of dataset
+ * or value size.
  *
- * <p>Order of the calls: {@link #header}, then per database {@link #database} and its keys; per key
- * {@link #expiry} and {@link #idle} or {@link #frequency} where they apply, then {@link #string} or
- * {@link #integer}; at the end {@link #finish}. A database may be selected any number of times.
+ * <p>Call order: {@link #header}; for each database, {@link #database} and its keys; for each key,
+ * optionally {@link #expiry} and {@link #idle} or {@link #frequency}, then {@link #string} or
+ * {@link #integer}; finally {@link #finish}. A database may be selected repeatedly.
  *
- * <p>The channel must be a blocking one; it is not closed here. After an {@link IOException} the
- * file is worthless and only {@link #close} may follow.
+ * <p>The channel must be blocking and is not closed here. After an {@link IOException} the file is
+ * invalid and only {@link #close} may be called.
  *
  * <p>Owned by: one thread.
  */
@@ -29,10 +29,10 @@ public final class RdbWriter implements AutoCloseable {
   private final boolean checksum;
 
   /**
-   * @param channel where the bytes go
-   * @param compress compress strings of more than 20 bytes (setting {@code rdbcompression})
-   * @param checksum compute the checksum (setting {@code rdbchecksum}); zeros stand for it
-   *     otherwise
+   * @param channel the destination
+   * @param compress whether to compress strings of more than 20 bytes ({@code rdbcompression})
+   * @param checksum whether to compute the checksum ({@code rdbchecksum}); otherwise it is written
+   *     as 0
    */
   public RdbWriter(WritableByteChannel channel, boolean compress, boolean checksum) {
     this.out = new RdbOutput(channel, BUFFER_BYTES, checksum);
@@ -45,7 +45,7 @@ public final class RdbWriter implements AutoCloseable {
     return out.bytes();
   }
 
-  /** Begins the file. */
+  /** Writes the magic, version and aux fields. */
   public void header(RdbHeader header) throws IOException {
     byte[] magic =
         "REDIS%04d".formatted(RdbFormat.VERSION_WRITTEN).getBytes(StandardCharsets.US_ASCII);
@@ -106,7 +106,7 @@ public final class RdbWriter implements AutoCloseable {
     out.putLong(atMillis);
   }
 
-  /** The next key was last used this long ago. */
+  /** Writes the LRU idle time of the next key. */
   public void idle(long seconds) throws IOException {
     out.putByte(RdbFormat.OPCODE_IDLE);
     out.putLength(seconds);
@@ -125,13 +125,13 @@ public final class RdbWriter implements AutoCloseable {
     strings.put(valueAddress, valueLength);
   }
 
-  /** A key with a string value that is the decimal form of a number. */
+  /** Writes a key with an integer-encoded string value. */
   public void integer(long keyAddress, int keyLength, long value) throws IOException {
     stringKey(keyAddress, keyLength);
     strings.integer(value);
   }
 
-  /** Begins a string of which only the length is known: the value's type, then its key. */
+  /** Writes the value type and starts the key, whose bytes follow in pieces. */
   void beginKey(int type, int keyLength) throws IOException {
     out.putByte(type);
     strings.begin(keyLength);
@@ -166,7 +166,7 @@ public final class RdbWriter implements AutoCloseable {
     out.putBytes(address, bytes);
   }
 
-  /** Ends the file with its checksum and hands everything to the channel. */
+  /** Writes the EOF marker and checksum, and flushes. */
   public void finish() throws IOException {
     out.putByte(RdbFormat.OPCODE_EOF);
     out.putLong(checksum ? out.crc() : 0);
@@ -178,7 +178,7 @@ public final class RdbWriter implements AutoCloseable {
     strings.put(keyAddress, keyLength);
   }
 
-  /** Gives the buffers back. */
+  /** Frees the buffers. */
   @Override
   public void close() {
     strings.close();

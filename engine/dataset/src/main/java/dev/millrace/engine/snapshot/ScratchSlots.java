@@ -13,10 +13,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link ScratchFile} cut into slots that each hold one chunk. A slot is used again once all that
- * was put into it has been read, so the file is no longer than the most that waited at one time.
+ * A {@link ScratchFile} divided into slots of one chunk each. A slot is reused once it has been
+ * read completely, so the file size is bounded by the peak amount of pending data.
  *
- * <p>An <em>extent</em> names bytes in the file by one long: position and length, never 0.
+ * <p>An <em>extent</em> is a position and length packed into a non-zero long.
  *
  * <p>Owned by: snapshot thread.
  */

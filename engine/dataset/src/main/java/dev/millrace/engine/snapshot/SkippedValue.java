@@ -3,8 +3,8 @@ package dev.millrace.engine.snapshot;
 import java.io.IOException;
 
 /**
- * Passes over a value that nobody wants, by the shape that its type has in RDB: nothing is
- * decompressed, copied or looked at.
+ * Skips an unwanted value using only its RDB layout, without decompressing, copying or validating
+ * it.
  *
  * <p>Owned by: the reader's thread.
  */
@@ -15,15 +15,15 @@ final class SkippedValue {
   private SkippedValue() {}
 
   /**
-   * Passes over a value whose type byte and key have been read.
+   * Skips a value whose type byte and key have been read.
    *
-   * @return false for a type of a shape that is not told here, of which nothing was read
+   * @return false, without consuming input, if the type's layout is not known here
    */
   static boolean skip(int type, RdbInput in) throws IOException {
     switch (type) {
-      // A string; or a collection that is one.
+      // A string, or a collection serialized as a single string.
       case 0, 9, 10, 11, 12, 13, 16, 17, 20 -> in.skipString(WHAT);
-      // Elements, one after the other.
+      // A sequence of elements.
       case 1, 2, 14 -> each(in, () -> in.skipString(WHAT));
       // Fields with values.
       case 4 ->
@@ -41,7 +41,7 @@ final class SkippedValue {
                 in.skipString(WHAT);
                 in.skip(Double.BYTES, WHAT);
               });
-      // Nodes of a list, each after its kind.
+      // Quicklist nodes, each preceded by its container type.
       case 18 ->
           each(
               in,

@@ -9,20 +9,20 @@ import org.jctools.queues.varhandle.SpscVarHandleArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the executor puts the entries of a snapshot: copied into chunks of 256 KiB, which the
- * snapshot thread encodes and writes, and gives back.
+ * Carries snapshot entries from the executor to the snapshot thread in 256 KiB chunks, which that
+ * thread encodes, writes and recycles.
  *
- * <p>An entry that a command is about to change is always accepted. Law L7 is kept by pausing those
- * who put: first the walk ({@link #hasRoom}), then background deletion ({@link #isCrowded}), then
- * the writers ({@link #isCongested}). One command or transaction can exceed the last bound by the
- * small values that it changes, and each of those is put only once. Law L6: no call waits, and
- * nothing is allocated once the pool has grown to what the walk needs.
+ * <p>An entry that a command is about to change is always accepted. Memory is bounded (L7) by
+ * backpressure: first on the walk ({@link #hasRoom}), then on background deletion ({@link
+ * #isCrowded}), then on writers ({@link #isCongested}). One command or transaction can exceed the
+ * last bound by the small values that it changes, each of which is copied only once. No call blocks
+ * (L6), and nothing is allocated once the pool has warmed up.
  *
- * <p>{@link #put} answers false once the snapshot has failed: the walk is then to be cancelled and
- * {@link #abort} called. Every snapshot is ended by exactly one call of {@link #finish} or {@link
- * #abort}; nothing may be put afterwards.
+ * <p>{@link #put} returns false once the snapshot has failed; the caller must then cancel the walk
+ * and call {@link #abort}. Every snapshot must end with {@link #finish} or {@link #abort}, after
+ * which nothing may be added.
  *
- * <p>Owned by: executor thread; the methods of the taking side by the snapshot thread.
+ * <p>Owned by: executor thread; the consumer methods by the snapshot thread.
  */
 public final class SnapshotChannel {
   /** Size of a chunk. */
@@ -30,8 +30,7 @@ public final class SnapshotChannel {
 
   private static final long NAP_NANOS = 1_000_000_000L;
 
-  // Multiples of the soft bound. Each threshold lies above what the producers below it put in
-  // flight.
+  // Multiples of the soft limit. Each is above the level that earlier-throttled producers reach.
   private static final int BEHIND_FACTOR = 2;
   private static final int CROWDED_FACTOR = 3;
   private static final int PRESSED_FACTOR = 4;
@@ -83,12 +82,12 @@ public final class SnapshotChannel {
     this.empty = new SpscVarHandleArrayQueue<>(chunks);
   }
 
-  /** Whether the walk may go on. */
+  /** Whether the snapshot walk may advance. */
   public boolean hasRoom() {
     return inFlightBytes() < softBytes;
   }
 
-  /** Whether expiry and lazy freeing should wait, so that writers need not. */
+  /** Whether expiry and lazy freeing should pause, to avoid having to pause writers. */
   public boolean isCrowded() {
     return inFlightBytes() >= Math.min(CROWDED_FACTOR * softBytes, congestedBytes);
   }
@@ -98,23 +97,23 @@ public final class SnapshotChannel {
     return inFlightBytes() >= congestedBytes;
   }
 
-  /** Memory of the chunks that the snapshot thread has been given and has not given back. */
+  /** Total size of the chunks queued for or held by the snapshot thread. */
   public long inFlightBytes() {
     return handedOverBytes - consumedBytes;
   }
 
-  /** Whether the snapshot has failed, so that nothing more is taken. */
+  /** Whether the snapshot has failed and accepts no more entries. */
   public boolean hasFailed() {
     return failed || outOfMemory;
   }
 
   /**
-   * Puts a key with a string value.
+   * Adds a key with a string value.
    *
-   * @param expireAtMillis {@link RdbEntry#NONE} when the key does not expire
-   * @param idleSeconds {@link RdbEntry#NONE} when not to be written (the policy is not an LRU one)
-   * @param frequency the LFU counter; {@link RdbEntry#NONE} when not to be written
-   * @return false when the snapshot has failed
+   * @param expireAtMillis {@link RdbEntry#NONE} if the key does not expire
+   * @param idleSeconds {@link RdbEntry#NONE} to omit it, as under a non-LRU policy
+   * @param frequency the LFU counter; {@link RdbEntry#NONE} to omit it
+   * @return false if the snapshot has failed
    */
   public boolean put(
       int database,
@@ -142,9 +141,7 @@ public final class SnapshotChannel {
     return !hasFailed();
   }
 
-  /**
-   * Puts a key with a string value that is the decimal form of a number; otherwise as {@link #put}.
-   */
+  /** Like {@link #put}, for an integer-encoded string value. */
   public boolean putInteger(
       int database,
       long keyAddress,
@@ -169,9 +166,9 @@ public final class SnapshotChannel {
     return !hasFailed();
   }
 
-  /** The parts that follow in the lane of slices begin a {@link Fragment}. */
+  /** Starts a {@link Fragment} in the SLICES lane. */
   void beginFragment(int value, int kind, int gap, long high, long low) {
-    // The first part fits as well, so that the last fragment of a value is never continued.
+    // Reserve space for the first part too, so that a value's last fragment is never split.
     int bytes = Fragment.HEADER_BYTES + SnapshotChunk.HEAD_BYTES;
     SnapshotChunk chunk = slices;
     if (chunk == null || chunk.room() < bytes) {
@@ -183,7 +180,7 @@ public final class SnapshotChannel {
     }
   }
 
-  /** The parts that follow in the lane of slices continue this value. */
+  /** Assigns the following parts in the SLICES lane to the given value. */
   void continueValue(int value) {
     if (value != slicedValue) {
       beginFragment(value, Fragment.CONTINUED, 0, 0, 0);
@@ -191,8 +188,8 @@ public final class SnapshotChannel {
   }
 
   /**
-   * The last fragment of a value has been put. The main lane is handed over first: it ends between
-   * two entries now, which is where the value is encoded.
+   * Flushes both lanes after a value's last fragment. The main lane goes first, because the value
+   * can only be encoded at an entry boundary, where that lane now ends.
    */
   void completeValue() {
     handOver(SnapshotLane.MAIN);
@@ -200,9 +197,8 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Begins a key whose value comes in parts, as {@link #part} and {@link #bytes} bring them up to
-   * {@link SnapshotChunk#PART_END}; otherwise as {@link #put}. When the snapshot has failed, the
-   * parts are dropped.
+   * Like {@link #put}, but the value follows through {@link #part} and {@link #bytes}, ending with
+   * {@link SnapshotChunk#PART_END}. The parts are dropped if the snapshot has failed.
    */
   void beginValue(
       SnapshotLane lane,
@@ -227,7 +223,7 @@ public final class SnapshotChannel {
     }
   }
 
-  /** A part of the value that was begun in the lane. */
+  /** Adds a part to the lane's current value. */
   void part(SnapshotLane lane, int tag, long value) {
     SnapshotChunk chunk = withRoom(lane, SnapshotChunk.PART_BYTES);
     if (chunk != null) {
@@ -235,7 +231,7 @@ public final class SnapshotChannel {
     }
   }
 
-  /** Bytes of the key or string that was begun in the lane. */
+  /** Adds bytes to the lane's current key or string. */
   void bytes(SnapshotLane lane, long address, long bytes) {
     for (long copied = 0; copied < bytes; ) {
       SnapshotChunk chunk = withRoom(lane, 1);
@@ -246,14 +242,14 @@ public final class SnapshotChannel {
     }
   }
 
-  /** Every entry has been put: the file is to be completed. */
+  /** Signals that all entries have been added, so that the file can be completed. */
   public void finish() {
     handOver(SnapshotLane.MAIN);
     handOver(SnapshotLane.SLICES);
     end(Ending.FINISHED);
   }
 
-  /** Cancels the snapshot, also when every entry has been put: the file is to be deleted. */
+  /** Cancels the snapshot, even after finish(), so that the file is deleted. */
   public void abort() {
     for (SnapshotLane lane : SnapshotLane.values()) {
       SnapshotChunk chunk = filling(lane);
@@ -273,7 +269,7 @@ public final class SnapshotChannel {
     wake();
   }
 
-  /** The lane's chunk, or its next one if that lacks room; null when the snapshot has failed. */
+  /** Returns a chunk of the lane with {@code bytes} free, or null if the snapshot has failed. */
   private @Nullable SnapshotChunk withRoom(SnapshotLane lane, int bytes) {
     SnapshotChunk chunk = filling(lane);
     if (chunk != null && chunk.room() >= bytes) {
@@ -341,13 +337,13 @@ public final class SnapshotChannel {
     }
   }
 
-  // What follows is the snapshot thread's.
+  // The methods below run on the snapshot thread.
 
   /**
-   * The next chunk, waited for; null when the executor has finished and everything was taken.
+   * Waits for the next chunk; returns null once the snapshot has ended and no chunk is left.
    *
-   * @throws IOException when the executor found no memory for a chunk
-   * @throws InterruptedException when the thread was interrupted
+   * @throws IOException if the executor could not allocate a chunk
+   * @throws InterruptedException if the thread was interrupted
    */
   @Nullable SnapshotChunk take() throws IOException, InterruptedException {
     while (true) {
@@ -371,26 +367,24 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Whether more waits than the walk alone brings in: commands change the dataset faster than its
-   * former state is written.
+   * Whether the queue is longer than the walk alone can make it, meaning that commands modify
+   * entries faster than their old versions are written.
    */
   boolean isBehind() {
     return (long) full.size() * CHUNK_BYTES > BEHIND_FACTOR * softBytes;
   }
 
-  /**
-   * Whether writers will soon have to wait, unless chunks are taken faster than they are encoded.
-   */
+  /** Whether the queue is so long that writers will soon be paused unless chunks are spilled. */
   boolean isPressed() {
     return (long) full.size() * CHUNK_BYTES > PRESSED_FACTOR * softBytes;
   }
 
-  /** Whether the executor cancelled a snapshot that had not failed on its side. */
+  /** Whether the executor cancelled the snapshot for a reason other than lack of memory. */
   boolean wasAborted() {
     return ending == Ending.ABORTED && !outOfMemory;
   }
 
-  /** Gives back a chunk from {@link #take}. */
+  /** Recycles a chunk returned by {@link #take}. */
   void giveBack(SnapshotChunk chunk) {
     consumed += CHUNK_BYTES;
     boolean pooled = empty.size() < softBytes / CHUNK_BYTES;
@@ -401,12 +395,12 @@ public final class SnapshotChannel {
     whenConsumed.run();
   }
 
-  /** Tells the executor that nothing more is wanted. */
+  /** Signals to the executor that the snapshot has failed. */
   void fail() {
     failed = true;
   }
 
-  /** Waits for the executor's end of the snapshot, then gives all memory back. */
+  /** Waits until the executor has finished or aborted the snapshot, then frees all chunks. */
   void drain() {
     while (true) {
       boolean ended = ending != Ending.OPEN;
@@ -417,10 +411,10 @@ public final class SnapshotChannel {
         break;
       }
       sleep();
-      // An interrupt asks for an end that only the executor can give; parking would not wait again.
+      // Only the executor can end this wait. Clear the interrupt flag, or parking would spin.
       Thread.interrupted();
     }
-    // The executor touches neither queue after its end.
+    // The executor no longer uses either queue once it has ended the snapshot.
     for (SnapshotChunk chunk = empty.poll(); chunk != null; chunk = empty.poll()) {
       chunk.close();
     }

@@ -5,13 +5,12 @@ import dev.millrace.engine.memory.Region;
 import java.nio.ByteBuffer;
 
 /**
- * A stretch of raw entries on its way from the executor to the snapshot thread.
+ * A buffer of unencoded entries, passed from the executor to the snapshot thread.
  *
- * <p>Each entry is a head, the key's bytes, the value's bytes. A head lies whole in one chunk; key
- * and value go on in the next chunk where one ends. A value that is not a string is a sequence of
- * parts instead, up to an end: each is a tag (1 byte) and a number (8 bytes), whole in one chunk,
- * and for strings and raw bytes as many bytes as the number says. Its RDB type is in the head, in
- * the place of the value's length.
+ * <p>Each entry is a header, the key and the value. A header never spans chunks; keys and values
+ * may. A non-string value is a sequence of parts with an end marker, and its RDB type replaces the
+ * value length in the header. A part is a 1-byte tag and an 8-byte number, which never span chunks;
+ * for strings and raw data, that many bytes follow.
  *
  * <pre>
  *   0       4       8          16                  24            32      36     37    40
@@ -22,7 +21,7 @@ import java.nio.ByteBuffer;
  *                     -1: none                       -1: none     -1: none
  * </pre>
  *
- * <p>Owned by: the executor while it fills it, then the snapshot thread; the queue publishes it.
+ * <p>Owned by: the executor while filling it, then the snapshot thread; the queue publishes it.
  */
 final class SnapshotChunk {
   static final int HEAD_BYTES = 40;
@@ -30,7 +29,7 @@ final class SnapshotChunk {
   static final int KIND_INTEGER = 1;
   static final int KIND_PARTS = 2;
 
-  /** Tag and number of a part. */
+  /** The size of a part's tag and number. */
   static final int PART_BYTES = 9;
 
   static final int PART_END = 0;
@@ -54,7 +53,7 @@ final class SnapshotChunk {
   /** The fragment that is being filled, or 0. */
   private long fragment;
 
-  /** Where its bytes begin, {@link #fill} of them. */
+  /** The address of the content, which is {@link #fill} bytes long. */
   long address() {
     return region.address();
   }
@@ -63,7 +62,7 @@ final class SnapshotChunk {
     return fill;
   }
 
-  /** The bytes it holds. */
+  /** A buffer over the content. */
   ByteBuffer view() {
     return region.view().limit(fill);
   }
@@ -125,7 +124,7 @@ final class SnapshotChunk {
     fill += PART_BYTES;
   }
 
-  /** Takes what fits of these bytes and returns how many that are. */
+  /** Copies as many bytes as fit, and returns their number. */
   long take(long address, long bytes) {
     int taken = (int) Math.min(bytes, room());
     if (taken > 0) {

@@ -5,18 +5,18 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Turns a snapshot's chunks into RDB; an entry may go on from one chunk into the next.
+ * Encodes a snapshot's chunks as RDB. An entry may span chunks.
  *
  * <p>Owned by: snapshot thread.
  */
 final class SnapshotEncoding {
   private enum At {
-    /** Where an entry's head begins. */
+    /** At the start of an entry's header. */
     HEAD,
     KEY,
     /** In the bytes of a string value. */
     STRING_VALUE,
-    /** Where a part of a value begins. */
+    /** At the start of a value part. */
     PART,
     PART_STRING,
     PART_RAW
@@ -43,7 +43,7 @@ final class SnapshotEncoding {
     return keys;
   }
 
-  /** What a chunk holds: whole heads and parts, and pieces of keys and strings. */
+  /** Encodes one chunk, in which headers and part tags are complete but strings may be partial. */
   void encode(long address, int bytes) throws IOException {
     long position = address;
     long end = position + bytes;

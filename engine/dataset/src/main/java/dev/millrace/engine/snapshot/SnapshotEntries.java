@@ -11,16 +11,16 @@ import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 
 /**
- * Takes the entries a walk emits and puts them into a snapshot's channel.
+ * Writes the entries emitted by a walk to a snapshot's channel.
  *
- * <p>As Redis does, idle times are written under an LRU policy, counters under an LFU policy, and
- * neither otherwise; the policy is that of the cut. A failure of the snapshot shows in the channel,
- * not here: whoever drives the walk looks there.
+ * <p>As in Redis, idle times are saved only under an LRU policy and counters only under an LFU
+ * policy, using the policy at the snapshot point. The caller that drives the walk must check the
+ * channel for failure.
  *
  * <p>Owned by: executor thread.
  */
 public final class SnapshotEntries implements EntryWriter {
-  /** A value of more memory than this is saved in slices. */
+  /** Values larger than this are saved incrementally. */
   private static final long COPIED_BYTES_MAX = 1 << 20;
 
   /** A large value that is being written. */
@@ -38,8 +38,8 @@ public final class SnapshotEntries implements EntryWriter {
   private int lastSliced;
 
   /**
-   * @param channel where the entries go
-   * @param keyspace the one that is walked
+   * @param channel the destination for the entries
+   * @param keyspace the keyspace being snapshotted
    */
   public SnapshotEntries(SnapshotChannel channel, Keyspace keyspace) {
     this(channel, keyspace, COPIED_BYTES_MAX);
@@ -116,9 +116,7 @@ public final class SnapshotEntries implements EntryWriter {
     return !sliced.isEmpty();
   }
 
-  /**
-   * Goes on with the values that are written in slices, for about so long or until room is short.
-   */
+  /** Continues saving large values for about {@code budgetNanos}, or until the channel is full. */
   public void advance(LongSupplier nanoClock, long budgetNanos) {
     long start = nanoClock.getAsLong();
     while (!sliced.isEmpty() && channel.hasRoom() && nanoClock.getAsLong() - start < budgetNanos) {
@@ -130,7 +128,7 @@ public final class SnapshotEntries implements EntryWriter {
     }
   }
 
-  /** Ends early: nothing more is written. */
+  /** Cancels all incremental saves. */
   public void cancel() {
     for (Sliced one : sliced) {
       one.walk.cancel();

@@ -19,38 +19,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file side of a snapshot without fork: a thread of its own that takes the raw entries from a
- * {@link SnapshotChannel}, encodes them as RDB, and writes one file.
+ * The writer of a forkless snapshot: a dedicated thread that takes raw entries from a {@link
+ * SnapshotChannel}, encodes them as RDB, and writes one file.
  *
- * <p>The file is forced to disk every 4 MiB, so that the system never has much of it to write at
- * once, which would stall the log's own fsync. At the end:
+ * <p>The file is fsynced every 4 MiB, because a large writeback would stall the AOF's fsync. At the
+ * end:
  *
  * <ol>
- *   <li>the checksum is written and the file forced and closed; a crash before this leaves a file
- *       without an end, which no reader accepts;
- *   <li>the outcome is reported, on the snapshot thread. Renaming the file to its name is up to
- *       whom it is reported to; until then nothing refers to it.
+ *   <li>the checksum is written and the file is fsynced and closed; an earlier crash leaves a
+ *       truncated file, which readers reject;
+ *   <li>the outcome is reported on the snapshot thread. The listener renames the file; until then
+ *       nothing refers to it.
  * </ol>
  *
- * <p>After a failure or an abort the file is deleted before the outcome is reported.
+ * <p>After a failure or an abort, the file is deleted before the outcome is reported.
  *
  * <p>Owned by: its snapshot thread, after {@link #start}.
  */
 public final class SnapshotFile {
-  // Behind whoever serves clients whenever they have work, but never without a share.
+  // Lower priority than the threads that serve clients, but not low enough to starve.
   private static final int NICE = 10;
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFile.class);
   private static final long FORCE_EVERY_BYTES = 4 << 20;
 
   /**
-   * How to write a snapshot.
+   * Snapshot settings.
    *
    * @param compress the setting {@code rdbcompression}
    * @param checksum the setting {@code rdbchecksum}
    * @param softBytes memory in flight at which the walk pauses
    * @param congestedBytes memory in flight at which writers wait
-   * @param bytesPerSecond the setting {@code snapshot-max-rate}, 0 for none, asked at each step
-   * @param rest how long to rest after keys
+   * @param bytesPerSecond the setting {@code snapshot-max-rate}, read at each step; 0 means
+   *     unlimited
+   * @param rest the artificial delay per key
    * @param directory where the scratch file is created
    */
   public record Options(
@@ -64,7 +65,7 @@ public final class SnapshotFile {
       Environment environment) {
     private static final Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir"));
 
-    /** As fast as the disk takes it. */
+    /** Creates options without a rate limit or delay. */
     public Options(boolean compress, boolean checksum, long softBytes, long congestedBytes) {
       this(
           compress,
@@ -82,10 +83,10 @@ public final class SnapshotFile {
   }
 
   /**
-   * The size of one database at the cut, written before its first key.
+   * A database's size at the snapshot point, written before its first key.
    *
    * @param keys number of keys
-   * @param expiring how many of them have an expiry
+   * @param expiring number of keys with an expiry
    */
   public record DatabaseSize(long keys, long expiring) {}
 
@@ -101,15 +102,14 @@ public final class SnapshotFile {
   private List<byte[]> libraries = List.of();
   private Runnable whenConsumed = () -> {};
 
-  /** From the file's creation until its outcome is reported, by when it is renamed or deleted. */
+  /** Marks the file as in use from its creation until it has been renamed or deleted. */
   private @Nullable TemporaryFile held;
 
   /**
-   * @param path where the file is made: a temporary name, renamed by whom the outcome is reported
-   *     to
-   * @param sizes the databases' sizes at the cut, by database index
-   * @param nanoClock for the duration
-   * @param whenEnded told the outcome, once, on the snapshot thread
+   * @param path a temporary file name; {@code whenEnded} must rename the file
+   * @param sizes the database sizes at the snapshot point, by index
+   * @param nanoClock for measuring the duration
+   * @param whenEnded called once with the outcome, on the snapshot thread
    */
   public SnapshotFile(
       SnapshotStore store,
@@ -132,13 +132,13 @@ public final class SnapshotFile {
             environment, options.softBytes(), options.congestedBytes(), () -> whenConsumed.run());
   }
 
-  /** The sources of the function libraries at the cut, which the file is to hold too. */
+  /** Sets the function library sources to save, as of the snapshot point. */
   public SnapshotFile libraries(List<byte[]> sources) {
     libraries = List.copyOf(sources);
     return this;
   }
 
-  /** Sets what the snapshot thread calls whenever it has made room in the channel. */
+  /** Sets a callback that the snapshot thread runs after consuming each chunk. */
   public SnapshotFile whenConsumed(Runnable listener) {
     whenConsumed = listener;
     return this;
@@ -208,7 +208,7 @@ public final class SnapshotFile {
       throws IOException, InterruptedException {
     try (SpilledChunks spilled = new SpilledChunks(options.directory(), encoding)) {
       while (!channel.wasAborted() && step(encoding, spilled)) {
-        // While this thread rests chunks stay in flight, so the walk comes to rest as well.
+        // Chunks stay queued while this thread sleeps, so the walk is throttled too.
         options.rest.after(environment, encoding.keys() - progress.keys, channel::wasAborted);
         progress.bytes = writer.bytes();
         progress.keys = encoding.keys();
@@ -221,8 +221,9 @@ public final class SnapshotFile {
   }
 
   /**
-   * Encodes or spills about one chunk. What was spilled comes first, which pauses the walk, unless
-   * writers are about to wait: spilling is much faster than compressing and fsyncing.
+   * Encodes or spills about one chunk. Spilled data is encoded first, which pauses the walk. If
+   * writers are about to be paused, new chunks are spilled instead, which is much faster than
+   * compressing and fsyncing.
    *
    * @return false when nothing is left
    */
@@ -257,15 +258,15 @@ public final class SnapshotFile {
     }
   }
 
-  /** What the outcome tells, kept where a failure leaves it. */
+  /** Counters for the outcome, which remain available after a failure. */
   private static final class Progress {
     long bytes;
     long keys;
   }
 
   /**
-   * Writes no faster than allowed. While this thread waits chunks stay in flight, so the walk comes
-   * to rest as well; but what commands put there before their changes must not fill it up.
+   * A rate-limited output. Waiting here also throttles the walk. The limit is suspended when
+   * copy-on-write entries from commands start to fill the channel.
    */
   private final class Limited implements WritableByteChannel {
     private final WritableByteChannel to;
@@ -298,7 +299,7 @@ public final class SnapshotFile {
     }
   }
 
-  /** Forces the file every few MiB. */
+  /** Fsyncs the file every few MiB. */
   private static final class ForcedSteps implements WritableByteChannel {
     private final SnapshotStore.Target target;
     private long unforced;

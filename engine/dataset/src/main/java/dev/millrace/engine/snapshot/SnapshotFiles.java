@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Snapshots in files of this machine.
+ * Stores snapshots in local files.
  *
- * @param forced whether they are to outlive a power cut
+ * @param forced whether to fsync them
  */
 record SnapshotFiles(boolean forced) implements SnapshotStore {
   @Override
@@ -30,7 +30,7 @@ record SnapshotFiles(boolean forced) implements SnapshotStore {
       @Override
       public void force() throws IOException {
         if (forced) {
-          // With its metadata: the length is what a torn snapshot would get wrong.
+          // Include the metadata, so that the file length is durable.
           file.force(true);
         }
       }

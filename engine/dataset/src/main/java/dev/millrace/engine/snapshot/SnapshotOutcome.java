@@ -4,14 +4,14 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the writing of a snapshot file ended.
+ * The outcome of writing a snapshot file.
  *
- * @param result whether the file is there
- * @param path where it is, or would have been
- * @param bytes size of the file; what had been written when it did not come to its end
- * @param keys number of keys in it
+ * @param result whether the snapshot succeeded
+ * @param path the file's path, even if it was deleted
+ * @param bytes the file size, or the bytes written before a failure or abort
+ * @param keys number of keys written
  * @param durationNanos from the start of the snapshot to the last fsync
- * @param failure why it failed; null otherwise
+ * @param failure the cause of a failure; null otherwise
  */
 public record SnapshotOutcome(
     Result result,
@@ -21,13 +21,13 @@ public record SnapshotOutcome(
     long durationNanos,
     @Nullable Throwable failure) {
 
-  /** The three ends of a snapshot. */
+  /** How a snapshot ended. */
   public enum Result {
-    /** The file is whole and durable. (Its directory entry becomes so when it is renamed.) */
+    /** The file is complete and fsynced. Its directory entry becomes durable with the rename. */
     DONE,
     /** Writing failed, or memory ran out; the file is deleted. */
     FAILED,
-    /** The executor gave it up; the file is deleted. */
+    /** The executor cancelled the snapshot; the file is deleted. */
     ABORTED
   }
 }

@@ -4,23 +4,23 @@ import java.io.IOException;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 
-/** Where snapshot files are made; tests put one here that fails. Called by the snapshot thread. */
+/** Creates and deletes snapshot files; tests inject failures here. Used by the snapshot thread. */
 public interface SnapshotStore {
-  /** Files of this machine's file system. */
+  /** Local files, with fsync. */
   SnapshotStore FILES = new SnapshotFiles(true);
 
-  /** The same, for files that are read back at once and need not outlive a power cut. */
+  /** Local files without fsync, for snapshots that are read back immediately. */
   SnapshotStore UNFORCED_FILES = new SnapshotFiles(false);
 
   /** A file being written. */
   interface Target extends WritableByteChannel {
-    /** Returns when everything written is on the disk. */
+    /** Fsyncs all written data. */
     void force() throws IOException;
   }
 
-  /** Creates this file, or empties it. */
+  /** Creates or truncates the file. */
   Target create(Path path) throws IOException;
 
-  /** Deletes this file if it is there. */
+  /** Deletes the file if it exists. */
   void delete(Path path) throws IOException;
 }

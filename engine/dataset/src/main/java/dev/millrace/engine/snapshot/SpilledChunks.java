@@ -10,18 +10,18 @@ import java.util.Map;
 import java.util.PriorityQueue;
 
 /**
- * What waits in a scratch file to be encoded. RDB has each value in one piece, but the fragments of
- * values that are saved in slices come mixed and out of order, so such a value waits until it is
- * complete. Chunks of the main lane wait here while writers fill the channel faster than it is
- * encoded.
+ * Snapshot data spilled to a scratch file until it can be encoded. RDB stores each value
+ * contiguously, but the fragments of incrementally saved values arrive interleaved and out of
+ * order, so such a value waits here until it is complete. Main-lane chunks are spilled while
+ * writers fill the channel faster than it is encoded.
  *
- * <p>The heap holds one small record for each fragment with a place of its own: at most one for
- * each page or node of a value. A fragment that continues another is chained to it in the file.
+ * <p>The heap holds one small record per fragment with its own sort key: at most one per page or
+ * node of a value. Continuation fragments are linked within the file.
  *
  * <p>Owned by: snapshot thread.
  */
 final class SpilledChunks implements AutoCloseable {
-  /** A chain of fragments, and its place in its value. */
+  /** A linked list of fragments, with its sort key within the value. */
   private record Chain(int gap, long high, long low, long first) {
     static final Comparator<Chain> ORDER =
         (a, b) -> {
@@ -34,7 +34,7 @@ final class SpilledChunks implements AutoCloseable {
         };
   }
 
-  /** What can be encoded in steps. */
+  /** Spilled data that is ready to be encoded incrementally. */
   @FunctionalInterface
   private interface Ready {
     /** Encodes about one chunk's worth; returns whether more remains. */
@@ -51,7 +51,7 @@ final class SpilledChunks implements AutoCloseable {
     this.encoding = encoding;
   }
 
-  /** Takes over what a chunk holds. */
+  /** Copies a chunk to the scratch file. */
   void add(SnapshotChunk chunk) throws IOException {
     long position = scratch.reserve();
     if (chunk.lane() == SnapshotLane.MAIN) {
@@ -91,7 +91,7 @@ final class SpilledChunks implements AutoCloseable {
     }
   }
 
-  /** Whether something can be encoded. No later chunk of the main lane may overtake it. */
+  /** Whether spilled data is ready. It must be encoded before any later main-lane chunk. */
   boolean hasReady() {
     return !ready.isEmpty();
   }
@@ -104,7 +104,7 @@ final class SpilledChunks implements AutoCloseable {
   }
 
   /**
-   * @throws IllegalStateException when a value is left that is not complete
+   * @throws IllegalStateException if an incomplete value remains
    */
   void requireNone() {
     if (!incomplete.isEmpty()) {
@@ -121,7 +121,7 @@ final class SpilledChunks implements AutoCloseable {
   private final class Value implements Ready {
     final PriorityQueue<Chain> chains = new PriorityQueue<>(Chain.ORDER);
 
-    /** Where the fragment is that came last. */
+    /** The file position of the most recently added fragment. */
     long lastPosition;
 
     /** The fragment that continues the one encoded last, or 0. */

@@ -8,8 +8,7 @@ import dev.millrace.engine.value.ValueLoader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds, among the types a keyspace was taught, the one that an entry has or that reads a type byte
- * of RDB.
+ * Looks up a keyspace's registered value types, by entry or by RDB type byte.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */

@@ -4,15 +4,14 @@ import dev.millrace.engine.memory.Memory;
 import java.io.IOException;
 
 /**
- * Writes RDB strings whose bytes come in pieces: as a number when the text is one (at most 11
- * characters, the canonical decimal form of a 32-bit number), compressed when that is asked for and
- * saves bytes (more than 20 bytes), else as they are.
+ * A streaming encoder for RDB strings. The canonical decimal form of a 32-bit integer (at most 11
+ * characters) is integer-encoded. A string of more than 20 bytes is compressed if that is enabled
+ * and saves space. Anything else is written verbatim.
  *
- * <p>The compressed length stands before the compressed bytes, so these have to be held until the
- * string ends. To bound that, strings longer than {@value #COMPRESSED_MAX_BYTES} bytes are written
- * plain; and a string longer than one block (64 KiB) is compressed only if its first block shrinks,
- * since by the time another one does not, the plain bytes are gone (such a block then costs a 32nd
- * more than its size).
+ * <p>The compressed length precedes the data, so the output is buffered until the string ends. To
+ * bound that buffer, strings over {@value #COMPRESSED_MAX_BYTES} bytes are not compressed. For a
+ * string longer than one block (64 KiB) the first block decides, because earlier input is not
+ * retained; a later incompressible block grows by 1/32.
  *
  * <p>Owned by: one thread.
  */
@@ -21,7 +20,7 @@ final class StringEncoder implements AutoCloseable {
 
   private static final int NUMBER_MAX_BYTES = 11;
   private static final int COMPRESSED_MIN_BYTES = 21;
-  // Compression must save this much, or reading it back is not worth the work.
+  // The minimum saving that justifies the cost of decompression.
   private static final int SAVED_MIN_BYTES = 4;
 
   private enum Mode {
@@ -52,14 +51,14 @@ final class StringEncoder implements AutoCloseable {
     compress = wanted;
   }
 
-  /** A string whose bytes lie in one place. */
+  /** Writes a string from contiguous memory. */
   void put(long address, long bytes) throws IOException {
     begin(bytes);
     piece(address, bytes);
     end();
   }
 
-  /** A short string, of bytes that are a name or a setting. */
+  /** Writes a short string, such as a name or a setting, without compression. */
   void put(byte[] text) throws IOException {
     int number = text.length <= NUMBER_MAX_BYTES ? canonicalLength(text, text.length) : 0;
     if (number > 0) {
@@ -70,7 +69,7 @@ final class StringEncoder implements AutoCloseable {
     }
   }
 
-  /** A string that is the decimal form of {@code value}. */
+  /** Writes the decimal form of {@code value}, integer-encoded if it fits in 32 bits. */
   void integer(long value) throws IOException {
     if (value == (byte) value) {
       out.putByte(RdbFormat.ENCODED_INT8);
@@ -88,7 +87,7 @@ final class StringEncoder implements AutoCloseable {
     }
   }
 
-  /** Begins a string of {@code bytes} bytes, which {@link #piece} brings and {@link #end} ends. */
+  /** Starts a string of {@code bytes} bytes. Follow with {@link #piece} calls and {@link #end}. */
   void begin(long bytes) throws IOException {
     assert taken == total : "a string was begun inside another";
     total = bytes;
@@ -131,7 +130,7 @@ final class StringEncoder implements AutoCloseable {
       case SHORT -> endShort();
       case BLOCKS -> endBlocks();
       case PLAIN -> {
-        // Everything is out already.
+        // All bytes have already been written.
       }
     }
   }
@@ -186,7 +185,7 @@ final class StringEncoder implements AutoCloseable {
     blockFill = 0;
   }
 
-  /** Returns {@code length} when the text is what a 32-bit number prints as, else 0. */
+  /** Returns {@code length} if the text is a canonical 32-bit integer, otherwise 0. */
   private static int canonicalLength(byte[] text, int length) {
     if (length == 0) {
       return 0;

@@ -24,7 +24,7 @@ import java.nio.charset.StandardCharsets;
  * <p>Owned by: one thread.
  */
 public final class ValkeyRdb {
-  /** What {@link #convertedBytes} returns for a file that is sent as it is. */
+  /** Returned by {@link #convertedBytes} for a file that is sent unconverted. */
   public static final long UNCHANGED = -1;
 
   private static final int BUFFER_BYTES = 128 << 10;
@@ -36,7 +36,7 @@ public final class ValkeyRdb {
   private static final byte[] SIGNATURE_OF_VALKEY =
       ascii("VALKEY%03d".formatted(RdbFormat.VERSION_VALKEY));
 
-  /** Receives the differences in the order of their positions. */
+  /** Receives the edits in file order. */
   private interface Edits {
     void replace(long from, long to, byte[] bytes) throws IOException;
   }
@@ -51,8 +51,8 @@ public final class ValkeyRdb {
   }
 
   /**
-   * The length of the converted file, or {@link #UNCHANGED} if it needs no conversion or cannot
-   * have one.
+   * The length of the converted file, or {@link #UNCHANGED} if conversion is unnecessary or
+   * impossible.
    */
   public static long convertedBytes(ReadableByteChannel file) throws IOException {
     long[] growth = {0};
@@ -142,7 +142,7 @@ public final class ValkeyRdb {
     }
   }
 
-  /** The new checksum must not vouch for a corrupt file. */
+  /** Verifies the original, so that a corrupt file does not get a valid new checksum. */
   private void verifyChecksum() throws IOException {
     long computed = in.crc();
     long stored = in.readLong(WHAT);

@@ -8,33 +8,31 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread that does the first half of a long work ahead of the thread that does the second: it
- * fills holders, a fixed number of which go round between the two, so that it is never further
- * ahead than these (law L7).
+ * Runs the first stage of a two-stage pipeline on a background thread. A fixed set of buffers
+ * ("holders") circulates between the stages, which bounds how far ahead it can run (L7).
  *
- * <p>Owned by: the thread that takes; the work itself runs on a thread of this object until {@link
- * #close} returns.
+ * <p>Owned by: the consumer thread; the background thread runs until {@link #close} returns.
  *
- * @param <T> a holder
+ * @param <T> the buffer type
  */
 public final class WorkAhead<T> implements AutoCloseable {
   private static final long IDLE_MILLIS = 1;
 
-  /** The first half of the work. */
+  /** The producer stage. */
   @FunctionalInterface
   public interface Work<T> {
     /**
-     * Does the next piece, on the thread of its own.
+     * Fills the next buffer, on the background thread.
      *
-     * @return false when there was none: the holder holds nothing
+     * @return false at the end of the input; the buffer is then unused
      */
     boolean fill(T holder) throws IOException;
   }
 
-  /** What the taking thread does while there is no piece. */
+  /** A callback that the consumer runs while it waits for a buffer. */
   @FunctionalInterface
   public interface Waiting {
-    /** Is called each millisecond; an exception ends the wait. */
+    /** Called every millisecond; an exception aborts the wait. */
     void run() throws IOException;
   }
 
@@ -47,7 +45,7 @@ public final class WorkAhead<T> implements AutoCloseable {
   private volatile boolean ended;
   private volatile @Nullable Throwable failure;
 
-  /** Begins at once. The holders are closed, if need be, by whom they belong to. */
+  /** Starts the thread immediately. The caller remains responsible for closing the holders. */
   public WorkAhead(Environment environment, String name, Collection<T> holders, Work<T> work) {
     this.environment = environment;
     this.free = new ArrayBlockingQueue<>(holders.size(), false, holders);
@@ -67,7 +65,7 @@ public final class WorkAhead<T> implements AutoCloseable {
         ready.put(holder);
       }
     } catch (InterruptedException e) {
-      // Only close() interrupts: nobody takes any more.
+      // Only close() interrupts this thread, so the consumer is done.
     } catch (IOException | RuntimeException | Error e) {
       failure = e;
     } finally {
@@ -76,9 +74,9 @@ public final class WorkAhead<T> implements AutoCloseable {
   }
 
   /**
-   * The next piece, to be {@link #giveBack given back}; null after the last.
+   * Returns the next filled buffer, or null at the end. Pass it to {@link #giveBack} after use.
    *
-   * @throws IOException what the work threw, after the pieces before it
+   * @throws IOException if the producer failed, once all earlier buffers have been taken
    */
   public @Nullable T take(Waiting waiting) throws IOException {
     T piece = ready.poll();
@@ -118,12 +116,12 @@ public final class WorkAhead<T> implements AutoCloseable {
     }
   }
 
-  /** Gives a holder back, to be filled again. */
+  /** Recycles a buffer for the producer to refill. */
   public void giveBack(T holder) {
     free.add(holder);
   }
 
-  /** Stops the thread, and returns when it no longer uses anything. */
+  /** Stops the background thread and waits for it to exit. */
   @Override
   public void close() {
     stopped = true;

@@ -1,6 +1,6 @@
 /**
- * The dataset as bytes: the RDB file format, read and written as a stream, DUMP payloads, and the
- * file side of a snapshot taken without fork. Knows no command; the keyspace hands it raw entries.
+ * Dataset serialization: streaming RDB reading and writing, DUMP payloads, and the writer of
+ * forkless snapshots. Independent of commands; the keyspace supplies raw entries.
  */
 @NullMarked
 package dev.millrace.engine.snapshot;

@@ -5,7 +5,7 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Element;
 
 /**
- * A copy of some bytes that would not stay where they are. Grows as needed.
+ * A growable off-heap copy of bytes whose source may be moved or freed.
  *
  * <p>Owned by: executor thread.
  */
@@ -41,7 +41,7 @@ public final class ByteRun implements AutoCloseable {
     length = bytes.length;
   }
 
-  /** Takes an element's text. */
+  /** Copies an element's text. */
   public void set(Element element) {
     reserve(element.length());
     length = element.copyTo(block);

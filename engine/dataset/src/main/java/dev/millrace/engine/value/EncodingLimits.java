@@ -1,41 +1,41 @@
 package dev.millrace.engine.value;
 
 /**
- * Up to which size a collection stays in its compact form. The numbers may change while the types
- * are used, which ask for them each time.
+ * The size limits for compact collection encodings. They can change at runtime, so the types read
+ * them on each use.
  */
 public interface EncodingLimits {
-  /** Fields of a hash in one listpack. */
+  /** Maximum number of fields in a listpack-encoded hash. */
   long hashMaxListpackEntries();
 
-  /** Bytes of a field or value in such a hash. */
+  /** Maximum length of a field or value in a listpack-encoded hash. */
   long hashMaxListpackValue();
 
-  /** Elements of a list's node, or, where negative, the class of its size in bytes. */
+  /** Maximum elements per list node; a negative value selects a size limit in bytes. */
   long listMaxListpackSize();
 
-  /** Members of a set of numbers in one intset. */
+  /** Maximum number of members in an intset. */
   long setMaxIntsetEntries();
 
-  /** Members of any other set in one listpack. */
+  /** Maximum number of members in a listpack-encoded set. */
   long setMaxListpackEntries();
 
-  /** Bytes of a member in such a set. */
+  /** Maximum length of a member in a listpack-encoded set. */
   long setMaxListpackValue();
 
   /** Whether encodings are named as in Redis 7.0, which has no listpack for sets and lists. */
   boolean usesRedis70Names();
 
-  /** Members of a sorted set in one listpack. */
+  /** Maximum number of members in a listpack-encoded sorted set. */
   long zsetMaxListpackEntries();
 
-  /** Bytes of a member in such a sorted set. */
+  /** Maximum length of a member in a listpack-encoded sorted set. */
   long zsetMaxListpackValue();
 
-  /** Bytes of a stream's node; 0 is no limit. */
+  /** Maximum bytes per stream node; 0 means unlimited. */
   long streamNodeMaxBytes();
 
-  /** Entries of a stream's node; 0 is no limit. */
+  /** Maximum entries per stream node; 0 means unlimited. */
   long streamNodeMaxEntries();
 
   /** Seconds for which a stream remembers an idempotent ID, unless it has its own limit. */

@@ -14,16 +14,15 @@ import dev.millrace.engine.struct.Walk;
 import java.util.random.RandomGenerator;
 
 /**
- * The large form of hashes and sets, and a part of that of sorted sets ({@code ScoredTable}): a
- * dict of items, each a block of its own, taken up from the inline value of one entry after
- * another.
+ * The hashtable encoding of hashes and sets, also used by sorted sets ({@code ScoredTable}): a dict
+ * of separately allocated items. This object is a flyweight over an entry's inline value:
  *
  * <pre>
  *   0                          48
- *   | state of the dict        | bytes of all items, as accounted for |
+ *   | state of the dict        | allocated size of all items |
  * </pre>
  *
- * <p>{@link #open} an entry, then work; after a change {@link #store} it again.
+ * <p>Call {@link #open} before using an entry, and {@link #store} after modifying it.
  *
  * <p>Owned by: executor thread.
  */
@@ -31,13 +30,13 @@ public final class ItemTable {
   /** Length of the inline value. */
   public static final int STATE_BYTES = Dict.STATE_BYTES + Long.BYTES;
 
-  /** About how many items a bucket holds, to turn a number of frees into one of buckets. */
+  /** Average items per bucket, for converting an effort in items to buckets. */
   private static final int ITEMS_PER_BUCKET = 4;
 
-  /** At most this many buckets are made beforehand for items that have only been promised. */
+  /** Caps presizing, because a declared item count may be wrong. */
   private static final int RESERVED_MAX = 4096;
 
-  /** How many parts of a {@link CompactionCursor} the table has: its size, then its buckets. */
+  /** The table's {@link CompactionCursor} parts: shrinking it, then defragmenting its buckets. */
   public static final int COMPACTED_PARTS = 2;
 
   public final Dict dict;
@@ -53,33 +52,33 @@ public final class ItemTable {
     this.free = memory::free;
   }
 
-  /** The walks over tables kept in entries. */
+  /** The active snapshot walks over stored tables. */
   public DictWalks walks() {
     return walks;
   }
 
-  /** Takes up the table of an entry. */
+  /** Binds this object to an entry's table. */
   public void open(long entry) {
     long state = Entry.inlineAddress(entry);
     dict.load(state);
     itemBytes = Memory.getLong(state + Dict.STATE_BYTES);
   }
 
-  /** Begins a table that belongs to no entry yet. */
+  /** Creates a table that is not yet attached to an entry. */
   public void create(long items) {
     dict.create();
     dict.reserve(Math.min(items, RESERVED_MAX));
     itemBytes = 0;
   }
 
-  /** Puts the table away into its entry's inline value, which is {@link #STATE_BYTES} long. */
+  /** Saves the table's state in the entry's inline value, which is {@link #STATE_BYTES} long. */
   public void store(long entry) {
     long state = Entry.inlineAddress(entry);
     dict.store(state);
     Memory.putLong(state + Dict.STATE_BYTES, itemBytes);
   }
 
-  /** How many items the table of an entry has; nothing is taken up for it. */
+  /** The number of items in an entry's table, which need not be open. */
   public static long size(long entry) {
     return Memory.getLong(Entry.inlineAddress(entry) + 24);
   }
@@ -90,8 +89,8 @@ public final class ItemTable {
   }
 
   /**
-   * The cut of an entry's items: each is emitted once, as it is now, before it changes or when the
-   * walk comes to it.
+   * Starts a point-in-time snapshot of an entry's items. Each is emitted once: before it changes,
+   * or when the walk reaches it.
    */
   public Walk startWalk(long entry, EntryVisitor emit) {
     return walks.start(Entry.inlineAddress(entry), emit);
@@ -107,7 +106,7 @@ public final class ItemTable {
     itemBytes += memory.accountedBytesOf(item);
   }
 
-  /** Takes an item out and frees it; false when there is none with this key. */
+  /** Removes and frees the item with this key; returns false if there is none. */
   public boolean remove(long address, int length) {
     long item = dict.remove(address, length, Memory.hash(address, length));
     if (item == 0) {
@@ -118,14 +117,14 @@ public final class ItemTable {
     return true;
   }
 
-  /** Takes exactly this item out and frees it. */
+  /** Removes an item by address and frees it. */
   public void removeItem(long item, long itemHash) {
     dict.removeEntry(item, itemHash);
     itemBytes -= memory.accountedBytesOf(item);
     memory.free(item);
   }
 
-  /** Puts an item in the place of another with the same key, which it frees. */
+  /** Replaces an item with another that has the same key, and frees the old one. */
   public void replace(long item, long by, long itemHash) {
     dict.replace(item, by, itemHash);
     itemBytes += memory.accountedBytesOf(by) - memory.accountedBytesOf(item);
@@ -136,7 +135,7 @@ public final class ItemTable {
     return dict.randomEntry(random);
   }
 
-  /** Frees items and table, which no entry refers to any more. */
+  /** Frees the table and its items. No entry may still refer to it. */
   public void discard() {
     dict.forEach(free);
     dict.close();
@@ -147,7 +146,7 @@ public final class ItemTable {
     return dict.memoryBytes() + itemBytes;
   }
 
-  /** Frees about so many items of an entry that is out of reach; returns whether more remain. */
+  /** Frees about {@code effort} items of a deleted entry; returns whether more remain. */
   boolean freeSome(long entry, int effort) {
     long state = Entry.inlineAddress(entry);
     DictClear clear = DictClear.resume(memory, state, walks);

@@ -48,7 +48,7 @@ public final class ModuleRdb {
     return name.toString();
   }
 
-  /** The name of the type in a payload of DUMP; null if that is no module's value. */
+  /** Returns the module type name in a DUMP payload, or null if it is not a module value. */
   public static @Nullable String nameIn(long payload, long bytes) {
     if (bytes < 2 + Long.BYTES
         || Memory.getByte(payload) != TYPE

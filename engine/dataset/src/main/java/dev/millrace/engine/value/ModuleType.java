@@ -14,15 +14,16 @@ import java.io.IOException;
  */
 public interface ModuleType extends StoredType {
   /**
-   * Creates the type for one keyspace. A plugin names its factory in {@code META-INF/services}, so
-   * that every keyspace of a process, also a tool's, has the same types under the same numbers.
+   * Creates the type for one keyspace. Plugins register their factories in {@code
+   * META-INF/services}, so that all keyspaces in a process, including those of tools, use the same
+   * type numbers.
    */
   interface Factory {
     /**
      * Creates the type.
      *
-     * @param entryType what the type must pass to {@link Database#put}
-     * @param memory the keyspace's own
+     * @param entryType the type number to pass to {@link Database#put}
+     * @param memory the keyspace's allocator
      */
     ModuleType create(int entryType, SlabAllocator memory, Keyspace keyspace);
   }
@@ -44,18 +45,18 @@ public interface ModuleType extends StoredType {
       long expireAtMillis)
       throws IOException;
 
-  /** Takes the command {@code name key argument text}. */
+  /** Receives a command of the form {@code name key argument text}. */
   @FunctionalInterface
   interface ReadableForm {
     /** The text is valid during the call. */
     void command(String name, String argument, long textAddress, int textBytes);
   }
 
-  /** Passes on a command that creates the value from readable text; false if there is none. */
+  /** Emits a human-readable command that recreates the value; returns false if unsupported. */
   default boolean writeReadable(long entry, ReadableForm to) {
     return false;
   }
 
-  /** Frees what the type holds apart from its values. */
+  /** Frees the type's own resources, but not its values. */
   default void close() {}
 }

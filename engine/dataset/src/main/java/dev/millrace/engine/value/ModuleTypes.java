@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.ServiceLoader;
 
 /**
- * The types that plugins add to one keyspace. Passes a module value in an RDB to the type with its
+ * The value types that plugins add to a keyspace. Dispatches an RDB module value to its type by
  * name.
  *
  * <p>Owned by: the thread that owns the keyspace.
@@ -58,7 +58,7 @@ public final class ModuleTypes implements ValueLoader {
 
   private ModuleType typeOf(long id) throws ValueFormatException {
     if (id >>> Integer.SIZE == 0) {
-      // A small number has no name in it.
+      // The ID is too small to contain a type name.
       throw new ValueFormatException("a module value without a valid type ID");
     }
     int version = ModuleRdb.version(id);

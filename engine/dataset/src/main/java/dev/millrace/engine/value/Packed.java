@@ -7,20 +7,20 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Listpack;
 
 /**
- * Where the one run of bytes of a small collection (a listpack, an intset) lives: in the entry
- * itself up to {@link #INLINE_MAX} bytes, beyond that in a block whose address is the entry's
- * inline value; the entry is external exactly then.
+ * Storage for a small collection's packed bytes (a listpack or intset). Up to {@link #INLINE_MAX}
+ * bytes are stored inline. Larger data is in a separate block whose address is the inline value;
+ * only then is the entry external.
  *
  * <p>Owned by: executor thread.
  */
 public final class Packed {
-  /** The longest run kept inside its entry. */
+  /** The maximum size of packed data stored inline. */
   static final int INLINE_MAX = 16 * 1024;
 
-  /** A block goes back into the entry when it has become so short. */
+  /** External data moves back inline when it shrinks to this size. */
   private static final int INLINE_AGAIN = INLINE_MAX / 2;
 
-  /** No listpack grows beyond it, whatever the settings say. */
+  /** The hard limit on a listpack's size, regardless of settings. */
   public static final long LISTPACK_BYTES_MAX = 1 << 30;
 
   private final SlabAllocator memory;
@@ -29,17 +29,17 @@ public final class Packed {
     this.memory = memory;
   }
 
-  /** Address of the run. */
+  /** The address of the packed data. */
   public static long address(long entry) {
     long inline = Entry.inlineAddress(entry);
     return Entry.isExternal(entry) ? Memory.getLong(inline) : inline;
   }
 
   /**
-   * Makes room for a run of so many bytes; what is there is kept. The run may be changed afterwards
-   * without further notice.
+   * Ensures capacity for {@code bytes} of packed data, preserving the content. The caller may then
+   * modify it without calling aboutToChange.
    *
-   * @param now how long the run is, 0 when it is still to be written
+   * @param now the current length; 0 if nothing is written yet
    * @return the entry
    */
   public long reserve(Database database, long entry, long hash, int now, int bytes) {
@@ -60,9 +60,9 @@ public final class Packed {
   }
 
   /**
-   * Gives back room behind a run that has become shorter.
+   * Releases excess capacity after the packed data has shrunk.
    *
-   * @param bytes its length now
+   * @param bytes the new length
    * @return the entry
    */
   public long shrink(Database database, long entry, long hash, int bytes) {
@@ -84,7 +84,7 @@ public final class Packed {
   }
 
   /**
-   * Puts a run that lies elsewhere into a key that is absent.
+   * Creates a key, which must be absent, from a copy of packed data.
    *
    * @return the entry
    */
@@ -112,7 +112,7 @@ public final class Packed {
     return entry;
   }
 
-  /** Puts an empty listpack into a key that is absent; returns the entry. */
+  /** Creates a key, which must be absent, with an empty listpack; returns the entry. */
   public static long createListpack(
       Database database,
       long keyAddress,
@@ -128,7 +128,8 @@ public final class Packed {
   }
 
   /**
-   * Drops the run for a table made of it, whose state, so many bytes, is to be stored in the entry.
+   * Frees the packed data after conversion to a table, and resizes the inline value to {@code
+   * stateBytes} for the table's state.
    *
    * @return the entry
    */
@@ -151,7 +152,7 @@ public final class Packed {
     return (long) bytes + (bytes >>> 3);
   }
 
-  /** Memory outside an external entry. */
+  /** The allocated size of an external entry's block. */
   long externalBytes(long entry) {
     return memory.accountedBytesOf(address(entry));
   }
@@ -161,7 +162,7 @@ public final class Packed {
     memory.free(address(entry));
   }
 
-  /** Gives a copy of an external entry a block of its own. */
+  /** Duplicates the external block for a copied entry. */
   public void duplicate(long from, long to, int bytes) {
     long block = memory.allocate(bytes);
     Memory.copy(address(from), block, bytes);

@@ -7,8 +7,8 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Relocation;
 
 /**
- * Hashes, sets and sorted sets as the keyspace sees them: a small one is {@link Packed}, a large
- * one a table of items, whose inline value begins with the state of an {@link ItemTable}.
+ * The base class of hashes, sets and sorted sets. A small value is {@link Packed}; a large one is a
+ * hash table whose inline value starts with the state of an {@link ItemTable}.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,7 +21,7 @@ public abstract class PackedOrTable implements StoredType, ValueLoader {
 
   protected abstract boolean isTable(long entry);
 
-  /** The table of large ones, to be walked. */
+  /** The flyweight for table-encoded values. */
   protected abstract ItemTable table();
 
   @Override
@@ -63,7 +63,7 @@ public abstract class PackedOrTable implements StoredType, ValueLoader {
     return false;
   }
 
-  /** As {@link #compact}, for a large one. */
+  /** As {@link #compact}, for a table-encoded value. */
   protected boolean compactTable(long entry, CompactionCursor cursor, BlockMover mover) {
     ItemTable table = table();
     table.open(entry);

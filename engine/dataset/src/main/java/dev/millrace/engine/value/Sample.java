@@ -4,15 +4,15 @@ import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.EntryVisitor;
 import java.util.random.RandomGenerator;
 
-/** Draws different items of a dict at random. Stateless; executor thread. */
+/** Samples distinct random items from a dict. Stateless; executor thread. */
 public final class Sample {
-  /** When more than one in so many is wanted, the whole dict is walked instead of drawn from. */
+  /** If more than a third of the items are wanted, scan the dict instead of drawing at random. */
   private static final int WALK_RATIO = 3;
 
   private Sample() {}
 
   /**
-   * Shows so many different items, every selection with about the same chance.
+   * Visits {@code count} distinct items, chosen approximately uniformly.
    *
    * @param count less than the dict's size
    */
@@ -25,8 +25,8 @@ public final class Sample {
   }
 
   /**
-   * Whether to take the next of {@code left[0]} things that pass, {@code left[1]} of which are
-   * still wanted: with just the chance that makes every selection equally likely.
+   * One step of uniform selection sampling: returns whether to select the next item. Updates {@code
+   * left[0]}, the items remaining, and {@code left[1]}, the items still wanted.
    */
   public static boolean takesNext(long[] left, RandomGenerator random) {
     boolean taken = random.nextLong(left[0]--) < left[1];

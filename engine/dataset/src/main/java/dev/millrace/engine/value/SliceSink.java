@@ -4,12 +4,12 @@ import dev.millrace.engine.struct.BlockWalks;
 import dev.millrace.engine.struct.Walk;
 
 /**
- * Takes a value that a snapshot saves in slices. Its parts may come in any order, because a part
- * that a command is about to change comes at once; the snapshot thread puts them in order.
+ * Receives a value that a snapshot saves incrementally. Parts may arrive in any order, because a
+ * part that is about to be modified is emitted immediately; the snapshot thread sorts them.
  *
- * <p>A type first writes the value's frame from beginning to end, and leaves a gap for each large
- * part. It then fills the gaps, and says before each part where it belongs. A type whose parts have
- * no order leaves no gap, and just goes on writing.
+ * <p>A type first writes the value's skeleton (its frame), leaving a gap for each large part. It
+ * then fills the gaps, stating each part's position first. A type with unordered parts needs no
+ * gaps and simply appends.
  *
  * <p>Owned by: executor thread.
  */
@@ -17,19 +17,19 @@ public interface SliceSink extends ValueSink {
   /** Leaves a gap in the frame, and returns its number. */
   int leaveGap();
 
-  /** What follows covers the positions {@code [from, to)} of a gap, in a unit of the type's. */
+  /** Places the following data at {@code [from, to)} within a gap, in type-defined units. */
   void atRange(int gap, long from, long to);
 
-  /** What follows belongs into a gap by the order of this unsigned number, which is used once. */
+  /** Places the following data within a gap, sorted by a unique unsigned 128-bit key. */
   void atKey(int gap, long high, long low);
 
-  /** Begins a string whose bytes all come by {@link #stringBytes}. */
+  /** Starts a string whose content is supplied through {@link #stringBytes}. */
   void beginString(long bytes);
 
-  /** Some bytes of the string that was begun. */
+  /** Writes part of the current string. */
   void stringBytes(long address, long bytes);
 
-  /** Adds a large block to the frame as a string, and returns the walk that brings its bytes. */
+  /** Adds a large block to the frame as a string, and returns the walk that emits its bytes. */
   default Walk stringInSlices(BlockWalks walks, long block, long length) {
     beginString(length);
     int gap = leaveGap();

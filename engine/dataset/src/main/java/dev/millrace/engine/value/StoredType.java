@@ -9,25 +9,25 @@ import dev.millrace.engine.struct.Walk;
  * <p>Owned by: executor thread.
  */
 public interface StoredType extends ValueType {
-  /** About so many parts of a value are copied at once: less than a millisecond's work. */
+  /** The approximate maximum of elements copied in one step, which takes under a millisecond. */
   long SAVED_AT_ONCE = 8192;
 
-  /** Writes the value, its type byte first, in a form of RDB version 10. */
+  /** Writes the type byte and the value in an RDB version 10 encoding. */
   void save(long entry, ValueSink to);
 
   /**
-   * Whether a snapshot saves the value by {@link #startSaving} instead of copying it at once.
+   * Whether a snapshot saves the value incrementally through {@link #startSaving}.
    *
-   * @param bytesMax the most memory that is copied at once
+   * @param bytesMax the largest size that is copied in one step
    */
   default boolean isSavedInSlices(long entry, long bytesMax) {
     return false;
   }
 
   /**
-   * Begins to write the value as it is now, while commands go on changing it: its frame at once,
-   * and each part when the walk reaches it or just before a command changes it. The value is
-   * complete when {@link Walk#advance} says so, and {@link #isBeingSaved} until then.
+   * Starts a point-in-time save of the value while commands continue to modify it. Writes the frame
+   * immediately, and each part when the walk reaches it or just before it changes. {@link
+   * #isBeingSaved} is true until {@link Walk#advance} returns false.
    */
   default Walk startSaving(long entry, SliceSink to) {
     throw new UnsupportedOperationException(name() + " is saved at once");

@@ -3,7 +3,7 @@ package dev.millrace.engine.value;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes of a value in RDB's form are not what its type allows. */
+/** Thrown when an RDB-encoded value is invalid for its type. */
 public final class ValueFormatException extends IOException {
   private static final long serialVersionUID = 1;
 
@@ -26,9 +26,7 @@ public final class ValueFormatException extends IOException {
     return new ValueFormatException(message, true, null);
   }
 
-  /**
-   * The same, where this server lacks the type or cannot represent the value, which can be skipped.
-   */
+  /** Reports an unsupported or unrepresentable value that the loader is able to skip. */
   public static ValueFormatException absentType(String message, String type) {
     return new ValueFormatException(message, true, type);
   }

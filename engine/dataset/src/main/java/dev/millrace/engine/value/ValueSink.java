@@ -1,11 +1,10 @@
 package dev.millrace.engine.value;
 
 /**
- * Takes a value in RDB's form, part by part, as its type's {@link StoredType#save} gives it: into a
- * snapshot, or into the payload of DUMP.
+ * Receives a value's RDB parts from {@link StoredType#save}, for a snapshot or a DUMP payload.
  *
- * <p>Addresses are read during the call only. Nothing here fails: what cannot be taken ends the
- * snapshot elsewhere.
+ * <p>Addresses are read only during the call. These methods never throw; failures are reported
+ * separately and end the snapshot.
  *
  * <p>Owned by: executor thread.
  */
@@ -13,24 +12,24 @@ public interface ValueSink {
   /** Begins the value: its type byte, which RDB writes before the key. */
   void type(int rdbType);
 
-  /** A count or a number in RDB's length encoding; taken as unsigned. */
+  /** Writes an unsigned number in RDB's length encoding. */
   void length(long value);
 
   /** A string in RDB's string encoding, compressed or written as a number where that is shorter. */
   void string(long address, long bytes);
 
-  /** The string that is this number in decimal. */
+  /** Writes a number as a decimal string. */
   void integer(long value);
 
-  /** Eight bytes as they are, lowest first: a binary double, a time. */
+  /** Writes eight little-endian bytes, such as a binary double or a timestamp. */
   void eightBytes(long bits);
 
-  /** Bytes as they are, in no encoding. */
+  /** Writes bytes verbatim. */
   void raw(long address, long bytes);
 
   /**
-   * After a value: data that its RDB type has no place for. A snapshot stores it as an aux field,
-   * and a DUMP payload between the value and the footer. Other servers ignore both.
+   * Appends data to a value that its RDB type cannot represent. A snapshot stores it as an aux
+   * field, and a DUMP payload between the value and the footer. Other servers ignore both.
    */
   default void annotation(long address, long bytes) {}
 }

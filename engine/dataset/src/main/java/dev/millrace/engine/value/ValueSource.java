@@ -3,41 +3,40 @@ package dev.millrace.engine.value;
 import java.io.IOException;
 
 /**
- * Gives a value in RDB's form, part by part, to its type's {@link ValueLoader#load}: from a
- * snapshot or from the payload of RESTORE. Every call throws an {@link IOException} where the bytes
- * are not in that form or end too early, and when the snapshot's file cannot be read: whatever it
- * is, a type that gets one gives back what it has made so far and passes it on.
+ * Supplies a value's RDB parts to {@link ValueLoader#load}, from a snapshot or a RESTORE payload.
+ * Reads throw {@link IOException} if the input is malformed, truncated or unreadable. The loader
+ * must then free what it has allocated and rethrow.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
 public interface ValueSource {
   /**
-   * A number in RDB's length encoding, not negative. It may be a lie: allocate only as elements
-   * really come.
+   * Reads a non-negative length-encoded number. It is untrusted, so allocate only as elements
+   * actually arrive.
    */
   long length() throws IOException;
 
-  /** A number in RDB's length encoding, all 64 bits of it: an unsigned one, or one below zero. */
+  /** Reads a length-encoded number that may use all 64 bits, signed or unsigned. */
   default long number() throws IOException {
     return length();
   }
 
   /**
-   * A string, decompressed; {@link #address} and {@link #bytes} tell where it is until the next
-   * call.
+   * Reads and decompresses a string. It is available through {@link #address} and {@link #bytes}
+   * until the next read.
    */
   void string() throws IOException;
 
-  /** Where the string of the last {@link #string} is. */
+  /** The address of the last {@link #string}. */
   long address();
 
-  /** Its length. */
+  /** The length of the last {@link #string}. */
   long bytes();
 
-  /** Eight bytes as they are, lowest first. */
+  /** Reads eight little-endian bytes. */
   long eightBytes() throws IOException;
 
-  /** One byte as it is, 0 to 255. */
+  /** Reads one unsigned byte. */
   int oneByte() throws IOException;
 
   /**
@@ -49,13 +48,13 @@ public interface ValueSource {
     return false;
   }
 
-  /** True when the payload came from a client and every listpack in it must be looked through. */
+  /** Whether the payload came from a client, so that every listpack must be fully validated. */
   boolean isUntrusted();
 
   /**
-   * The names of the fields that all hashes by one template have, as the snapshot told before.
+   * Returns the field names of a hash template defined earlier in the snapshot.
    *
-   * @throws ValueFormatException when it did not, as in the payload of RESTORE
+   * @throws ValueFormatException if it is undefined, as in a RESTORE payload
    */
   byte[][] template(long id) throws IOException;
 }

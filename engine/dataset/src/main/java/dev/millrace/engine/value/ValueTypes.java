@@ -13,12 +13,12 @@ import dev.millrace.engine.value.stream.StreamType;
 import java.util.List;
 
 /**
- * The types of value of one keyspace, beside its strings.
+ * The non-string value types of one keyspace.
  *
  * <p>Owned by: executor thread.
  */
 public final class ValueTypes implements AutoCloseable {
-  /** Room for the text of a number, of which a {@code long double}'s has up to 5000 digits. */
+  /** Buffer size for formatting numbers; a {@code long double} can have about 5000 digits. */
   private static final int SCRATCH_BYTES = 8192;
 
   private final Region scratch = new Region(SCRATCH_BYTES);
@@ -30,9 +30,9 @@ public final class ValueTypes implements AutoCloseable {
   private final List<ModuleType> modules;
 
   /**
-   * Makes and registers all types.
+   * Creates and registers all types.
    *
-   * @param memory the keyspace's own
+   * @param memory the keyspace's allocator
    */
   public ValueTypes(SlabAllocator memory, EncodingLimits settings, Keyspace keyspace) {
     DictWalks walks = new DictWalks();
@@ -69,7 +69,7 @@ public final class ValueTypes implements AutoCloseable {
     return streams;
   }
 
-  /** The type of this class, which a plugin on the class path supplies. */
+  /** Returns the plugin-supplied type that is an instance of the given class. */
   public <T extends ModuleType> T module(Class<T> type) {
     return modules.stream().filter(type::isInstance).map(type::cast).findFirst().orElseThrow();
   }
@@ -79,7 +79,7 @@ public final class ValueTypes implements AutoCloseable {
     return modules.get(Entry.type(entry) - Entry.FIRST_MODULE_TYPE);
   }
 
-  /** Gives back what the types use beside the values; after the keyspace was closed. */
+  /** Frees the types' own resources. Call after closing the keyspace. */
   @Override
   public void close() {
     scratch.close();

@@ -4,9 +4,9 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.struct.Element;
 
 /**
- * Reads a ziplist, the small form of lists, hashes and sorted sets in RDB files of Redis 6.2 and
- * before, element by element. Nothing in it is trusted: {@link #open} and {@link #next} throw where
- * the bytes are not a sound ziplist, and nothing outside of them is read.
+ * Iterates over a ziplist, the compact encoding of lists, hashes and sorted sets in RDB files of
+ * Redis 6.2 and earlier. The input is untrusted: {@link #open} and {@link #next} throw on
+ * corruption and never read out of bounds.
  *
  * <pre>
  * bytes (4)  offset of the last element (4)  count (2, 65535: unknown)  element...  255
@@ -20,8 +20,7 @@ import dev.millrace.engine.struct.Element;
  *           11110001 to 11111101     the number 0 to 12
  * </pre>
  *
- * <p>Use: {@code open}, then elements while {@code next} answers true. One reader serves any number
- * of ziplists, one after the other.
+ * <p>Call {@code open}, then read elements while {@code next} returns true. A reader is reusable.
  *
  * <p>Owned by: one thread.
  */
@@ -43,7 +42,7 @@ public final class ZiplistReader {
   private long address;
   private int length;
 
-  /** Begins with the ziplist in these bytes, which must stay in place while it is read. */
+  /** Starts reading a ziplist, whose memory must stay valid while it is read. */
   public void open(long ziplist, long bytes) throws ValueFormatException {
     if (bytes < HEADER_BYTES + 1
         || Integer.toUnsignedLong(Memory.getInt(ziplist)) != bytes
@@ -58,7 +57,7 @@ public final class ZiplistReader {
     read = 0;
   }
 
-  /** Goes on to the next element; false at the end of a ziplist that has proved sound. */
+  /** Advances to the next element. At the end, validates the header and returns false. */
   public boolean next() throws ValueFormatException {
     if (position == limit) {
       requireSoundHeader();
@@ -73,7 +72,7 @@ public final class ZiplistReader {
     return true;
   }
 
-  /** Whether the element is kept as a number. */
+  /** Whether the current element is integer-encoded. */
   public boolean isInteger() {
     return isInteger;
   }
@@ -83,7 +82,7 @@ public final class ZiplistReader {
     return integer;
   }
 
-  /** Where the element's bytes are, when not {@link #isInteger}. */
+  /** The address of the element's bytes, when not {@link #isInteger}. */
   public long address() {
     return address;
   }
@@ -93,7 +92,7 @@ public final class ZiplistReader {
     return length;
   }
 
-  /** Shows the element, whichever it is. */
+  /** Stores the current string or integer in {@code element}. */
   public void read(Element element) {
     if (isInteger) {
       element.number(integer);

@@ -3,9 +3,9 @@ package dev.millrace.engine.value;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Reads a zipmap, the small form of hashes in RDB files of Redis 2.4 and before, field by field.
- * Nothing in it is trusted: {@link #next} throws where the bytes are not a sound zipmap, and
- * nothing outside of them is read. That no field comes twice is for the caller to see to.
+ * Iterates over a zipmap, the compact encoding of hashes in RDB files of Redis 2.4 and earlier. The
+ * input is untrusted: {@link #next} throws on corruption and never reads out of bounds. The caller
+ * must check for duplicate fields.
  *
  * <pre>
  * count (1, 254 and more: unknown)  { field length, field, value length, spare (1), value, spare bytes }...  255
@@ -29,7 +29,7 @@ public final class ZipmapReader {
   private long valueAddress;
   private int valueLength;
 
-  /** Begins with the zipmap in these bytes, which must stay in place while it is read. */
+  /** Starts reading a zipmap, whose memory must stay valid while it is read. */
   public void open(long zipmap, long bytes) throws ValueFormatException {
     if (bytes < 2 || (Memory.getByte(zipmap + bytes - 1) & 0xff) != END) {
       throw damaged();
@@ -40,7 +40,7 @@ public final class ZipmapReader {
     read = 0;
   }
 
-  /** Goes on to the next field; false at the end of a zipmap that has proved sound. */
+  /** Advances to the next field. At the end, validates the count and returns false. */
   public boolean next() throws ValueFormatException {
     if (position == limit) {
       int count = Memory.getByte(start) & 0xff;
@@ -75,7 +75,7 @@ public final class ZipmapReader {
     return valueLength;
   }
 
-  /** A length that still fits. */
+  /** Reads a length and checks it against the remaining input. */
   private long length() throws ValueFormatException {
     long length = Memory.getByte(take(1)) & 0xff;
     if (length == LONG_LENGTH) {

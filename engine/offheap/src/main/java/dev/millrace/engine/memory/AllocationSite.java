@@ -14,14 +14,16 @@ import java.util.stream.Collectors;
  * @param text one line per call
  */
 record AllocationSite(String text) {
-  /** Stands for a site that nobody looked at. */
+  /** Placeholder for a call site that was not recorded. */
   static final AllocationSite NOT_NOTED =
       new AllocationSite("\n    (not noted: -Dmillrace.memory.sites=true notes every call)");
 
   private static final int DEPTH = 6;
   private static final int SKIPPED_DEPTH = 6;
 
-  /** It fetches so many frames at once; a few more than are looked at take the half of its time. */
+  /**
+   * Fetches the needed frames in a single batch; a slightly larger estimate halves the walk time.
+   */
   private static final StackWalker WALKER =
       StackWalker.getInstance(Set.of(), DEPTH + SKIPPED_DEPTH);
 

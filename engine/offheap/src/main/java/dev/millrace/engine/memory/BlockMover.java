@@ -38,7 +38,7 @@ public final class BlockMover {
     return shouldMove(block) ? move(block) : block;
   }
 
-  /** The first half of {@link #compact}, for a caller that must read the block to find it. */
+  /** The check of {@link #compact}, for callers that must read a block to find its references. */
   public boolean shouldMove(long block) {
     if (!LargeBlocks.isLarge(block) && chosen.test(block)) {
       return true;
@@ -47,7 +47,7 @@ public final class BlockMover {
     return false;
   }
 
-  /** Moves a block that {@link #shouldMove}; returns its new address. */
+  /** Moves a block for which {@link #shouldMove} returned true; returns its new address. */
   public long move(long block) {
     hits++;
     movedBytes += memory.accountedBytesOf(block);

@@ -1,11 +1,11 @@
 package dev.millrace.engine.memory;
 
-/** What a new block is for, as far as that decides how it is made. */
+/** The intended use of a new block, which determines how it is allocated. */
 enum BlockUse {
-  /** It is written before it is read, and may hold anything. */
+  /** Uninitialized: the caller writes before reading. */
   OVERWRITTEN,
-  /** It holds zeros. */
+  /** Zero-filled. */
   ZEROS,
-  /** It holds zeros, and is read here and there: huge pages make that faster. */
+  /** Zero-filled and randomly accessed, so it benefits from huge pages. */
   TABLE
 }

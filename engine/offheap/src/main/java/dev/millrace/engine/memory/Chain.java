@@ -4,8 +4,8 @@ import static dev.millrace.engine.memory.Memory.rawLong;
 import static dev.millrace.engine.memory.Memory.rawPutLong;
 
 /**
- * Pieces of memory in a list, linked both ways by two longs in each of them: 0 the previous one, 8
- * the next one, from a fixed place on. No piece is at address 0, which ends the list.
+ * An intrusive doubly linked list of off-heap nodes. Each node has two longs at a fixed offset:
+ * previous at +0 and next at +8. Address 0 terminates the list.
  *
  * <p>Owned by: the thread of its allocator.
  */
@@ -16,15 +16,15 @@ final class Chain {
   private long first;
 
   /**
-   * An empty list.
+   * Creates an empty list.
    *
-   * @param links where in each piece the two longs are
+   * @param links offset of the two links within each node
    */
   Chain(int links) {
     this.links = links;
   }
 
-  /** The piece added last, 0 when there is none. */
+  /** The most recently added node, or 0 if the list is empty. */
   long first() {
     return first;
   }
@@ -59,7 +59,7 @@ final class Chain {
     }
   }
 
-  /** A piece, its links with it, has come to another address. */
+  /** Updates the neighbours' links after a node has moved to address {@code to}. */
   void moved(long to) {
     long previous = rawLong(to + links);
     long next = after(to);
@@ -73,7 +73,7 @@ final class Chain {
     }
   }
 
-  /** Forgets all pieces without touching them. */
+  /** Empties the list without accessing its nodes. */
   void clear() {
     first = 0;
   }

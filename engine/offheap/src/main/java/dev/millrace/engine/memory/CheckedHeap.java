@@ -10,22 +10,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checked side of one {@link SlabAllocator}: lengths, sites, guards behind blocks, and a
- * quarantine that keeps freed blocks from being handed out again at once.
+ * The checked-mode state of one {@link SlabAllocator}: block lengths, allocation sites, guard
+ * bytes, and a quarantine that delays the reuse of freed blocks.
  *
  * <p>Owned by: the thread of its allocator.
  */
 final class CheckedHeap {
   /**
-   * Room behind every block that belongs to nobody, so that running over the end is noticed. A
-   * whole cache line, for blocks of whole cache lines must stay aligned to them.
+   * Unused bytes after every block, to detect overruns. A whole cache line, so that
+   * cache-line-sized blocks stay aligned.
    */
   private static final int GUARD_BYTES = 64;
 
   private static final int QUARANTINE_BLOCKS = 1024;
   private static final long QUARANTINE_BYTES = 1 << 20;
 
-  /** Of so many calls the site is noted, for it takes longer than all else; later of one in 16. */
+  /** Recording a call site is slow, so after this many calls only one in 16 is recorded. */
   private static final int SITES_AT_FIRST = 256;
 
   private static final int SITES_ONE_IN = Boolean.getBoolean("millrace.memory.sites") ? 1 : 16;
@@ -50,7 +50,7 @@ final class CheckedHeap {
     shadows.put(slab, shadow);
   }
 
-  /** What is allocated for a block of that length. */
+  /** The size allocated for a request, including the guard bytes. */
   static long rawBytesFor(long bytes) {
     return usableBytesFor(bytes) + GUARD_BYTES;
   }
@@ -60,7 +60,7 @@ final class CheckedHeap {
     long usable = usableBytesFor(bytes);
     long block = allocator.rawAllocate(rawBytesFor(bytes), use);
     if (LargeBlocks.isLarge(block)) {
-      // As long as may be used in the end, so that widening finds the room it promises.
+      // Cover the whole usable length, so that widen() can extend the bounds later.
       Shadow shadow = Shadow.single(this, block, usable);
       shadow.allocate(block, bytes, site());
       long base = block - LargeBlocks.HEADER_BYTES;
@@ -112,7 +112,7 @@ final class CheckedHeap {
     long block = quarantine.remove();
     Shadow shadow = shadow(block);
     quarantinedBytes -= shadow.blockBytes;
-    // Accesses through segments and buffers escape the checks, but not this.
+    // Catches writes after free through segments and buffers, which bypass the access checks.
     if (Memory.rawLong(block) != 0xDDDDDDDDDDDDDDDDL) {
       throw shadow.fault(block, 8);
     }
@@ -134,13 +134,13 @@ final class CheckedHeap {
     owner = null;
   }
 
-  /** Its blocks are another allocator's from now on, and so of another thread. */
+  /** Transfers the blocks to another allocator and resets the owner thread. */
   void belongTo(SlabAllocator newAllocator) {
     allocator = newAllocator;
     owner = null;
   }
 
-  /** Forgets everything, whether it was freed or not. */
+  /** Drops all tracking state without a leak check. */
   void abandon() {
     quarantine.clear();
     quarantinedBytes = 0;
@@ -148,7 +148,7 @@ final class CheckedHeap {
     shadows.clear();
   }
 
-  /** Forgets everything; returns the leaks in words, or nothing. */
+  /** Drops all tracking state and returns a leak report, which is empty if nothing leaked. */
   String close() {
     releaseQuarantine();
     Map<String, List<Long>> leaks = new LinkedHashMap<>();

@@ -5,12 +5,11 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checked mode's map of the address space: for each page, the {@link Shadow} of what lies
- * there. Ranges adopted from other allocators need not begin at a page and are kept in order beside
- * it.
+ * The checked mode's map from each page of the address space to its {@link Shadow}. Ranges adopted
+ * from other allocators may be unaligned and are kept in a separate sorted map.
  *
- * <p>Threads: any. Registration is under a lock; a look-up takes none, for whoever may access a
- * range has received its address after it was registered.
+ * <p>Thread-safe. Registration takes a lock. Lookups need none, because a range is registered
+ * before its address is published.
  */
 final class CheckedMemory {
   private static final int PAGE_BITS = 12;
@@ -18,10 +17,10 @@ final class CheckedMemory {
   private static final int ROOT_BITS = 18;
   private static final int LEAF_MASK = (1 << LEAF_BITS) - 1;
 
-  /** Pages by number: 48 bits of address space in two levels, the second made as needed. */
+  /** A two-level page table for a 48-bit address space; leaves are created on demand. */
   private static final @Nullable Leaf[] PAGES = new Leaf[Memory.CHECKED ? 1 << ROOT_BITS : 0];
 
-  /** What lies on 2^18 consecutive pages. */
+  /** The shadows of 2^18 consecutive pages. */
   private static final class Leaf {
     final @Nullable Shadow[] shadows = new Shadow[1 << LEAF_BITS];
   }
@@ -60,7 +59,7 @@ final class CheckedMemory {
     throw shadow.fault(address, bytes);
   }
 
-  /** What lies at the address, or lay there last. */
+  /** Returns the shadow of the current or most recent allocation at the address. */
   static @Nullable Shadow shadowOf(long address) {
     long page = address >>> PAGE_BITS;
     if (page >>> (LEAF_BITS + ROOT_BITS) != 0) {

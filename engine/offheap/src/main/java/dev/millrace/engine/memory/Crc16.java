@@ -1,19 +1,19 @@
 package dev.millrace.engine.memory;
 
 /**
- * The CRC-16 that gives keys their hash slots, known as XMODEM: polynomial 0x1021, begun with 0,
- * the highest bit of a byte first.
+ * CRC-16/XMODEM, used for cluster hash slots: polynomial 0x1021, initial value 0, most significant
+ * bit first.
  *
- * <p>Eight bytes are taken in one step. The remainder of a sum is the sum of the remainders, so
- * there is a table for each of the eight places, and their answers do not wait for each other.
+ * <p>Uses slicing-by-8: a CRC is linear, so eight independent table lookups process eight bytes per
+ * step.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 final class Crc16 {
   private static final int POLYNOMIAL = 0x1021;
   private static final int CRC_SHIFT = Long.SIZE - Short.SIZE;
 
-  /** At {@code 256 * n + b} the CRC of the byte {@code b} with {@code n} zeros behind it. */
+  /** Entry {@code 256 * n + b} is the CRC of byte {@code b} followed by {@code n} zero bytes. */
   private static final char[] TABLES = tables();
 
   private Crc16() {}
@@ -38,7 +38,7 @@ final class Crc16 {
     if (length == 0) {
       return 0;
     }
-    // Zeros in front change nothing: the bytes that make no whole word come first, behind zeros.
+    // Leading zeros do not affect the CRC, so process the partial word first, zero-padded.
     long wholeWords = length - 1 & -Long.BYTES;
     long end = address + length;
     int crc = ofWord(beginning(address, length, (int) (length - wholeWords)));
@@ -48,7 +48,7 @@ final class Crc16 {
     return crc;
   }
 
-  /** The first one to eight bytes, the first of them highest. */
+  /** Reads the first one to eight bytes as a big-endian number. */
   private static long beginning(long address, long length, int bytes) {
     if (length >= Long.BYTES) {
       return Long.reverseBytes(Memory.getLong(address)) >>> Long.SIZE - Byte.SIZE * bytes;

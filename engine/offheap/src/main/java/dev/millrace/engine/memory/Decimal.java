@@ -3,15 +3,15 @@ package dev.millrace.engine.memory;
 import java.nio.charset.StandardCharsets;
 
 /**
- * 64-bit numbers as decimal text in off-heap memory. A string is stored as a number exactly when it
- * is that number's canonical text (no sign but a minus, no leading zero, no blank), so that the
- * bytes can be given back as they came. Stateless; any thread.
+ * Converts between 64-bit integers and decimal text in off-heap memory. A string is stored as an
+ * integer only if it is in canonical form (no plus sign, leading zero or whitespace), so that it
+ * round-trips exactly. Stateless and thread-safe.
  */
 public final class Decimal {
   /** The longest text of a 64-bit number: a minus and 19 digits. */
   public static final int MAX_LENGTH = 20;
 
-  /** 10^19, the smallest unsigned number of 20 digits, which is below zero as a signed one. */
+  /** 10^19, the smallest 20-digit unsigned number; negative as a signed long. */
   private static final long UNSIGNED_20_DIGITS = Long.parseUnsignedLong("10000000000000000000");
 
   private static final byte[] LONGEST_POSITIVE =
@@ -56,10 +56,10 @@ public final class Decimal {
     return true;
   }
 
-  /** The number whose canonical text the bytes are; {@link #isLong} must hold. */
+  /** Parses canonical decimal text; {@link #isLong} must be true. */
   public static long parse(long address, long length) {
     boolean negative = Memory.getByte(address) == '-';
-    // Gathered below zero, where the smallest number fits too.
+    // Accumulate as a negative number, so that Long.MIN_VALUE fits.
     long value = 0;
     for (long i = negative ? 1 : 0; i < length; i++) {
       value = value * 10 - (Memory.getByte(address + i) - '0');
@@ -102,7 +102,7 @@ public final class Decimal {
 
   private static long writeAny(long to, long value) {
     long end = to + length(value);
-    // Counting below zero, for the smallest long has no positive counterpart.
+    // Use negative numbers, because Long.MIN_VALUE has no positive counterpart.
     long rest = value < 0 ? value : -value;
     long at = end;
     do {
@@ -117,12 +117,12 @@ public final class Decimal {
     return end;
   }
 
-  /** As {@link #write}, for who wants the number of bytes: {@link #MAX_LENGTH} at most. */
+  /** Like {@link #write}, but returns the length, which is at most {@link #MAX_LENGTH}. */
   public static int format(long value, long address) {
     return (int) (write(address, value) - address);
   }
 
-  /** As {@link #length}, for a number without a sign: all 64 bits count. */
+  /** Like {@link #length}, for an unsigned value. */
   public static int unsignedLength(long value) {
     if (value >= 0) {
       return length(value);
@@ -130,7 +130,7 @@ public final class Decimal {
     return value >= UNSIGNED_20_DIGITS ? 20 : 19;
   }
 
-  /** As {@link #write}, for a number without a sign. */
+  /** Like {@link #write}, for an unsigned value. */
   public static long writeUnsigned(long to, long value) {
     if (value >= 0) {
       return write(to, value);

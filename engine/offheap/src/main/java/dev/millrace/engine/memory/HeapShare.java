@@ -1,38 +1,38 @@
 package dev.millrace.engine.memory;
 
 /**
- * How long a thing may be that is copied to the Java heap: a sixteenth of it, for what is made of
- * it there may be a few times as long, and a full heap ends the server.
+ * Limits data copied to the Java heap to 1/16 of the heap. Objects derived from it may be several
+ * times larger, and heap exhaustion terminates the server.
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 public final class HeapShare {
   private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 16;
 
-  /** What a subscription, a watched key or a wait takes, roughly. */
+  /** Approximate heap cost of one subscription, watched key or blocked key. */
   private static final int REMEMBERED_BYTES = 100;
 
   private HeapShare() {}
 
   /**
-   * Refuses a command that would have the server remember too many things at once.
+   * Rejects a command that would register too many subscriptions or keys at once.
    *
-   * @throws MemoryRefusedError when they are
+   * @throws MemoryRefusedError if they would exceed the limit
    */
   public static void requireToRemember(long things) {
     require(things * REMEMBERED_BYTES, "per-command server state");
   }
 
-  /** Whether so much may be there at once. */
+  /** Whether {@code bytes} is within the limit. */
   public static boolean holds(long bytes) {
     return bytes <= BYTES_MAX;
   }
 
   /**
-   * Refuses what is too long.
+   * Checks a size against the limit.
    *
-   * @param what names it in the server's log
-   * @throws MemoryRefusedError when it is
+   * @param what describes the data in the server log
+   * @throws MemoryRefusedError if it is too large
    */
   public static void require(long bytes, String what) {
     if (!holds(bytes)) {

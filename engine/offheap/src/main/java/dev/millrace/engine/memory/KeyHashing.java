@@ -1,16 +1,16 @@
 package dev.millrace.engine.memory;
 
 /**
- * How the keys of a keyspace are hashed. Whoever finds a key by its hash takes the hashing of the
- * keyspace that holds it; what is no key (a field, a member, a channel) has {@link Memory#hash}.
+ * The hash function for a keyspace's keys. Key lookups must use their keyspace's instance; fields,
+ * members and channels use {@link Memory#hash}.
  *
- * <p>A class and not an interface: while only one kind is loaded, the compiler takes a call for
- * that kind's without a look at the object.
+ * <p>An abstract class rather than an interface, so that the JIT compiler devirtualizes calls
+ * without a type check while only one subclass is loaded.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 public abstract class KeyHashing {
-  /** {@link Memory#hash} as it is. */
+  /** Uses {@link Memory#hash} unchanged. */
   public static final KeyHashing PLAIN = new Plain();
 
   private static final class Plain extends KeyHashing {
@@ -30,6 +30,6 @@ public abstract class KeyHashing {
   /** The hash of a key. */
   public abstract long hash(long address, long length);
 
-  /** Whether a hash tells the hash slot of its key: {@link SlotHashing#slotOf}. */
+  /** Whether a hash encodes the key's cluster slot; see {@link SlotHashing#slotOf}. */
   public abstract boolean tellsSlots();
 }

@@ -4,19 +4,19 @@ import static dev.millrace.engine.memory.Memory.rawLong;
 import static dev.millrace.engine.memory.Memory.rawPutLong;
 
 /**
- * Allocations too large for a slab. Up to 8 MiB they have places in {@link SharedRegions}, as
- * values may be many; beyond that, and tables from the length of a huge page on, each is a mapping
- * of its own, grown by moving its pages instead of copying them. The memory of either goes back to
- * the system when the block is freed, but for one place of each of the shorter lengths.
+ * Allocations too large for a slab. Blocks up to 8 MiB may be numerous, so each uses a slot
+ * ("place") in {@link SharedRegions}. Larger blocks, and tables of at least one huge page, get a
+ * dedicated mapping that grows by mremap instead of copying. Freed memory returns to the OS, except
+ * for one cached slot of each of the smaller sizes.
  *
  * <pre>
- * place (256 KiB-aligned) or mapping (2 MiB-aligned, with huge pages)
+ * slot (256 KiB-aligned) or mapping (2 MiB-aligned, with huge pages)
  *   0 long bytes in whole pages   8 long previous, 16 long next mapping
- *  24 long length of the place, 0 for a mapping    64 the block
+ *  24 long slot size, 0 for a mapping    64 the block
  * </pre>
  *
- * A block is known by its address, 64 past a multiple of {@link SlabHeap#SLAB_BYTES}, where no slab
- * block begins.
+ * A large block is recognized by its address: 64 bytes past a multiple of {@link
+ * SlabHeap#SLAB_BYTES}, where no slab block begins.
  *
  * <p>Owned by: the thread of its allocator.
  */
@@ -25,7 +25,7 @@ final class LargeBlocks {
   private static final int LINKS = 8;
   private static final int PLACE = 24;
 
-  /** A block that has become shorter than this part of its place moves to a shorter one. */
+  /** A block that shrinks to a quarter of its slot moves to a smaller slot. */
   private static final int SMALLEST_PART = 4;
 
   private final PreparedPages prepared;
@@ -42,7 +42,7 @@ final class LargeBlocks {
     return (block & (SlabHeap.SLAB_BYTES - 1)) == HEADER_BYTES;
   }
 
-  /** Length of the pages that {@code bytes} need. */
+  /** The size of a block with its header, rounded up to whole pages. */
   static long pageBytesFor(long bytes) {
     return Pages.roundUp(bytes + HEADER_BYTES);
   }
@@ -51,7 +51,7 @@ final class LargeBlocks {
     return rawLong(block - HEADER_BYTES);
   }
 
-  /** Length of the pages of all blocks. */
+  /** Total page-rounded size of all blocks. */
   long reservedBytes() {
     return reservedBytes;
   }
@@ -111,7 +111,7 @@ final class LargeBlocks {
     return base + HEADER_BYTES;
   }
 
-  /** Gives back the memory of the whole pages inside a part of a block; they read as zeros. */
+  /** Returns the whole pages within a range to the OS; they then read as zeros. */
   static void discard(long address, long bytes) {
     long from = Pages.roundUp(address);
     long to = (address + bytes) & -Pages.PAGE_BYTES;
@@ -120,12 +120,12 @@ final class LargeBlocks {
     }
   }
 
-  /** Gives back what is kept for a quick return. */
+  /** Releases the memory cached for reuse. */
   void trim() {
     shared.trim();
   }
 
-  /** Unmaps everything; the mappings of blocks that are lent when the last of them is back. */
+  /** Unmaps everything. Mappings with lent blocks are unmapped when the last loan is returned. */
   void unmapAll() {
     unmapUnlent();
     reservedBytes = 0;
@@ -146,16 +146,16 @@ final class LargeBlocks {
   }
 
   /**
-   * Has the mapping of a coming table of that length prepared, where it is of huge pages.
+   * Starts prefaulting the mapping for a future table, if the table needs huge pages.
    *
-   * @return whether there is nothing to wait for
+   * @return true if the table can be allocated without waiting
    */
   boolean prepare(long bytes) {
     long pageBytes = pageBytesFor(bytes);
     return pageBytes < Pages.HUGE_PAGE_BYTES || prepared.prepare(pageBytes);
   }
 
-  /** Whether a block of that length may lie there, in a place or, with 0, in its own mapping. */
+  /** Whether a block of this size may stay in its slot, or in its own mapping if place is 0. */
   private static boolean suits(long place, long pageBytes) {
     return place == 0
         ? pageBytes > SharedRegions.PLACE_BYTES_MAX / SMALLEST_PART
@@ -167,7 +167,7 @@ final class LargeBlocks {
     try {
       base = shared.take(pageBytes, use);
     } catch (OutOfMemoryError e) {
-      // Where the system counts address space as memory it may refuse a region, and not the block.
+      // With strict overcommit, mapping a whole region can fail although the block alone fits.
       return mapped(Pages.mapAligned(pageBytes, SlabHeap.SLAB_BYTES), pageBytes);
     }
     rawPutLong(base + PLACE, SharedRegions.placeBytesFor(pageBytes));

@@ -3,9 +3,9 @@ package dev.millrace.engine.memory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A large block that other threads read where it lies: see {@link SlabAllocator#lend}.
+ * A large block that other threads read in place; see {@link SlabAllocator#lend}.
  *
- * <p>Owned by: the thread of its allocator; {@link #giveBack} any thread.
+ * <p>Owned by: the thread of its allocator; {@link #giveBack} is thread-safe.
  */
 public final class Loan {
   private final Loans lender;
@@ -21,7 +21,7 @@ public final class Loan {
     return block;
   }
 
-  /** Says, once for each time that it was lent, that a borrower reads the block no longer. */
+  /** Signals that a borrower has finished reading. Call exactly once per lend. */
   public void giveBack() {
     int left = borrowers.decrementAndGet();
     assert left >= 0 : "given back more often than lent";

@@ -7,11 +7,12 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps blocks that are lent from being freed or unmapped before they are back (L3).
+ * Prevents lent blocks from being freed or unmapped until they are returned (L3).
  *
- * <p>Bounded: {@link #BLOCKS_MAX} at a time. To look at so many costs less than to copy one.
+ * <p>At most {@link #BLOCKS_MAX} are lent at a time, so a linear scan is cheaper than copying a
+ * block.
  *
- * <p>Owned by: the thread of its allocator; {@link #holderLeft} any thread.
+ * <p>Owned by: the thread of its allocator; {@link #holderLeft} is thread-safe.
  */
 final class Loans {
   static final int BLOCKS_MAX = 256;
@@ -19,27 +20,27 @@ final class Loans {
   private final LongConsumer free;
   private final Runnable unmap;
 
-  /** Of blocks that the owner still has, or of none: one that is back serves for the next. */
+  /** Loans of live blocks, and returned loans available for reuse. */
   private final List<Loan> current = new ArrayList<>();
 
-  /** Of blocks that the owner has freed. */
+  /** Loans of blocks that the owner has already freed. */
   private final List<Loan> orphaned = new ArrayList<>();
 
-  /** The borrowers, and the owner until he leaves. */
+  /** Reference count: one per borrower, plus one for the owner until it closes. */
   private final AtomicInteger holders = new AtomicInteger(1);
 
   /**
-   * Nothing is lent yet.
+   * Creates an empty set of loans.
    *
-   * @param free frees a block; on the owner's thread
-   * @param unmap unmaps what is left of the memory; on the thread of its last holder
+   * @param free frees a block; called on the owner's thread
+   * @param unmap unmaps the remaining memory; called on the last holder's thread
    */
   Loans(LongConsumer free, Runnable unmap) {
     this.free = free;
     this.unmap = unmap;
   }
 
-  /** Lends a block, perhaps once more; null when too many others are lent. */
+  /** Lends a block, which may already be lent; returns null if the loan limit is reached. */
   @Nullable Loan lend(long block) {
     Loan loan = loanOf(block);
     if (loan == null) {
@@ -56,12 +57,12 @@ final class Loans {
     return loanOf(block) != null;
   }
 
-  /** Whether a block that begins within this range is lent, be it freed or not. */
+  /** Whether any block starting in this range is lent, including freed blocks. */
   boolean isAnyLent(long address, long bytes) {
     return firstOut(current, address, bytes) != null || firstOut(orphaned, address, bytes) != null;
   }
 
-  /** Frees a block: at once, or by the first {@link #settle} after it is back. */
+  /** Frees a block. If it is lent, the first {@link #settle} after its return frees it. */
   void free(long block) {
     Loan loan = loanOf(block);
     if (loan == null) {
@@ -72,7 +73,7 @@ final class Loans {
     }
   }
 
-  /** Frees the blocks that were freed while they were lent, and are back. */
+  /** Completes the deferred frees of blocks that have been returned. */
   void settle() {
     for (int i = orphaned.size() - 1; i >= 0; i--) {
       if (!orphaned.get(i).isOut()) {
@@ -83,7 +84,7 @@ final class Loans {
     }
   }
 
-  /** A borrower, or the owner, is done with the memory. */
+  /** Drops the reference of a borrower or the owner; the last one unmaps the memory. */
   void holderLeft() {
     if (holders.decrementAndGet() == 0) {
       unmap.run();

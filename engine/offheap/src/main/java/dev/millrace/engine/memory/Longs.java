@@ -3,9 +3,9 @@ package dev.millrace.engine.memory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Numbers in a row, off-heap: for what one command finds or does, which may be millions, and the
- * Java heap is small. The memory is taken at the first number, doubles when it is full, and is kept
- * for the next command unless it has become large.
+ * A growable off-heap array of longs, for per-command results that may have millions of entries,
+ * too many for the small Java heap. Memory is allocated lazily, doubles when full, and is reused by
+ * the next command unless it has grown large.
  *
  * <p>Owned by: one thread.
  */
@@ -18,44 +18,43 @@ public final class Longs implements AutoCloseable {
   private long capacity;
   private long size;
 
-  /** How many there are. */
   public long size() {
     return size;
   }
 
-  /** Has room for one more, so that the next {@link #add} is not refused. */
+  /** Ensures capacity for one more value, so that the next {@link #add} cannot fail. */
   public void makeRoom() {
     if (size == capacity) {
       grow();
     }
   }
 
-  /** Adds one at the end. */
+  /** Appends a value. */
   public void add(long value) {
     makeRoom();
     Memory.putLong(base + Long.BYTES * size, value);
     size++;
   }
 
-  /** The one at a place, counted from 0. */
+  /** Returns the value at a zero-based index. */
   public long get(long place) {
     assert place >= 0 && place < size : place + " of " + size;
     return Memory.getLong(base + Long.BYTES * place);
   }
 
-  /** Puts another at a place. */
+  /** Replaces the value at a zero-based index. */
   public void set(long place, long value) {
     assert place >= 0 && place < size : place + " of " + size;
     Memory.putLong(base + Long.BYTES * place, value);
   }
 
-  /** Forgets all from a place on. */
+  /** Truncates the array to {@code newSize} values. */
   public void cut(long newSize) {
     assert newSize >= 0 && newSize <= size : newSize + " of " + size;
     size = newSize;
   }
 
-  /** Forgets all, and gives back memory that was more than usual. */
+  /** Empties the array, and frees its memory if it has grown large. */
   public void clear() {
     size = 0;
     if (capacity > CAPACITY_KEPT) {

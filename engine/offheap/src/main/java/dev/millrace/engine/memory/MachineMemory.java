@@ -9,7 +9,7 @@ public final class MachineMemory {
 
   private MachineMemory() {}
 
-  /** All of it, in bytes; 0 where the system does not say. */
+  /** Total memory in bytes, or 0 if unknown. */
   public static long totalBytes() {
     return TOTAL_BYTES;
   }

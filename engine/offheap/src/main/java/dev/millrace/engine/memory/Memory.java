@@ -9,28 +9,27 @@ import java.security.SecureRandom;
 import sun.misc.Unsafe;
 
 /**
- * Off-heap memory by absolute address. Every multi-byte number is little-endian and may lie at any
- * alignment. 0 is never a valid address.
+ * Off-heap memory access by absolute address. Multi-byte values are little-endian and may be
+ * unaligned. 0 is never a valid address.
  *
- * <p>A read is one load, whichever of the JVM's compilers has been at work
- * (docs/decisions/0024-unsafe-for-single-values.md), and nothing is allocated. Nothing stands
- * between a wrong address and a crash of the process unless the checked mode is on ({@code
- * -Dmillrace.memory.checked=true}): then each access must lie inside one live allocation, region or
- * adopted range, or a {@link MemoryFaultError} names the site where the memory was allocated (and
- * freed).
+ * <p>A read compiles to a single load in every JIT tier
+ * (docs/decisions/0024-unsafe-for-single-values.md) and does not allocate. A wrong address can
+ * crash the process. In checked mode ({@code -Dmillrace.memory.checked=true}) each access must be
+ * inside one live allocation, region or adopted range; otherwise a {@link MemoryFaultError} reports
+ * where the memory was allocated and freed.
  *
- * <p>Threads: any; what publishes the bytes of one thread to another is the caller's business.
+ * <p>Threads: any; the caller is responsible for safe publication.
  */
 @SuppressWarnings("removal")
 public final class Memory {
-  /** The checked mode. A constant to the compiler: when false, the checks leave no code behind. */
+  /** Enables the checked mode. A constant, so the JIT compiler removes the checks when false. */
   public static final boolean CHECKED = Boolean.getBoolean("millrace.memory.checked");
 
   private static final Unsafe UNSAFE = theUnsafe();
   private static final boolean SWAPPED = ByteOrder.nativeOrder() != ByteOrder.LITTLE_ENDIAN;
   private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
-  /** A fill beyond this is worth the small object that a slice is. */
+  /** Above this size, a fill is worth the cost of allocating a MemorySegment slice. */
   private static final long SLICE_FILLED_BYTES = 64 * 1024;
 
   private static final long HASH_SEED = hashSeed();
@@ -116,21 +115,21 @@ public final class Memory {
   }
 
   /**
-   * Starts to load two cache lines of each of these blocks; returns a mixture. There is so little
-   * between two loads that the processor has them all under way at once.
+   * Prefetches two cache lines of each block, and returns a meaningless sum of the loaded values.
+   * The loop is tight enough for the CPU to overlap all loads.
    */
   public static long loadAhead(long[] blocks, int count) {
     long mixture = 0;
     for (int i = 0; i < count; i++) {
       long block = blocks[i];
-      // What lies behind a short one may be no memory, but never within the same page.
+      // The line after a short block may be unmapped, so read it only within the same page.
       long next = (block + LINE_BYTES) & -LINE_BYTES;
       mixture += getLong(block) + rawLong((next & PAGE_MASK) == 0 ? block : next);
     }
     return mixture;
   }
 
-  /** These go without the checked mode's test: for what was tested, and for the allocator. */
+  /** The raw accessors skip the checked mode; for already checked ranges and for the allocator. */
   static byte rawByte(long address) {
     return UNSAFE.getByte(address);
   }
@@ -230,7 +229,7 @@ public final class Memory {
   }
 
   /**
-   * Compares two byte strings as memcmp does, bytes unsigned; a prefix comes before what it begins.
+   * Compares two byte strings as unsigned bytes, like memcmp; a prefix sorts first.
    *
    * @return negative, zero or positive
    */
@@ -282,7 +281,7 @@ public final class Memory {
     MemorySegment.copy(from, offset, ALL, ValueLayout.JAVA_BYTE, address, n);
   }
 
-  /** A new array with the bytes of the range: allocates, so never per command. */
+  /** Copies the range into a new array. Allocates, so avoid it on the hot path. */
   public static byte[] bytes(long address, int n) {
     byte[] copy = new byte[n];
     get(address, copy, 0, n);
@@ -305,7 +304,7 @@ public final class Memory {
     return true;
   }
 
-  /** Whether the range spells {@code lowerCaseAscii} in any mixture of cases. */
+  /** Whether the range equals {@code lowerCaseAscii}, ignoring ASCII case. */
   public static boolean equalIgnoreCase(long address, int n, byte[] lowerCaseAscii) {
     if (n != lowerCaseAscii.length) {
       return false;
@@ -326,10 +325,9 @@ public final class Memory {
   }
 
   /**
-   * A 64-bit hash of the bytes, keyed by a seed drawn at random once per process so that nobody
-   * outside can choose keys that collide ({@code -Dmillrace.memory.hashSeed=} fixes it for a
-   * repeatable run). Reads 16 bytes a step and folds them by a full 64x64-bit multiplication (the
-   * construction of wyhash and rapidhash). Never stored on disk or sent.
+   * A 64-bit hash with a random per-process seed, so that clients cannot craft colliding keys
+   * ({@code -Dmillrace.memory.hashSeed=} fixes the seed for reproducible runs). Folds 16 bytes per
+   * step with a full 64x64-bit multiplication, like wyhash and rapidhash. Never persisted or sent.
    */
   public static long hash(long address, long bytes) {
     if (CHECKED) {
@@ -375,7 +373,7 @@ public final class Memory {
     return (x * y) ^ Math.unsignedMultiplyHigh(x, y);
   }
 
-  /** The range as a segment: allocates a small object, so never per command. */
+  /** Wraps the range in a segment. Allocates, so avoid it on the hot path. */
   public static MemorySegment segment(long address, long bytes) {
     if (CHECKED) {
       CheckedMemory.require(address, bytes);
@@ -384,17 +382,16 @@ public final class Memory {
   }
 
   /**
-   * The range as a direct buffer, big-endian as new buffers are: allocates a small object, so never
-   * per command. The buffer does not keep the memory alive, and its accesses escape the checked
-   * mode.
+   * Wraps the range in a big-endian direct buffer. Allocates, so avoid it on the hot path. The
+   * buffer does not keep the memory alive, and bypasses the checked mode.
    */
   public static ByteBuffer view(long address, int bytes) {
     return segment(address, bytes).asByteBuffer();
   }
 
   /**
-   * Makes a range that was allocated elsewhere (a network buffer, say) known to the checked mode,
-   * so that it may be read and written here. Does nothing when the mode is off. Any thread.
+   * Registers an externally allocated range, such as a network buffer, with the checked mode so
+   * that it may be accessed. Does nothing if the mode is off. Any thread.
    */
   public static void adopt(long address, long bytes) {
     if (CHECKED) {
@@ -402,7 +399,7 @@ public final class Memory {
     }
   }
 
-  /** Takes back {@link #adopt}; the address is the one adopted. Any thread. */
+  /** Unregisters the range that was passed to {@link #adopt} with this address. Any thread. */
   public static void disown(long address) {
     if (CHECKED) {
       CheckedMemory.disown(address);

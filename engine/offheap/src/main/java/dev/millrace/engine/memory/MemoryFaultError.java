@@ -1,25 +1,25 @@
 package dev.millrace.engine.memory;
 
 /**
- * A misuse of off-heap memory found by the checked mode: a defect of the program, never of its
- * input. An {@link Error} so that no handler of ordinary failures swallows it.
+ * An invalid use of off-heap memory, detected by the checked mode. It always indicates a bug, never
+ * bad input, and is an {@link Error} so that ordinary exception handlers do not swallow it.
  */
 public final class MemoryFaultError extends Error {
   private static final long serialVersionUID = 1L;
 
-  /** What was done wrong. */
+  /** The kind of misuse. */
   public enum Fault {
-    /** An access that begins inside an allocation and ends, or begins, outside of it. */
+    /** An access that extends beyond the bounds of an allocation. */
     OUT_OF_BOUNDS,
     /** An access to memory that was freed. */
     USE_AFTER_FREE,
     /** A second free of one allocation. */
     DOUBLE_FREE,
-    /** A free or reallocation of an address that no allocation begins at. */
+    /** A free or reallocation of an address that is not the start of an allocation. */
     NOT_AN_ALLOCATION,
     /** An access to memory that belongs to no allocation. */
     WILD_ACCESS,
-    /** An allocation still there when its allocator was closed. */
+    /** An allocation that was still live when its allocator was closed. */
     LEAK,
     /** An allocator used by a thread that does not own it. */
     WRONG_THREAD
@@ -32,7 +32,6 @@ public final class MemoryFaultError extends Error {
     this.fault = fault;
   }
 
-  /** What was done wrong. */
   public Fault fault() {
     return fault;
   }

@@ -1,14 +1,14 @@
 package dev.millrace.engine.memory;
 
 /**
- * There is no memory for something of the length asked for: the system gave none, or it would take
- * too much of the Java heap. Unlike the end of the heap it ends what was being done, not the
- * process, for what is smaller may still be had.
+ * Thrown when the OS refuses an allocation, or it would use too much of the Java heap. Unlike heap
+ * exhaustion, this aborts only the current operation, because smaller allocations may still
+ * succeed.
  */
 public final class MemoryRefusedError extends OutOfMemoryError {
   private static final long serialVersionUID = 1;
 
-  /** Says what was refused, and why. */
+  /** Creates an error whose message names the allocation and the reason. */
   public MemoryRefusedError(String message) {
     super(message);
   }

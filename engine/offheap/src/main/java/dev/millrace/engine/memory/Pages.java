@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.LongAdder;
  * <p>Threads: any.
  */
 public final class Pages {
-  /** Granularity of every length here. Linux on x86-64 and, by default, on aarch64. */
+  /** The page size of Linux on x86-64 and, by default, on aarch64. Lengths are rounded to it. */
   public static final long PAGE_BYTES = 4096;
 
   /** Size and alignment of a transparent huge page on both architectures with 4 KiB pages. */
@@ -48,7 +48,7 @@ public final class Pages {
    *
    * @param bytes length, rounded up to whole pages
    * @return the page-aligned address
-   * @throws MemoryRefusedError when the system has no more, with the length and errno
+   * @throws MemoryRefusedError if mmap fails; the message has the length and errno
    */
   public static long map(long bytes) {
     if (bytes <= 0) {
@@ -90,13 +90,13 @@ public final class Pages {
     return address;
   }
 
-  /** Gives mapped pages back. Touching them afterwards kills the process. */
+  /** Unmaps pages. Accessing them afterwards crashes the process. */
   public static void unmap(long address, long bytes) {
     long rounded = roundUp(bytes);
     long result = MUNMAP.call(address, rounded);
     if (result == NO_MEMORY) {
-      // It would split a mapping in two, and there are as many as the system allows: the address
-      // space is lost, its memory is not.
+      // Splitting the mapping would exceed the limit on mappings. Release the memory and leak only
+      // the address space.
       discard(address, rounded);
       return;
     }
@@ -114,9 +114,9 @@ public final class Pages {
   }
 
   /**
-   * Grows or shrinks a mapping where it stands.
+   * Resizes a mapping in place.
    *
-   * @return false when what lies behind it is taken; nothing has changed then
+   * @return false, without any change, if the following addresses are in use
    */
   static boolean resize(long address, long oldBytes, long newBytes) {
     long result = MREMAP.call(address, roundUp(oldBytes), roundUp(newBytes));
@@ -129,7 +129,7 @@ public final class Pages {
     return true;
   }
 
-  /** Moves the pages of a mapping over another of the new length, without copying their bytes. */
+  /** Remaps pages onto an existing mapping of the new length, without copying them. */
   static void moveOver(long from, long oldBytes, long to, long newBytes) {
     long result =
         MREMAP.call(
@@ -148,19 +148,19 @@ public final class Pages {
   }
 
   /**
-   * Asks for huge pages, which save most of the address translations of random access. Advice only:
-   * a kernel without them is no error.
+   * Requests transparent huge pages, which avoid most TLB misses on random access. Only a hint;
+   * ignored if the kernel lacks support.
    */
   public static void adviseHuge(long address, long bytes) {
     advise(address, bytes, MADV_HUGEPAGE);
   }
 
-  /** Asks for no huge pages, where few of the small ones will be touched. Advice only. */
+  /** Disables huge pages for a sparsely used range. Only a hint. */
   static void adviseSmall(long address, long bytes) {
     advise(address, bytes, MADV_NOHUGEPAGE);
   }
 
-  /** Gives the memory behind mapped pages back; they stay mapped and read as zeros. */
+  /** Returns the pages' physical memory to the OS; they stay mapped and read as zeros. */
   public static void discard(long address, long bytes) {
     advise(address, roundUp(bytes), MADV_DONTNEED);
   }
@@ -178,15 +178,13 @@ public final class Pages {
     }
   }
 
-  /**
-   * Lets every other thread run before the calling one (setpriority, which Linux does by thread).
-   */
+  /** Gives the calling thread the lowest priority; setpriority is per-thread on Linux. */
   static void giveWay() {
     long result = SETPRIORITY.call(PRIO_PROCESS, CALLING_THREAD, NICEST);
     assert result == 0 : "setpriority: " + SystemCall.describe(result);
   }
 
-  /** Bytes mapped here and not unmapped, by the whole process. */
+  /** Bytes currently mapped through this class, process-wide. */
   public static long mappedBytes() {
     return MAPPED_BYTES.sum();
   }

@@ -8,20 +8,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Mappings of whole huge pages that another thread maps and touches before they are needed. The
- * system zeroes a page at its first touch, a huge one in about a quarter of a millisecond, and
- * where a hypervisor must find the memory first, in five: on the executor that would be a stall
- * (law L6), and longer ones when a table of many pages begins.
+ * Huge-page mappings that a background thread maps and prefaults. The kernel zeroes a page on first
+ * touch, which takes about 0.25 ms for a huge page, or 5 ms if a hypervisor must back it first.
+ * That would stall the executor (L6), especially for a new table of many pages.
  *
- * <p>What is prepared and never taken is bounded: {@link #KEPT} mappings, an older one being given
- * back for a newer.
+ * <p>At most {@link #KEPT} unused mappings are kept; a new one evicts an older one.
  *
- * <p>Owned by: the thread of the allocator; one thread of the process prepares for all.
+ * <p>Owned by: the allocator's thread; all allocators share one background thread.
  */
 final class PreparedPages {
   private static final int KEPT = 3;
 
-  /** After so many bytes others have a turn, so that no chunk waits for a large table. */
+  /** Bytes prefaulted per task, so that a large table does not delay a slab chunk. */
   private static final long TURN_BYTES = 4 * Pages.HUGE_PAGE_BYTES;
 
   private static final boolean HUGE_PAGES =
@@ -35,7 +33,7 @@ final class PreparedPages {
   private int turn;
   private boolean used;
 
-  /** One mapping on its way. The state is an address once it is ready. */
+  /** A mapping being prefaulted. Once it is ready, the state holds its address. */
   private static final class Mapping {
     private static final long UNDERWAY = 0;
     private static final long GIVEN_UP = 1;
@@ -48,10 +46,10 @@ final class PreparedPages {
     }
 
     /**
-     * Takes it over.
+     * Takes ownership of the mapping.
      *
-     * @return its address; 0 when it is not ready, and will be given back as soon as it would be,
-     *     or when there was no memory for it
+     * @return its address, or 0 if mmap failed or it is not ready; the background thread then
+     *     unmaps it
      */
     long takeOver() {
       long address = state.getAndSet(GIVEN_UP);
@@ -73,14 +71,14 @@ final class PreparedPages {
       try {
         touch(map(bytes), 0);
       } catch (OutOfMemoryError e) {
-        // Whoever needs it maps for itself, and reports that.
+        // The allocator will retry the mmap itself and report the failure.
         state.set(GIVEN_UP);
       }
     }
 
     private void touch(long address, long from) {
       long to = Math.min(bytes, from + TURN_BYTES);
-      // Touched and not populated by madvise, which would keep the owner from mapping meanwhile.
+      // Touch the pages, because populating by madvise would block the owner's mmap calls.
       for (long at = from; at < to && state.get() == UNDERWAY; at += Pages.PAGE_BYTES) {
         Memory.rawPutLong(address + at, 0);
       }
@@ -92,15 +90,15 @@ final class PreparedPages {
     }
   }
 
-  /** All allocators share one kernel thread, so a simulation prepares nothing. */
+  /** Prefaulting is disabled in a simulation, because it runs on a shared kernel thread. */
   PreparedPages(Environment environment) {
     preparesAhead = environment.hasKernelThreads();
   }
 
   /**
-   * Has a mapping of that length prepared, unless one is or is being so.
+   * Starts prefaulting a mapping of this size, unless one is ready or in progress.
    *
-   * @return whether there is nothing to wait for: it is ready, or there was no memory for it
+   * @return true if there is nothing to wait for: it is ready, or mmap failed
    */
   boolean prepare(long bytes) {
     if (!preparesAhead) {
@@ -124,17 +122,16 @@ final class PreparedPages {
   }
 
   /**
-   * A mapping of zeros of that length, at a multiple of a huge page: a prepared one when one is
-   * ready, else a fresh one.
+   * Returns a zeroed, huge-page-aligned mapping of this size, prefaulted if one is ready.
    *
-   * @throws OutOfMemoryError when the system has no more
+   * @throws OutOfMemoryError if mmap fails
    */
   long take(long bytes) {
     for (int i = 0; i < KEPT; i++) {
       Mapping mapping = kept[i];
       if (mapping != null && mapping.bytes == bytes) {
         if (bytes == Pages.HUGE_PAGE_BYTES && !mapping.isDone()) {
-          // It serves as the next chunk. Giving it up would have the kernel zero a page in vain.
+          // Keep it for the next chunk; cancelling would waste the kernel's work of zeroing it.
           return map(bytes);
         }
         kept[i] = null;
@@ -145,7 +142,7 @@ final class PreparedPages {
     return map(bytes);
   }
 
-  /** Has the other thread unmap what was prepared for tables that have not grown into it. */
+  /** Unmaps unused table mappings on the background thread. */
   void releaseTables() {
     for (int i = 0; i < KEPT; i++) {
       Mapping mapping = kept[i];
@@ -156,7 +153,7 @@ final class PreparedPages {
     }
   }
 
-  /** Gives all back; when it returns nothing is left mapped, not even what was given up before. */
+  /** Unmaps everything, and waits until previously cancelled mappings are unmapped too. */
   void close() {
     for (int i = 0; i < KEPT; i++) {
       Mapping mapping = kept[i];
@@ -166,14 +163,13 @@ final class PreparedPages {
       }
     }
     if (used) {
-      // A mapping given up in the midst of its turn may have its next turn queued behind the first
-      // of these; the second comes after that.
+      // Wait twice: a running task may queue its continuation behind the first wait.
       awaitTurn();
       awaitTurn();
     }
   }
 
-  /** On few processors it would run in the executor's place each time it is woken. */
+  /** Creates a low-priority thread, so that it does not preempt the executor on few cores. */
   private static Thread thread(Runnable work) {
     return Thread.ofPlatform()
         .name("prepared-pages")
@@ -200,7 +196,7 @@ final class PreparedPages {
     return address;
   }
 
-  /** Asks for huge pages, unless they are switched off. */
+  /** Requests huge pages, unless they are disabled. */
   static void adviseHuge(long address, long bytes) {
     if (HUGE_PAGES) {
       Pages.adviseHuge(address, bytes);

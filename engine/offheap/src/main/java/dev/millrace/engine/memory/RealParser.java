@@ -5,14 +5,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * Reads doubles from text in off-heap memory as C's {@code strtod} does: blanks before it, a sign,
- * decimal or hexadecimal digits with a point and an exponent, {@code inf}, {@code infinity}, {@code
- * nan}; what stands behind the number is left. The double is the nearest one, ties to even.
+ * Parses doubles from off-heap text like C's {@code strtod}: leading whitespace, a sign, decimal or
+ * hexadecimal digits with a point and an exponent, {@code inf}, {@code infinity} or {@code nan}.
+ * Trailing bytes are not consumed. Rounds to nearest, ties to even.
  *
- * <p>Decimal text is turned by one or two products of 128 bits with a table of powers of five
- * (Lemire, "Number parsing at a gigabyte per second", 2021), without allocation; only hexadecimal
- * text, and text of more than 19 digits that lies next to the middle between two doubles, goes
- * through the library.
+ * <p>Decimal text is converted without allocation by one or two 128-bit multiplications with a
+ * table of powers of five (Lemire, "Number parsing at a gigabyte per second", 2021). Only
+ * hexadecimal text, and near-halfway cases with more than 19 digits, fall back to the JDK.
  *
  * <p>Owned by: one thread.
  */
@@ -25,7 +24,7 @@ public final class RealParser {
   private static final int MANTISSA_BITS = 52;
   private static final int INFINITE = 0x7FF;
 
-  /** 5 to the power of {@link #POWER_MIN} has 795 zeros behind the point, then 128 bits to keep. */
+  /** Fixed-point precision: 5^{@link #POWER_MIN} needs 795 leading zero bits plus 128 more. */
   private static final int INVERSE_BITS = 1024;
 
   /** The highest 128 bits of each power of five, high word first. */
@@ -36,8 +35,8 @@ public final class RealParser {
   private boolean outOfRange;
 
   /**
-   * Makes each power from its neighbour, for the table is made at every start: a quotient cut to a
-   * whole number and divided again is cut as if it had been divided at once.
+   * Derives each power from the previous one, to keep startup fast. Repeated truncating division
+   * gives the same result as a single division.
    */
   private static long[] fives() {
     long[] table = new long[2 * (POWER_MAX - POWER_MIN + 1)];
@@ -50,7 +49,7 @@ public final class RealParser {
     BigInteger inverse = BigInteger.ONE.shiftLeft(INVERSE_BITS);
     for (int q = -1; q >= POWER_MIN; q--) {
       inverse = inverse.divide(five);
-      // Rounded up where the product may be exact, so that it is never below the truth.
+      // Round up where the product may be exact, so that it never underestimates.
       put(table, q, inverse, q >= -27 ? 1 : 0);
     }
     return table;
@@ -63,22 +62,22 @@ public final class RealParser {
     table[index + 1] = power.shiftRight(bits - 128).longValue() + roundedUp;
   }
 
-  /** The double that was read; 0 when there was none. */
+  /** The parsed value, or 0 if there was no number. */
   public double value() {
     return value;
   }
 
-  /** How many bytes were read, blanks before the number included; 0 when there was none. */
+  /** Bytes consumed, including leading whitespace; 0 if there was no number. */
   public int consumed() {
     return consumed;
   }
 
-  /** Whether the number is too large for a double, or not zero but turned to zero. */
+  /** Whether the number overflowed, or underflowed to zero. */
   public boolean outOfRange() {
     return outOfRange;
   }
 
-  /** Reads a double from the beginning of these bytes; a zero byte ends them. */
+  /** Parses a double at the start of the range, stopping at a NUL byte. */
   public void parse(long address, int length) {
     value = 0;
     consumed = 0;
@@ -177,7 +176,7 @@ public final class RealParser {
     outOfRange = Double.isInfinite(value) || (value == 0 && digits != 0);
   }
 
-  /** Reads an exponent, if there is one, and moves {@link #consumed} behind it. */
+  /** Parses an optional exponent and advances {@link #consumed} past it. */
   private int exponent(long address, int from, int length) {
     if (from == length || (Memory.getByte(address + from) | 0x20) != 'e') {
       return 0;
@@ -244,7 +243,7 @@ public final class RealParser {
         && q <= 23
         && (mantissa & 3) == 1
         && mantissa << shift == high) {
-      mantissa &= ~1L; // exactly in the middle: to even
+      mantissa &= ~1L; // exactly halfway: round to even
     }
     mantissa += mantissa & 1;
     mantissa >>>= 1;
@@ -259,7 +258,7 @@ public final class RealParser {
     return Double.longBitsToDouble((long) exponent << MANTISSA_BITS | mantissa);
   }
 
-  /** Reads hexadecimal digits behind "0x"; false when there are none, and "0" is the number. */
+  /** Parses hex digits after "0x". Returns false if there are none, so the number is just "0". */
   private boolean hexadecimal(long address, int from, int length) {
     int at = from + 2;
     boolean any = false;

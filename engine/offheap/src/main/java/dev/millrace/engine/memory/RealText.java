@@ -6,11 +6,11 @@ import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Doubles as text in off-heap memory, as C's {@code printf("%.17g")} writes them: enough digits
- * that reading gives the same double again. Stateless; any thread.
+ * Formats doubles into off-heap memory like C's {@code printf("%.17g")}, which round-trips exactly.
+ * Stateless and thread-safe.
  *
- * <p>Nothing is allocated for whole numbers below 1e17 and for what lies between 1e-5 and 1e17: the
- * digits come from one exact product of 128 bits, rounded half to even.
+ * <p>Integers below 1e17 and values between 1e-5 and 1e17 need no allocation: the digits come from
+ * one exact 128-bit product, rounded half to even.
  */
 public final class RealText {
   /** The longest text: a minus, 17 digits, a point, e, a sign and three digits. */
@@ -36,9 +36,9 @@ public final class RealText {
   private RealText() {}
 
   /**
-   * Writes the text; inf, -inf and nan as these words.
+   * Formats a value; non-finite values become inf, -inf or nan.
    *
-   * @return how many bytes that was, {@link #MAX_LENGTH} at most
+   * @return the length written, at most {@link #MAX_LENGTH}
    */
   public static int write(double value, long to) {
     if (Double.isNaN(value)) {
@@ -66,12 +66,12 @@ public final class RealText {
   }
 
   /**
-   * Writes a number below 2^63 / 10^decimals in size (unsigned: 2^64) with so many digits behind
-   * the point, rounded half to even, as {@code printf("%.4f")} does.
+   * Formats a value with a fixed number of decimals, rounded half to even, like {@code
+   * printf("%.4f")}. Its magnitude must be below 2^63 / 10^decimals (unsigned: 2^64).
    *
    * @param decimals up to 19
-   * @param trimmed whether zeros at the end are left out, and the point when nothing follows it
-   * @return how many bytes that was
+   * @param trimmed whether to omit trailing zeros and a trailing point
+   * @return the length written
    */
   public static int writeFixed(double value, int decimals, boolean trimmed, long to) {
     long bits = Double.doubleToRawLongBits(value);
@@ -121,7 +121,7 @@ public final class RealText {
   }
 
   /**
-   * A fraction m / 2^k, m below 2^53 and k below 70, as the whole number nearest to it times 10^p.
+   * Formats m / 2^k (m below 2^53, k below 70) by scaling it by 10^p and rounding to an integer.
    */
   private static long exact(double size, long to) {
     long bits = Double.doubleToRawLongBits(size);
@@ -149,7 +149,7 @@ public final class RealText {
     return layOut(digits, count, exponent, to);
   }
 
-  /** The power of ten of the first digit. The doubles compared with lie just above those powers. */
+  /** Returns the decimal exponent. Each literal below is slightly above its exact power of ten. */
   private static int exponent(double size) {
     if (size >= 1) {
       return Decimal.length((long) size) - 1;
@@ -166,7 +166,7 @@ public final class RealText {
     return size >= 1e-4 ? -4 : -5;
   }
 
-  /** The 128-bit number over 2^shift, rounded half to even. */
+  /** Divides a 128-bit number by 2^shift, rounding half to even. */
   private static long rounded(long high, long low, int shift) {
     long whole;
     int half;
@@ -186,7 +186,7 @@ public final class RealText {
     return half > 0 || (half == 0 && (whole & 1) != 0) ? whole + 1 : whole;
   }
 
-  /** Digits without trailing zeros, the first of which stands for 10^exponent, as %g shows them. */
+  /** Formats digits like %g. They have no trailing zeros, and the first has weight 10^exponent. */
   private static long layOut(long digits, int count, int exponent, long to) {
     if (exponent < -4 || exponent >= DIGITS) {
       return layOutScientific(digits, count, exponent, to);

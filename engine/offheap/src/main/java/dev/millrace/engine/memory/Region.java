@@ -4,10 +4,10 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A block of whole pages for itself: I/O buffers and the like. Zeroed when new, known to the
- * checked mode from construction to {@link #close()}.
+ * A dedicated memory mapping, such as an I/O buffer. Initially zeroed, and registered with the
+ * checked mode until {@link #close()}.
  *
- * <p>Owned by: whoever holds it; any thread may create, read, write and close it.
+ * <p>Owned by: its holder; any thread may create, read, write and close it.
  */
 public final class Region implements AutoCloseable {
   private static final int LINE_BYTES = 64;
@@ -25,8 +25,8 @@ public final class Region implements AutoCloseable {
   /**
    * Maps a region.
    *
-   * @param bytes length; {@link #bytes()} is exactly this, the pages behind it are rounded up
-   * @throws OutOfMemoryError when the system has no more
+   * @param bytes the length, returned by {@link #bytes()}; the mapping is rounded up to whole pages
+   * @throws OutOfMemoryError if mmap fails
    */
   public Region(long bytes) {
     this(bytes, 0);
@@ -42,8 +42,9 @@ public final class Region implements AutoCloseable {
   }
 
   /**
-   * A region that begins somewhere within its first page. For many buffers of which only the first
-   * bytes are used: on page boundaries those would all compete for the same few cache sets.
+   * Creates a region that starts at a varying offset in its first page. Use it for numerous buffers
+   * of which only the first bytes are used; if page-aligned, they would compete for the same cache
+   * sets.
    */
   public static Region staggered(long bytes) {
     return new Region(bytes, LINE_BYTES * Math.floorMod(STAGGERED.getAndIncrement(), OFFSETS));
@@ -61,7 +62,7 @@ public final class Region implements AutoCloseable {
     return address;
   }
 
-  /** Length in bytes, as asked for. */
+  /** The requested length in bytes. */
   public long bytes() {
     return bytes;
   }

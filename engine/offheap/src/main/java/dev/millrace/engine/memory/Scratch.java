@@ -1,8 +1,8 @@
 package dev.millrace.engine.memory;
 
 /**
- * Room for what one command works out before it keeps or sends it. It grows to what is asked for,
- * and gives back at {@link #done} what was more than it keeps.
+ * A scratch buffer for one command's intermediate results. It grows on demand, and {@link #done}
+ * shrinks it if it has become large.
  *
  * <p>Owned by: executor thread.
  */
@@ -12,10 +12,7 @@ public final class Scratch implements AutoCloseable {
 
   private Region region = new Region(BYTES_MIN);
 
-  /**
-   * Room for so many bytes, whose content is unspecified. What was handed out before is no longer
-   * good.
-   */
+  /** Returns the address of {@code bytes} uninitialized bytes, invalidating earlier addresses. */
   public long room(long bytes) {
     if (bytes > region.bytes()) {
       region = region.exchange(bytes);
@@ -23,7 +20,7 @@ public final class Scratch implements AutoCloseable {
     return region.address();
   }
 
-  /** Says that what was handed out is no longer used. */
+  /** Signals that the buffer is no longer in use. */
   public void done() {
     if (region.bytes() > BYTES_KEPT) {
       region = region.exchange(BYTES_MIN);

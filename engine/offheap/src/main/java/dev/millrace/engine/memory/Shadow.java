@@ -4,12 +4,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the checked mode knows of a range of pages: a slab of blocks, or one block or region of its
- * own. Kept after its memory is gone, as the tombstone that explains a late access, until the pages
- * are mapped for something else.
+ * The checked mode's metadata for a range of pages: a slab, or a single block or region. It
+ * outlives the memory as a tombstone for diagnosing use after free, until the pages are reused.
  *
- * <p>Owned by: the thread that allocates and frees here; other threads read it in {@link #holds},
- * seeing the state the access they check was published with.
+ * <p>Owned by: the thread that allocates and frees. Other threads read it in {@link #holds}, and
+ * see the state as of the publication of the address.
  */
 final class Shadow {
   private static final byte NEVER = 0;
@@ -38,9 +37,9 @@ final class Shadow {
     this.freed = new AllocationSite[capacity];
   }
 
-  /** One live range by itself. */
+  /** Creates the shadow of a single live range. */
   static Shadow single(@Nullable Object owner, long address, long bytes) {
-    // Whatever lies behind it on its pages is out of its bounds, not wild.
+    // The huge block size makes accesses past the end count as out of bounds rather than wild.
     Shadow shadow = new Shadow(owner, address, 1L << 47, 1);
     shadow.allocate(address, bytes, AllocationSite.here());
     return shadow;
@@ -65,9 +64,7 @@ final class Shadow {
     allocated[index] = site;
   }
 
-  /**
-   * Marks the block that begins at the address as freed; returns the length it was asked for with.
-   */
+  /** Marks the block at the address as freed, and returns its requested length. */
   long free(long address, AllocationSite site) {
     int index = requireLive(address, "freed");
     states[index] = FREED;
@@ -84,7 +81,7 @@ final class Shadow {
     bounds[requireLive(address, "used as a block")] = usable;
   }
 
-  /** The memory is gone with its allocator: whatever was live is freed here. */
+  /** Marks all live blocks as freed, because their allocator has released its memory. */
   void abandon() {
     AllocationSite site = null;
     for (int i = 0; i < states.length; i++) {

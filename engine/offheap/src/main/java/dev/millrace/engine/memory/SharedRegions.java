@@ -8,35 +8,35 @@ import static dev.millrace.engine.memory.Memory.rawPutLong;
 import java.util.Arrays;
 
 /**
- * Places for large blocks, many to a mapping: the system allows a process some 65,000 mappings,
- * however much memory there is. A place is address space; only the pages that are touched take
- * memory, so a place may be much longer than its block, which then grows where it stands.
+ * Packs many large blocks into each mapping, because Linux limits a process to about 65,000
+ * mappings. Each block gets a slot ("place") of address space. Only touched pages use memory, so a
+ * slot may be much larger than its block, which can then grow in place.
  *
  * <pre>
- * region (64 MiB, aligned) = [place 0: the header] [place 1] [place 2] ...
- * place                    = 256 KiB, or twice, 4, 8, 16 or 32 times as much, alike in a region
+ * region (64 MiB, aligned) = [slot 0: the header] [slot 1] [slot 2] ...
+ * slot                     = 256 KiB times 1, 2, 4, 8, 16 or 32; one size per region
  *
- * header:  0 int kind (log2 of place / 256 KiB)   4 int used places
- *          8 long previous, 16 long next region of the kind with room
+ * header:  0 int kind (log2 of slot size / 256 KiB)   4 int used slots
+ *          8 long previous, 16 long next region of this kind with a free slot
  *         24 long previous, 32 long next of all regions
- *         64 long[4] free places, one bit each
+ *         64 long[4] bitmap of free slots
  * </pre>
  *
- * The last empty region of a kind is kept for a quick return, and of the shorter kinds the last
- * place given back, with its memory: a value that takes another's place finds it there, and to zero
- * pages takes a small part of the time that the system needs to find fresh ones.
+ * One empty region of each kind is cached. Each of the smaller kinds also caches one freed slot
+ * with its pages, so that overwriting a value reuses them: zeroing pages is much faster than
+ * faulting in new ones.
  *
  * <p>Owned by: the thread of its allocator.
  */
 final class SharedRegions {
-  /** The longest place there is. */
+  /** The largest slot size. */
   static final long PLACE_BYTES_MAX = 8L << 20;
 
   private static final long PLACE_BYTES_MIN = SlabHeap.SLAB_BYTES;
   private static final long REGION_BYTES = 64L << 20;
   private static final int KINDS = 6;
 
-  /** Kinds of which a place is kept with its memory: to zero a longer one would be a stall. */
+  /** Number of slot sizes that cache a freed slot. Zeroing a larger slot would cause a stall. */
   private static final int KINDS_KEPT = 3;
 
   private static final int KIND = 0;
@@ -56,7 +56,7 @@ final class SharedRegions {
     }
   }
 
-  /** Length of the shortest place that holds so many bytes, {@link #PLACE_BYTES_MAX} at most. */
+  /** The smallest slot size that fits {@code bytes}, up to {@link #PLACE_BYTES_MAX}. */
   static long placeBytesFor(long bytes) {
     return PLACE_BYTES_MIN << kindFor(bytes);
   }
@@ -66,9 +66,9 @@ final class SharedRegions {
   }
 
   /**
-   * Takes a place that holds so many bytes. It begins at a multiple of 256 KiB.
+   * Allocates a 256 KiB-aligned slot of at least {@code bytes}.
    *
-   * @throws OutOfMemoryError when the system maps no more
+   * @throws OutOfMemoryError if mmap fails
    */
   long take(long bytes, BlockUse use) {
     int kind = kindFor(bytes);
@@ -108,10 +108,10 @@ final class SharedRegions {
   }
 
   /**
-   * Gives a place back.
+   * Frees a slot.
    *
-   * @param touchedBytes from its beginning, in whole pages; their memory goes back to the system,
-   *     but for the last place of a kind
+   * @param touchedBytes the used prefix, in whole pages; returned to the OS unless the slot is
+   *     cached
    */
   void giveBack(long place, long touchedBytes) {
     int kind = rawInt((place & -REGION_BYTES) + KIND);
@@ -140,7 +140,7 @@ final class SharedRegions {
     }
   }
 
-  /** Gives back what is kept for a quick return. */
+  /** Releases the cached slots and empty regions. */
   void trim() {
     for (int kind = 0; kind < KINDS_KEPT; kind++) {
       if (kept[kind] != 0) {
@@ -160,7 +160,7 @@ final class SharedRegions {
     }
   }
 
-  /** Unmaps all regions of which nothing is lent, places in use included. None is taken after. */
+  /** Unmaps all regions without lent blocks, even if in use. No allocation may follow. */
   void unmapAllBut(Loans loans) {
     long region = all.first();
     while (region != 0) {
@@ -177,14 +177,14 @@ final class SharedRegions {
     }
   }
 
-  /** Place 0 is the header's. */
+  /** Usable slots per region; slot 0 holds the header. */
   private static int capacity(int kind) {
     return (int) (REGION_BYTES / PLACE_BYTES_MIN >>> kind) - 1;
   }
 
   private long open(int kind) {
     long region = Pages.mapAligned(REGION_BYTES, REGION_BYTES);
-    // A huge page would take memory for places that are free, or mostly unused.
+    // Huge pages would waste memory on free or mostly unused slots.
     Pages.adviseSmall(region, REGION_BYTES);
     rawPutInt(region + KIND, kind);
     for (int index = 1; index <= capacity(kind); index++) {

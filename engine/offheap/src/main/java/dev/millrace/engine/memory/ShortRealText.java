@@ -47,9 +47,9 @@ public final class ShortRealText {
   private ShortRealText() {}
 
   /**
-   * Writes the text; inf, -inf and nan as these words.
+   * Formats a value; non-finite values become inf, -inf or nan.
    *
-   * @return its length, {@link #MAX_LENGTH} at most
+   * @return the length written, at most {@link #MAX_LENGTH}
    */
   public static int write(double value, long to) {
     if (value == 0 || !Double.isFinite(value)) {
@@ -100,11 +100,11 @@ public final class ShortRealText {
   }
 
   /**
-   * Takes digits of the interval's top until what is left of it lies inside the interval.
+   * Generates digits of the upper bound until the truncated value is inside the rounding interval.
    *
-   * @param toValue the distance from the top to the number itself
-   * @param point how many bits lie behind the binary point
-   * @param power the power of ten that the scaled number stands for
+   * @param toValue the distance from the upper bound to the value
+   * @param point the number of fraction bits
+   * @param power the decimal exponent of the scaled value
    */
   private static long digits(long top, long toValue, long width, int point, int power, long to) {
     long one = 1L << point;

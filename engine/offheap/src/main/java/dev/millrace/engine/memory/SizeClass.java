@@ -1,8 +1,8 @@
 package dev.millrace.engine.memory;
 
 /**
- * The sizes a slab hands out: every multiple of 8 up to 256, then eight sizes per doubling up to 32
- * KiB, so that at most an eighth of a block above 256 bytes is spare. Classes count from 1.
+ * The block sizes of slabs: every multiple of 8 up to 256, then eight sizes per doubling up to 32
+ * KiB, so that a block above 256 bytes wastes at most 1/8. Classes are numbered from 1.
  */
 final class SizeClass {
   /** The largest block that comes from a slab; above it an allocation has pages of its own. */

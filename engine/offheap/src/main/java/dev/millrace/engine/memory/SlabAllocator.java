@@ -5,26 +5,26 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Allocates off-heap memory in size classes and accounts for every byte of it. Blocks are
- * 8-aligned; a block whose length is a multiple of 64 begins on a cache line (outside the checked
- * mode). New memory holds anything unless {@link #allocateZeroed} gave it.
+ * An off-heap allocator with size classes and exact accounting. Blocks are 8-byte aligned; outside
+ * the checked mode, a block whose length is a multiple of 64 is cache-line aligned. Memory is
+ * uninitialized unless it comes from {@link #allocateZeroed}.
  *
- * <p>Small blocks, up to 32 KiB, come from slabs: every multiple of 8 bytes up to 256, then at most
- * an eighth to spare. Empty slabs return to the system. Larger blocks have whole pages, whose
- * memory returns to the system at once; only those above 8 MiB are mapped one by one.
+ * <p>Blocks up to 32 KiB come from slabs: every multiple of 8 bytes up to 256, then with at most
+ * 1/8 waste. Empty slabs return to the OS. Larger blocks use whole pages, which return to the OS
+ * when freed; only blocks above 8 MiB get their own mapping.
  *
- * <p>In the checked mode each block also knows its exact length, the site of its allocation and
- * whether it is live; it is followed by a guard, and once freed it is filled with 0xDD and kept
- * from reuse for a while. The accounting is the same in both modes.
+ * <p>The checked mode also tracks each block's exact length, allocation site and liveness, adds
+ * guard bytes, and fills freed blocks with 0xDD and quarantines them. The accounting is the same in
+ * both modes.
  *
- * <p>Owned by: one thread, the first that allocates; {@link #handOver()} frees it for the next. The
- * checked mode enforces that.
+ * <p>Owned by: the first thread that allocates, until {@link #handOver()}. The checked mode
+ * enforces this.
  */
 public final class SlabAllocator implements AutoCloseable {
-  /** Far beyond any machine's memory: a length above it is a defect of the caller. */
+  /** Far more than any machine's memory; a larger request is a bug in the caller. */
   private static final long MAX_BYTES = 1L << 46;
 
-  // Exchanged with those of another allocator by exchange().
+  // Not final, because exchange() swaps them with another allocator's.
   private @Nullable CheckedHeap checked;
   private SlabHeap slabs;
   private PreparedPages prepared;
@@ -52,9 +52,9 @@ public final class SlabAllocator implements AutoCloseable {
   /**
    * Allocates a block.
    *
-   * @param bytes at least this many; 0 counts as 1
+   * @param bytes the minimum size; 0 counts as 1
    * @return its address, never 0
-   * @throws OutOfMemoryError when the system has no more
+   * @throws OutOfMemoryError if the OS refuses more memory
    */
   public long allocate(long bytes) {
     return allocate(bytes, BlockUse.OVERWRITTEN);
@@ -72,14 +72,12 @@ public final class SlabAllocator implements AutoCloseable {
     return block;
   }
 
-  /** Allocates a block of zeros. A large one is not touched by it: the pages are zero already. */
+  /** Allocates a zero-filled block. The fresh pages of a large block need not be touched. */
   public long allocateZeroed(long bytes) {
     return zeroed(allocate(bytes, BlockUse.ZEROS), bytes);
   }
 
-  /**
-   * As {@link #allocateZeroed}, for what will be read here and there: huge pages make it faster.
-   */
+  /** Like {@link #allocateZeroed}, for randomly accessed tables, which benefit from huge pages. */
   public long allocateTable(long bytes) {
     return zeroed(allocate(bytes, BlockUse.TABLE), bytes);
   }
@@ -92,17 +90,17 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Has another thread prepare the memory of a large table that will be asked for soon, and touched
-   * all over; the length must then be the same. Of a small one nothing is prepared.
+   * Starts prefaulting, in the background, a large table that will soon be allocated with exactly
+   * this length. Does nothing for a small table.
    *
-   * @return whether there is nothing to wait for
+   * @return true if the table can be allocated without waiting
    */
   public boolean prepare(long bytes) {
     return bytes <= SizeClass.MAX_BYTES
         || large.prepare(Memory.CHECKED ? CheckedHeap.rawBytesFor(bytes) : bytes);
   }
 
-  /** Frees a block that this allocator gave. */
+  /** Frees a block from this allocator. */
   public void free(long address) {
     if (Memory.CHECKED) {
       usedBytes -= accountedBytes(checkedHeap().free(address));
@@ -113,29 +111,29 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Lends a large block to be read by another thread. It stays where it is until it is given back,
-   * even if it is freed meanwhile or the allocator closed; while it {@link #isLent} the owner must
-   * neither write to it nor reallocate it.
+   * Lends a large block to another thread for reading. It stays valid until it is returned, even if
+   * it is freed or the allocator is closed. While it {@link #isLent}, the owner must not write to
+   * it or reallocate it.
    *
-   * @return null when the block is a small one, or too many are lent
+   * @return null if the block is small, or too many are lent
    */
   public @Nullable Loan lend(long block) {
     return LargeBlocks.isLarge(block) ? large.loans().lend(block) : null;
   }
 
-  /** Whether somebody may still read a block that was lent to him. */
+  /** Whether a borrower may still be reading the block. */
   public boolean isLent(long block) {
     return large.loans().isLent(block);
   }
 
-  /** Returns to the system the blocks that were freed while they were lent, and are back. */
+  /** Releases blocks that were freed while lent and have since been returned. */
   public void settleLoans() {
     large.loans().settle();
   }
 
   /**
-   * How many bytes the block really holds, at least as many as were asked for; all of them may be
-   * used. (The checked mode accepts accesses beyond the length asked for only after this call.)
+   * The block's usable size, which is at least the requested size. The checked mode allows access
+   * beyond the requested size only after this call.
    */
   public long usableBytes(long address) {
     if (Memory.CHECKED) {
@@ -146,7 +144,7 @@ public final class SlabAllocator implements AutoCloseable {
         : SizeClass.bytes(SlabHeap.sizeClassOf(address));
   }
 
-  /** The bytes of {@link #usedBytes()} this block counts for: {@code MEMORY USAGE}. */
+  /** This block's share of {@link #usedBytes()}, for {@code MEMORY USAGE}. */
   public long accountedBytesOf(long address) {
     if (Memory.CHECKED) {
       return accountedBytes(checkedHeap().requestedBytes(address));
@@ -154,7 +152,7 @@ public final class SlabAllocator implements AutoCloseable {
     return sizeOf(address);
   }
 
-  /** The bytes of {@link #usedBytes()} that a block of this length counts for. */
+  /** The amount that a block of this length adds to {@link #usedBytes()}. */
   public static long accountedBytes(long bytes) {
     return bytes <= SizeClass.MAX_BYTES
         ? SizeClass.bytes(SizeClass.of(bytes))
@@ -162,9 +160,9 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Makes a block longer or shorter. The bytes up to the shorter length are kept.
+   * Resizes a block, preserving its content up to the smaller length.
    *
-   * @return its address, which may be another; the old one is free then
+   * @return the new address; if it differs, the old block has been freed
    */
   public long reallocate(long address, long bytes) {
     requireLength(bytes);
@@ -192,7 +190,7 @@ public final class SlabAllocator implements AutoCloseable {
 
   private long checkedReallocate(long address, long bytes) {
     long kept = Math.min(bytes, checkedHeap().widen(address));
-    // Always moves, so that a caller who keeps the old address is found out.
+    // Always move the block, to catch callers that keep the old address.
     long moved = allocate(bytes);
     Memory.rawCopy(address, moved, kept);
     free(address);
@@ -200,9 +198,8 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Gives the memory behind a part of a large block back to the system; what is left there reads as
-   * zeros. Only whole pages count, and the accounting does not change. Blocks from slabs are left
-   * as they are.
+   * Returns the whole pages in a range of a large block to the OS; they then read as zeros. The
+   * accounting does not change. Does nothing for slab blocks.
    */
   public void discard(long block, long offset, long bytes) {
     if (LargeBlocks.isLarge(block)) {
@@ -225,7 +222,7 @@ public final class SlabAllocator implements AutoCloseable {
     return slabs.worthMoving(block);
   }
 
-  /** Copies a block of a slab, spare room included, to one of the same size, and frees it. */
+  /** Copies a slab block, including its unused tail, to a new block and frees the original. */
   long move(long block) {
     long usable = usableBytes(block);
     long moved = allocate(usable);
@@ -234,25 +231,25 @@ public final class SlabAllocator implements AutoCloseable {
     return moved;
   }
 
-  /** Gives back the memory that was {@link #prepare prepared} for tables and not taken. */
+  /** Releases memory that was {@link #prepare prefaulted} for tables but never used. */
   public void releasePrepared() {
     prepared.releaseTables();
   }
 
   /**
-   * Says how far {@link #usedBytes()} may go without something else having to make room. Nothing is
-   * refused beyond it.
+   * Sets a soft limit on {@link #usedBytes()}, above which memory would have to be freed elsewhere.
+   * Allocations beyond it still succeed.
    */
   public void room(long bytes) {
     roomBytes = bytes;
   }
 
-  /** Whether a block of this length fits the {@link #room}: for what can be done without. */
+  /** Whether a block of this length fits the {@link #room soft limit}; for optional allocations. */
   public boolean hasRoomFor(long bytes) {
     return accountedBytes(bytes) <= roomBytes - usedBytes;
   }
 
-  /** Bytes handed out: the sum of the size classes, large blocks by the length of their pages. */
+  /** Allocated bytes, rounded up to size classes or, for large blocks, to whole pages. */
   public long usedBytes() {
     return usedBytes;
   }
@@ -262,9 +259,7 @@ public final class SlabAllocator implements AutoCloseable {
     return slabs.reservedBytes() + large.reservedBytes();
   }
 
-  /**
-   * Gives back the empty slabs and regions that are kept for a quick return, and prepared tables.
-   */
+  /** Releases cached empty slabs and regions, and prefaulted tables. */
   public void trim() {
     if (Memory.CHECKED) {
       checkedHeap().releaseQuarantine();
@@ -282,8 +277,8 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Exchanges all memory with another allocator: each goes on with the other's blocks, which stay
-   * where they are. Both must have been {@link #handOver handed over} by their threads.
+   * Swaps all blocks with another allocator, without moving them. Both allocators must have been
+   * {@link #handOver handed over} by their threads.
    */
   public void exchange(SlabAllocator other) {
     CheckedHeap otherChecked = other.checked;
@@ -307,7 +302,7 @@ public final class SlabAllocator implements AutoCloseable {
     }
   }
 
-  /** Unmaps everything, blocks in use included, of which nobody knows any more. */
+  /** Unmaps everything, including live blocks, without a leak check. */
   public void abandon() {
     if (closed) {
       return;

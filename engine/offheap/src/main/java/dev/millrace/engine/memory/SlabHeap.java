@@ -8,35 +8,34 @@ import static dev.millrace.engine.memory.Memory.rawPutLong;
 import java.util.Arrays;
 
 /**
- * Blocks of one size class each, cut from slabs of 256 KiB; eight slabs make a chunk, the unit
- * mapped from the system, which is one huge page.
+ * Allocates small blocks from 256 KiB slabs, each with a single size class. Memory is mapped in
+ * chunks of eight slabs, which is one huge page.
  *
  * <pre>
  * chunk (2 MiB, 2 MiB-aligned)  = slab 0 .. slab 7
  * slab  (256 KiB, aligned)      = [64 bytes: the chunk's header in slab 0, else unused]
  *                                 [colour * 64 bytes unused] [slab header, 64 bytes] [block] [block] ...
  *
- * chunk header:  0 int  free slabs, one bit each       8 long previous, 16 long next with a free slab
+ * chunk header:  0 int  bitmap of free slabs           8 long previous, 16 long next with a free slab
  *                4 int  whether it has small pages   24 long previous, 32 long next of all
  * slab header:   0 int  size class    4 int  capacity, in blocks
- *                8 int  used blocks  12 int  blocks ever cut, from the front
- *               16 long first freed block (each freed block begins with the address of the next)
+ *                8 int  used blocks  12 int  bump pointer, in blocks
+ *               16 long free list head (each freed block begins with the address of the next)
  *               24 long previous,    32 long next slab of its list
- *               40 int  the list that it is in while it has room
+ *               40 int  the list that it is in while not full
  * </pre>
  *
- * A block finds its slab's header by masking its address. The colour, taken from the slab's number,
- * spreads the headers over the sets of the processor's caches: at one fixed offset they would all
- * compete for the same set. A slab's first block is never at offset 64, which tells slab blocks
- * from {@link LargeBlocks}.
+ * A slab header is found by masking a block's address. Cache colouring by slab number keeps the
+ * headers from competing for one CPU cache set. No slab block starts at offset 64, which
+ * distinguishes them from {@link LargeBlocks}.
  *
- * <p>An empty slab gives its memory back unless it is the only one of its class with room; an empty
- * chunk is unmapped unless it is the only one with room. Keeping one each stops a program that
- * frees and allocates one block in turn from mapping in turn.
+ * <p>An empty slab returns its memory unless it is the only non-full slab of its class, and an
+ * empty chunk is unmapped unless it is the only non-full chunk. This avoids repeated mmap calls
+ * when one block is alternately freed and allocated.
  *
- * <p>A slab that {@link #worthMoving} has chosen is <em>draining</em>: it is in a second list of
- * its class, from which nothing is allocated while another slab has room. A draining slab is taken
- * back before a new one is opened, so a compaction that stops halfway costs no memory.
+ * <p>A slab chosen by {@link #worthMoving} is <em>draining</em>: it moves to a second list and is
+ * not allocated from while another slab has space. A draining slab is reused before a new one is
+ * opened, so an interrupted compaction wastes no memory.
  *
  * <p>Owned by: the thread of its allocator.
  */
@@ -55,7 +54,7 @@ final class SlabHeap {
   private static final int NEXT = 32;
   private static final int LIST = 40;
 
-  /** Added to a size class, the list of its draining slabs. */
+  /** Add this to a size class to get the index of its list of draining slabs. */
   private static final int DRAINING = SizeClass.COUNT;
 
   private static final int CHUNK_FREE = 0;
@@ -65,7 +64,7 @@ final class SlabHeap {
   private static final int CHUNK_ALL_PREVIOUS = 24;
   private static final int CHUNK_ALL_NEXT = 32;
 
-  /** By list: the header of the first slab with room, or 0. */
+  /** For each list, the header of the first non-full slab, or 0. */
   private final long[] withRoom = new long[DRAINING + SizeClass.COUNT];
 
   private final long[] usedBlocks = new long[SizeClass.COUNT];
@@ -78,7 +77,7 @@ final class SlabHeap {
   private long allChunks;
   private long slabs;
 
-  /** Told of slabs as they come and go; the checked mode listens. */
+  /** Notifies the checked mode of new slabs. */
   interface SlabListener {
     void opened(long slab, long firstBlock, int blockBytes, int capacity);
   }
@@ -132,7 +131,7 @@ final class SlabHeap {
     }
   }
 
-  /** Size class of the slab a block lies in. */
+  /** The size class of the slab that contains the block. */
   static int sizeClassOf(long block) {
     return rawInt(headerOf(block) + SIZE_CLASS);
   }
@@ -150,9 +149,9 @@ final class SlabHeap {
   }
 
   /**
-   * Whether the block's slab is draining and another has room for the block. A sparse slab starts
-   * to drain here, if the slabs that stay can hold all blocks of the class: so one pass over the
-   * blocks empties every slab that it chooses, and moves no block in vain.
+   * Whether the block's slab is draining and another slab has space for it. Starts draining a
+   * sparse slab if the remaining slabs can hold all blocks of the class, so a single pass empties
+   * every chosen slab without needless moves.
    */
   boolean worthMoving(long block) {
     long header = headerOf(block);
@@ -170,7 +169,7 @@ final class SlabHeap {
     long capacity = rawInt(header + CAPACITY);
     long spare =
         capacityBlocks[sizeClass] - drainingCapacityBlocks[sizeClass] - usedBlocks[sizeClass];
-    // The first slab with room is the one that moved blocks are filling.
+    // Never drain the first non-full slab, which receives the moved blocks.
     if (spare < capacity || header == withRoom[sizeClass]) {
       return false;
     }
@@ -182,7 +181,7 @@ final class SlabHeap {
     return rawInt(header + LIST) >= DRAINING;
   }
 
-  /** Makes a draining slab one to allocate from again. */
+  /** Makes a draining slab available for allocation again. */
   private long takeBack(int sizeClass) {
     long header = withRoom[DRAINING + sizeClass];
     leaveList(header, sizeClass);
@@ -197,7 +196,7 @@ final class SlabHeap {
     unlink(header, rawInt(header + LIST));
   }
 
-  /** Gives back the empty slabs and chunks kept for a quick return. */
+  /** Releases the cached empty slabs and chunks. */
   void trim() {
     for (int sizeClass = 1; sizeClass < SizeClass.COUNT; sizeClass++) {
       long header = withRoom[sizeClass];
@@ -292,7 +291,7 @@ final class SlabHeap {
     if (chunk == 0) {
       chunk = prepared.take(CHUNK_BYTES);
       if (allChunks != 0) {
-        // A heap of one chunk needs none ahead.
+        // Prefault the next chunk only once the heap has outgrown its first.
         prepared.prepare(CHUNK_BYTES);
       }
       rawPutInt(chunk + CHUNK_FREE, ALL_FREE);
@@ -315,8 +314,8 @@ final class SlabHeap {
   }
 
   /**
-   * A chunk that has given slabs back has small pages until it is full again. Otherwise khugepaged
-   * would make a huge page of it in the background, and the empty slabs would be resident again.
+   * A chunk with released slabs uses small pages until it is full again. Otherwise khugepaged would
+   * collapse it into a huge page and make the empty slabs resident again.
    */
   private static void useSmallPages(long chunk, boolean small) {
     if (small == (rawInt(chunk + CHUNK_SMALL_PAGES) != 0)) {

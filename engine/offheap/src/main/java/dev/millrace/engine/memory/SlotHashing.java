@@ -1,7 +1,7 @@
 package dev.millrace.engine.memory;
 
 /**
- * Hashes that carry the hash slot of their key, by which Redis Cluster shares keys out among nodes:
+ * Key hashes that embed the key's Redis Cluster hash slot:
  *
  * <pre>
  *   63        50 49                                      0
@@ -10,19 +10,18 @@ package dev.millrace.engine.memory;
  *   +-----------+----------------------------------------+
  * </pre>
  *
- * So the slot of a command's key is known as soon as its hash is, and nobody computes it again.
- * Only a server in cluster mode loads this class; see {@link KeyHashing}.
+ * The slot of a command's key can thus be read from its hash without recomputing it. This class is
+ * loaded only in cluster mode; see {@link KeyHashing}.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 public final class SlotHashing extends KeyHashing {
   /** Bits of a slot's number. */
   public static final int SLOT_BITS = 14;
 
-  /** How many slots there are. */
   public static final int SLOTS = 1 << SLOT_BITS;
 
-  /** The one object there is. */
+  /** The singleton instance. */
   public static final KeyHashing KEYS = new SlotHashing();
 
   private static final int SLOT_SHIFT = Long.SIZE - SLOT_BITS;
@@ -34,7 +33,7 @@ public final class SlotHashing extends KeyHashing {
 
   @Override
   public long hash(long address, long length) {
-    // Never 0 as a whole, which says of a command that it has no key.
+    // Never return 0, which means that a command has no key.
     long belowSlot = Math.max(1, Memory.hash(address, length) & BELOW_SLOT);
     return (long) slot(address, length) << SLOT_SHIFT | belowSlot;
   }
@@ -44,15 +43,14 @@ public final class SlotHashing extends KeyHashing {
     return true;
   }
 
-  /** The slot that a hash of {@link #KEYS} carries. */
+  /** Extracts the slot from a hash produced by {@link #KEYS}. */
   public static int slotOf(long hash) {
     return (int) (hash >>> SLOT_SHIFT);
   }
 
   /**
-   * The slot of a key, from 0 to {@link #SLOTS} - 1: by its hash tag, the part between the first
-   * opening brace and the next closing one, unless there is none or nothing in it; then by all of
-   * it.
+   * Returns a key's slot, from 0 to {@link #SLOTS} - 1. Hashes the hash tag (the text between the
+   * first opening brace and the next closing one), or the whole key if the tag is missing or empty.
    */
   public static int slot(long address, long length) {
     long end = address + length;
@@ -66,12 +64,12 @@ public final class SlotHashing extends KeyHashing {
     return Crc16.of(address, length) & (SLOTS - 1);
   }
 
-  /** The first place of a byte, or {@code end}. Eight at a time, for most keys have no braces. */
+  /** Finds a byte, or returns {@code end}. Scans 8 bytes at a time, as most keys have no braces. */
   private static long find(byte wanted, long from, long end) {
     long at = from;
     for (; end - at >= Long.BYTES; at += Long.BYTES) {
       long difference = Memory.getLong(at) ^ wanted * EACH_BYTE;
-      // The lowest sign bit that is left is that of the first byte without a difference.
+      // The lowest remaining sign bit marks the first matching byte.
       long equal = (difference - EACH_BYTE) & ~difference & EACH_SIGN;
       if (equal != 0) {
         return at + (Long.numberOfTrailingZeros(equal) >>> 3);

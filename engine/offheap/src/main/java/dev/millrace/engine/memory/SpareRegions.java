@@ -3,25 +3,25 @@ package dev.millrace.engine.memory;
 import java.util.ArrayDeque;
 
 /**
- * Regions that somebody is done with, kept for the next who needs one of about that length: the
- * system takes longer to find a fresh page than most commands do with what is written there.
+ * A cache of released regions, reused for requests of a similar size. Faulting in a fresh page
+ * takes longer than most commands spend on its content.
  *
- * <p>Bounded: at most {@link #BYTES_MAX} in all, the oldest going first.
+ * <p>Holds at most {@link #BYTES_MAX} and evicts the oldest first.
  *
  * <p>Owned by: one thread at a time.
  */
 public final class SpareRegions implements AutoCloseable {
   private static final long BYTES_MAX = 16L << 20;
 
-  /** A region may be so many times as long as what is asked for. */
+  /** Maximum ratio of a reused region's size to the requested size. */
   private static final int LENGTHS = 4;
 
   private final ArrayDeque<Region> kept = new ArrayDeque<>();
   private long keptBytes;
 
-  /** A region of at least that length; what it holds is anybody's. */
+  /** Returns a region of at least {@code bytes}, with undefined content. */
   public Region take(long bytes) {
-    // The one given back last is the one whose pages may still be in the processor's caches.
+    // Prefer the most recently released region, which may still be in the CPU cache.
     for (var newest = kept.descendingIterator(); newest.hasNext(); ) {
       Region region = newest.next();
       if (region.bytes() >= bytes && region.bytes() <= LENGTHS * bytes) {
@@ -30,12 +30,12 @@ public final class SpareRegions implements AutoCloseable {
         return region;
       }
     }
-    // A little more, so that it serves those of nearly the same length as well.
+    // Round up, so that the region can be reused for slightly larger requests.
     long step = Math.max(1, Long.highestOneBit(bytes) / 8);
     return new Region(bytes > BYTES_MAX ? bytes : Math.ceilDiv(bytes, step) * step);
   }
 
-  /** Takes a region that nobody uses any more. */
+  /** Adds an unused region to the cache. */
   public void give(Region region) {
     kept.addLast(region);
     keptBytes += region.bytes();
@@ -46,7 +46,7 @@ public final class SpareRegions implements AutoCloseable {
     }
   }
 
-  /** Unmaps what is kept. */
+  /** Unmaps all cached regions. */
   @Override
   public void close() {
     kept.forEach(Region::close);

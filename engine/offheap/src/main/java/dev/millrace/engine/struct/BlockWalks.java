@@ -6,22 +6,21 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The walks over large blocks of bytes that commands overwrite in place: strings and the bit arrays
- * of Bloom filters. Each page is emitted once, when the walk reaches it or before it is
- * overwritten.
+ * Snapshot walks over large blocks that commands overwrite in place: strings and the bit arrays of
+ * Bloom filters. Each page is emitted once, when the walk reaches it or before it is overwritten.
  *
- * <p>A walked block is known by its address, so it must be one that no compaction moves, and must
- * not be freed before its walk has ended.
+ * <p>A block is identified by its address, so it must be too large for compaction to move, and must
+ * not be freed before its walk ends.
  *
  * <p>Owned by: executor thread.
  */
 public final class BlockWalks {
-  /** What a write of one bit copies. */
+  /** The copy-on-write granularity. */
   private static final int PAGE_BYTES = 4096;
 
   private static final int PAGES_PER_EFFORT = 16;
 
-  /** Takes the bytes of a block as they were at the cut, in any order. */
+  /** Receives a block's bytes as of the snapshot point, in any order. */
   @FunctionalInterface
   public interface Visitor {
     /** The bytes that belong at {@code offset} in the block. */
@@ -35,7 +34,7 @@ public final class BlockWalks {
     return SlabAllocator.isImmovable(bytes);
   }
 
-  /** Makes the cut of a block's first bytes. */
+  /** Starts a snapshot of the first {@code bytes} bytes of a block. */
   public Walk start(long block, long bytes, Visitor emit) {
     assert canWalk(bytes) && !isWalked(block);
     BlockWalk walk = new BlockWalk(block, bytes, emit);
@@ -56,7 +55,7 @@ public final class BlockWalks {
     }
   }
 
-  /** The bytes of a block are at another address now. */
+  /** Updates the walk after its block has moved to a new address. */
   public void moved(long from, long to) {
     BlockWalk walk = open.isEmpty() || from == to ? null : open.remove(from);
     if (walk != null) {
@@ -83,7 +82,7 @@ public final class BlockWalks {
       this.emitted = new BitSet(pages(bytes));
     }
 
-    /** Emits those of the pages {@code [first, end)} that are still owed. */
+    /** Emits the pages in {@code [first, end)} that have not been emitted yet. */
     void emit(int first, int end) {
       for (int page = first; page < end; page++) {
         if (!emitted.get(page)) {

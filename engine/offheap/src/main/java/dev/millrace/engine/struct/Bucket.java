@@ -56,7 +56,7 @@ final class Bucket {
     return Memory.getLong(bucket + ((long) index << 3));
   }
 
-  /** An entry of this chain that has the fingerprint: most likely the one looked for; or 0. */
+  /** Returns an entry in the chain with this fingerprint, which is probably the match, or 0. */
   static long likely(long head, long fingerprint) {
     long bucket = head;
     long entry = likelyIn(bucket, fingerprint);
@@ -67,7 +67,7 @@ final class Bucket {
     return entry;
   }
 
-  /** Looks at all slots, without a branch: no processor can guess which one it will be. */
+  /** Checks all slots without branching, because the matching slot is unpredictable. */
   private static long likelyIn(long bucket, long fingerprint) {
     long unlessChild = Memory.getInt(bucket + CHAINED) - 1L;
     long least = rank(slot(bucket, SLOTS) & unlessChild, fingerprint);
@@ -79,8 +79,8 @@ final class Bucket {
   }
 
   /**
-   * Of a slot with this fingerprint only the address is left, which is less than what is left of
-   * any other. The sum makes that the order of signed numbers, and puts 0 last.
+   * A sort key that is smallest for matching slots: the XOR clears their fingerprint bits. The
+   * addition converts unsigned order to signed order and sorts 0 last.
    */
   private static long rank(long slot, long fingerprint) {
     return (slot ^ fingerprint) + Long.MAX_VALUE;
@@ -105,9 +105,7 @@ final class Bucket {
     }
   }
 
-  /**
-   * Loads the first byte of each entry, all at once as far as the processor can; returns a mixture.
-   */
+  /** Prefetches the first byte of each entry; returns a dummy value derived from the loads. */
   static long touchEntries(long head) {
     long mixture = 0;
     for (int i = 1; i <= slots(head); i++) {
@@ -134,7 +132,7 @@ final class Bucket {
     }
   }
 
-  /** The entry that comes {@code ordinal}-th (from 0) in the chain. */
+  /** Returns the entry at zero-based position {@code ordinal} in the chain. */
   static long entryAt(long head, int ordinal) {
     int left = ordinal;
     long bucket = head;
@@ -219,9 +217,9 @@ final class Bucket {
   }
 
   /**
-   * Closes holes with the chain's last entries, and frees buckets that the chain can do without.
+   * Fills holes with the chain's last entries, and frees buckets that are no longer needed.
    *
-   * @return how many buckets were freed
+   * @return the number of buckets freed
    */
   static int compact(SlabAllocator memory, long head) {
     int freed = 0;
@@ -258,7 +256,7 @@ final class Bucket {
     return freed;
   }
 
-  /** Offers the entries and the child buckets of a chain for moving; their order stays. */
+  /** Defragments the entries and child buckets of a chain, preserving their order. */
   static void relocate(long head, BlockMover mover, Relocation entries) {
     long bucket = head;
     while (true) {
@@ -288,9 +286,7 @@ final class Bucket {
     return 0;
   }
 
-  /**
-   * Frees the chain behind a bucket; its slot 7 is empty afterwards. Returns how many were freed.
-   */
+  /** Frees a bucket's children and clears its slot 7. Returns the number of buckets freed. */
   static int freeChildren(SlabAllocator memory, long head) {
     if (!isChained(head)) {
       return 0;

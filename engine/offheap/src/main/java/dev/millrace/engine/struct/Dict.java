@@ -8,26 +8,25 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An off-heap hash table of entries, which are blocks of the caller's layout known here by address.
- * Buckets are one cache line with seven entries and their fingerprints ({@link Bucket}); a look-up
- * reads the bucket's line and, nearly always, only the entry that it finds.
+ * An off-heap hash table of entry addresses; the caller defines the entry layout. A bucket is one
+ * cache line with seven entries and their fingerprints ({@link Bucket}), so a lookup nearly always
+ * reads just that line and the matching entry.
  *
- * <p>The table grows and shrinks by powers of two, a bucket at a time: each insertion and removal
- * moves one (or a few) from the current table to the next, in index order, and an entry's place
- * follows from its hash alone: the next table if its bucket has been moved already, else the
- * current one. The cursor of {@link #scan} counts upward in reversed bits, as Redis's does, so that
- * every entry present from the first call to the last is passed at least once whatever the table
- * does meanwhile.
+ * <p>The table is resized by powers of two with incremental rehashing: each insertion or removal
+ * moves one or a few buckets to the next table, in index order. The hash alone thus determines an
+ * entry's table: the next one if its bucket has been moved, else the current one. {@link #scan}
+ * uses a reverse-binary cursor like Redis, so an entry that is present for the whole scan is
+ * visited at least once despite resizing.
  *
- * <p>Hashes come from {@link Memory#hash} or a {@link KeyHashing}; entries lie below 2^48 and at
- * least 8 bytes apart.
+ * <p>Hashes come from {@link Memory#hash} or a {@link KeyHashing}. Entry addresses are below 2^48
+ * and at least 8 bytes apart.
  *
  * <p>Owned by: executor thread.
  */
 public final class Dict extends DictTables implements AutoCloseable {
-  /** What a dict must know of its entries. */
+  /** Key comparison and hashing for the caller's entry layout. */
   public interface Keys {
-    /** Whether the entry's key is this one. */
+    /** Whether the entry has the given key. */
     boolean matches(long entry, long keyAddress, int keyLength);
 
     /** The hash of the entry's key. */
@@ -39,10 +38,10 @@ public final class Dict extends DictTables implements AutoCloseable {
 
   private int version;
 
-  /** The walks over dicts that are kept off-heap; null for a dict that is not. */
+  /** The registry of walks over stored dicts; null if this dict owns its table. */
   private final @Nullable DictWalks walks;
 
-  // Which table objects load uses, so that taking up one dict after another allocates nothing.
+  // Reused by load(), so that switching between dicts does not allocate.
   private DictTable first = new DictTable();
   private DictTable second = new DictTable();
 
@@ -62,10 +61,10 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * A dict object without a table, to be pointed by {@link #load} at dicts that are kept off-heap
-   * with {@link #store}: so a million small sets need no million objects.
+   * Creates a flyweight that {@link #load} binds to dicts saved off-heap by {@link #store}, so that
+   * small sets need no Java object each.
    *
-   * @param walks the walks over such dicts, which every object that takes them up must know
+   * @param walks the registry of walks, shared by all flyweights for these dicts
    */
   public static Dict unbound(SlabAllocator memory, Keys keys, DictWalks walks) {
     return new Dict(memory, keys, walks);
@@ -112,9 +111,9 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Takes a key out.
+   * Removes a key.
    *
-   * @return its entry, which is the caller's to free, or 0
+   * @return its entry, which the caller must free, or 0
    */
   public long remove(long keyAddress, int keyLength, long hash) {
     long slot = findSlot(keyAddress, keyLength, hash);
@@ -127,8 +126,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Takes exactly this entry out, if it is here; no key is read for it (but with a walk on, the
-   * entry may be emitted, and must be alive).
+   * Removes an entry by address, without reading keys. The entry must still be valid, because an
+   * active walk may emit it.
    */
   public boolean removeEntry(long entry, long hash) {
     long slot = Bucket.slotOfEntry(tableOf(hash).bucket(hash), entry);
@@ -139,7 +138,7 @@ public final class Dict extends DictTables implements AutoCloseable {
     return true;
   }
 
-  /** Whether exactly this entry is here; no key is read for it. */
+  /** Looks up an entry by address, without reading keys. */
   public boolean contains(long entry, long hash) {
     return Bucket.slotOfEntry(tableOf(hash).bucket(hash), entry) != 0;
   }
@@ -161,8 +160,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Puts the new address of an entry in place of the old one. With a walk on, call {@link
-   * #aboutToChange} before the old entry is freed or moved: its bucket may have to be emitted.
+   * Replaces an entry's address. During a walk, call {@link #aboutToChange} before freeing or
+   * moving the old entry, because its bucket may have to be emitted.
    */
   public void replace(long oldEntry, long newEntry, long hash) {
     requireEntry(newEntry);
@@ -179,8 +178,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Follows an entry that was moved unchanged. A walk that is on emits nothing for it, and the old
-   * address is not read.
+   * Updates the address of an entry that was moved unchanged. Does not read the old address or make
+   * an active walk emit anything.
    *
    * @return whether the entry is in this dict
    */
@@ -194,12 +193,11 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * One step of a compaction: offers one bucket's chain and entries for moving, and with the first
-   * bucket the tables. No entry changes its bucket, so scans and walks are not affected. Buckets
-   * are taken in address order, which is faster than a scan's; the price is that entries may be
-   * missed while the table shrinks.
+   * One defragmentation step: relocates one bucket's chain and entries, and on the first step the
+   * tables. Entries stay in their buckets, so scans and walks are unaffected. Buckets are visited
+   * in address order, which is faster than scan order but may miss entries while the table shrinks.
    *
-   * @param index 0 to begin, then what the last call returned
+   * @param index 0 to begin, then the previous result
    * @return the next index, 0 at the end
    */
   public long compact(long index, BlockMover mover, Relocation entries) {
@@ -228,8 +226,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * One step towards a single table that fits the entries, for a dict that commands no longer
-   * change. It does nothing during a walk, because moving a bucket emits it.
+   * Does one rehash or shrink step on an idle dict, until a single right-sized table remains. Does
+   * nothing during a walk, because moving a bucket would emit it.
    *
    * @return whether more steps are needed
    */
@@ -250,7 +248,7 @@ public final class Dict extends DictTables implements AutoCloseable {
     }
   }
 
-  /** Look-ahead: starts to load the bucket that {@link #find} of this hash will read. */
+  /** Prefetches the bucket that {@link #find} will read for this hash. */
   public void touch(long hash) {
     touched = tableOf(hash).touch(hash);
   }
@@ -264,40 +262,37 @@ public final class Dict extends DictTables implements AutoCloseable {
     return Bucket.likely(table.bucket(hash), table.fingerprint(hash));
   }
 
-  /** Whether {@link #store} put a dict there: a block of zeros holds none. */
+  /** Whether the state block holds a dict saved by {@link #store}; a zeroed block does not. */
   public static boolean isStored(long state) {
     return Memory.getLong(state) != 0;
   }
 
-  /** As {@link #find}, in the dict that {@link #store} put there, which is not taken up for it. */
+  /** Like {@link #find}, on a dict saved by {@link #store}, without loading it. */
   public static long findStored(long state, Keys keys, long keyAddress, int keyLength, long hash) {
     long slot = DictState.slotOfKey(state, keys, keyAddress, keyLength, hash);
     return slot == 0 ? 0 : Memory.getLong(slot) & Bucket.ADDRESS_MASK;
   }
 
   /**
-   * As {@link #touch}, in the dict that {@link #store} put there, which is not taken up for it.
+   * Like {@link #touch}, on a dict saved by {@link #store}, without loading it.
    *
-   * @return what was loaded, for the caller to make use of, lest the load be optimized away
+   * @return a value that the caller must consume, so that the load is not optimized away
    */
   public static long touchStored(long state, long hash) {
     return Memory.getLong(DictState.bucket(state, hash));
   }
 
-  /**
-   * Loads what {@link #likely} names, in the dict that {@link #store} put there: the entry's first
-   * byte.
-   */
+  /** Prefetches the first byte of the {@link #likely} entry in a dict saved by {@link #store}. */
   public static int touchEntryStored(long state, long hash) {
     long entry = DictState.likely(state, hash);
     return entry == 0 ? 0 : Memory.getByte(entry);
   }
 
   /**
-   * Visits the entries under a cursor; the first call passes 0. The visitor may insert and remove
-   * entries of this dict: no table changes its length and no chain its shape during the visit.
+   * Visits the entries at a cursor, starting from 0. The visitor may insert and remove entries,
+   * because resizing and chain compaction are suspended during the visit.
    *
-   * @return the cursor for the next call, 0 when the scan is complete
+   * @return the next cursor, or 0 when the scan is complete
    */
   public long scan(long cursor, EntryVisitor visitor) {
     visits++;
@@ -308,7 +303,7 @@ public final class Dict extends DictTables implements AutoCloseable {
     }
   }
 
-  /** Visits every entry in one call, in no order. The visitor is as in scan. */
+  /** Visits every entry, in no particular order. As in a scan, the visitor may modify the dict. */
   public void forEach(EntryVisitor visitor) {
     visits++;
     try {
@@ -326,32 +321,31 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * An entry drawn at random, or 0 from an empty dict. Every entry has the same chance, but for
-   * those in the rare chains of more than twelve.
+   * Returns a random entry, or 0 if the dict is empty. The distribution is uniform, except in the
+   * rare chains of more than twelve entries.
    */
   public long randomEntry(RandomGenerator random) {
     return size == 0 ? 0 : DictSample.one(this, random);
   }
 
   /**
-   * Puts entries of neighbouring buckets from a random place on into an array: cheaper than as many
-   * draws, and random enough to choose what to evict. An entry is never put twice.
+   * Samples distinct entries from consecutive buckets, starting at a random one. Cheaper than
+   * independent draws, and random enough for eviction.
    *
-   * @return how many were put, at most {@code wanted}
+   * @return the number of entries stored, at most {@code wanted}
    */
   public int someEntries(RandomGenerator random, long[] into, int wanted) {
     return size == 0 ? 0 : DictSample.some(this, random, into, wanted);
   }
 
   /**
-   * The dict's table in one word, for a {@link PackedTable}; 0 while entries are being moved to a
-   * table of another length. Good until the next insertion, removal or {@link #rehashStep}.
+   * Returns the table packed into a long for {@link PackedTable}, or 0 during a rehash. Valid until
+   * the next insertion, removal or {@link #rehashStep}.
    */
   public long packed() {
     return next == current ? PackedTable.of(current) : 0;
   }
 
-  /** Whether entries are being moved to a table of another length. */
   public boolean isRehashing() {
     return next != current;
   }
@@ -368,9 +362,7 @@ public final class Dict extends DictTables implements AutoCloseable {
     return next != current;
   }
 
-  /**
-   * Makes room for a number of entries known beforehand, so that filling the dict moves nothing.
-   */
+  /** Presizes the table for {@code entries}, so that filling it needs no rehash. */
   public void reserve(long entries) {
     int log2 = 64 - Long.numberOfLeadingZeros(Math.max(0, entries - 1) / GROW_LOAD);
     if (next == current && visits == 0 && log2 > current.log2) {
@@ -386,11 +378,11 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * The cut of a snapshot: every entry present at this instant is emitted exactly once, before
-   * {@link #insert}, {@link #remove}, {@link #replace} or {@link #aboutToChange} touches its
-   * bucket, or by {@link Walk#advance}. The visitor must not use the dict.
+   * Starts a point-in-time snapshot. Every current entry is emitted exactly once: by {@link
+   * Walk#advance}, or before {@link #insert}, {@link #remove}, {@link #replace} or {@link
+   * #aboutToChange} touches its bucket. The visitor must not use the dict.
    *
-   * @throws IllegalStateException when a walk is on
+   * @throws IllegalStateException if a walk is already active
    */
   public Walk startWalk(EntryVisitor emit) {
     if (walk != null) {
@@ -402,8 +394,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Empties the dict at once. What was in it, a walk under way included, belongs to the returned
-   * object and is freed by its slices.
+   * Empties the dict in constant time. The returned object takes over the content and any active
+   * walk, and frees the content incrementally.
    */
   public DictClear detach() {
     if (visits > 0) {
@@ -425,8 +417,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Exchanges all entries with another dict, whose memory is exchanged with this one's as well.
-   * Nobody may be walking or visiting either, and the other must never have been walked.
+   * Swaps contents with another dict; their allocators must be swapped too. Neither may have an
+   * active walk or visit, and {@code other} must never have been walked.
    */
   public void exchange(Dict other) {
     if (visits > 0 || other.visits > 0 || walk != null || other.walk != null || other.version > 0) {
@@ -452,14 +444,14 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Writes where this dict's tables are to a block of {@link #STATE_BYTES}, from which {@link
-   * #load} takes the dict up again, in this object or another with the same allocator, keys and
-   * walks. A dict that was never {@link #unbound} cannot be put away while a walk is on.
+   * Saves this dict's state to a block of {@link #STATE_BYTES}. {@link #load} restores it into any
+   * object with the same allocator, keys and walks. Only an {@link #unbound} dict can be stored
+   * during a walk.
    *
    * <pre>
    * 0 long table   8 long next table or 0   16 long moved   24 long size   32 long child buckets
-   * 40 byte log2   42 short low half of the version of the walk that is on, or 0
-   * 44 byte log2 of the next   46 short high half
+   * 40 byte log2   42 short low half of the active walk's version, or 0
+   * 44 byte log2 of the next table   46 short high half
    * </pre>
    */
   public void store(long state) {
@@ -480,9 +472,7 @@ public final class Dict extends DictTables implements AutoCloseable {
     DictState.putWalk(state, walkVersion);
   }
 
-  /**
-   * Takes up the dict that {@link #store} wrote; what this object pointed at before is left alone.
-   */
+  /** Binds this object to a dict saved by {@link #store}, leaving the previous dict untouched. */
   public void load(long state) {
     if (walks == null) {
       throw new IllegalStateException("this dict has a table of its own");
@@ -496,7 +486,7 @@ public final class Dict extends DictTables implements AutoCloseable {
     setThresholds();
   }
 
-  /** Gives an unbound dict, or one that was put away, a new and empty table. */
+  /** Binds this object to a new empty table. It must be unbound, or its dict already stored. */
   public void create() {
     current = new DictTable();
     current.allocate(memory, 0);

@@ -5,14 +5,13 @@ import dev.millrace.engine.memory.SlabAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tables taken out of a dict that was emptied at once ({@link Dict#detach()}), to be freed a
- * slice at a time. A walk that was on goes on here: what it still owes is emitted before it is
- * freed.
+ * Incrementally frees the tables removed by {@link Dict#detach()}. An active walk continues here,
+ * so pending entries are emitted before they are freed.
  *
  * <p>Owned by: executor thread.
  */
 public final class DictClear extends DictSource {
-  /** In place of the number of child buckets: the size in the block is an index instead. */
+  /** Sentinel in the child bucket count: the size field then holds a bucket index. */
   private static final long SUSPENDED = -1;
 
   private final SlabAllocator memory;
@@ -40,8 +39,8 @@ public final class DictClear extends DictSource {
   }
 
   /**
-   * Goes on with a dict that {@link Dict#store} put into a block and that nobody reaches any more,
-   * or with what {@link #suspend} left there. A walk that is on goes on here.
+   * Starts freeing an unreachable dict saved by {@link Dict#store}, or resumes after {@link
+   * #suspend}. Takes over any active walk.
    */
   public static DictClear resume(SlabAllocator memory, long state, DictWalks walks) {
     DictTable current = new DictTable();
@@ -54,7 +53,7 @@ public final class DictClear extends DictSource {
     return clear;
   }
 
-  /** Notes in the block of {@link #resume} how far it has come; not after the last step. */
+  /** Saves the progress in the state block for {@link #resume}. Invalid after the last step. */
   public void suspend(long state) {
     Memory.putLong(state + 16, indexOfCurrent);
     Memory.putLong(state + 24, indexOfNext);

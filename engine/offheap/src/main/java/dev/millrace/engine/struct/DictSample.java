@@ -5,8 +5,8 @@ import java.util.random.RandomGenerator;
 /** Draws entries at random from the tables of a dict. */
 final class DictSample {
   /**
-   * Buckets of up to this many entries are drawn from with exactly equal chances. At the highest
-   * load fewer than one bucket in a hundred has more.
+   * Sampling is exactly uniform for chains of up to this many entries. At maximum load, fewer than
+   * 1 % of chains are longer.
    */
   private static final int FAIR = 12;
 
@@ -14,19 +14,19 @@ final class DictSample {
 
   private DictSample() {}
 
-  /** One entry; there must be one. */
+  /** Returns a random entry; the dict must not be empty. */
   static long one(DictSource tables, RandomGenerator random) {
     long buckets = buckets(tables);
     for (int tries = 0; tries < TRIES; tries++) {
       long head = headAt(tables, random.nextLong(buckets));
       int count = Bucket.count(head);
-      // Taking a bucket in proportion to its entries makes the chance of each entry equal.
+      // Rejection sampling: accept a bucket in proportion to its size, for a uniform result.
       int draw = random.nextInt(Math.max(FAIR, count));
       if (draw < count) {
         return Bucket.entryAt(head, draw);
       }
     }
-    // A table that was emptied lately: the first entry after a random place.
+    // The table is nearly empty, so use the first non-empty bucket after a random position.
     long start = random.nextLong(buckets);
     for (long i = 0; i < buckets; i++) {
       long head = headAt(tables, (start + i) % buckets);
@@ -38,7 +38,7 @@ final class DictSample {
     throw new IllegalStateException("a dict that is not empty has no entry");
   }
 
-  /** Entries of consecutive buckets from a random one on; returns how many were put. */
+  /** Collects entries from consecutive buckets, starting at a random one; returns the count. */
   static int some(DictSource tables, RandomGenerator random, long[] into, int wanted) {
     long buckets = buckets(tables);
     long start = random.nextLong(buckets);
@@ -65,7 +65,9 @@ final class DictSample {
     return inCurrent + (tables.next() == tables.current() ? 0 : tables.next().buckets());
   }
 
-  /** The bucket at a place among all in use: first the current table's, then the next one's. */
+  /**
+   * Returns a bucket by its index among the live buckets of the current and then the next table.
+   */
   private static long headAt(DictSource tables, long place) {
     long inCurrent = tables.current().buckets() - tables.firstOfCurrent();
     return place < inCurrent

@@ -1,10 +1,10 @@
 package dev.millrace.engine.struct;
 
-/** Where the buckets are: the dict, or what was detached from it. */
+/** The tables that a walk or sample reads: those of a live dict or a detached one. */
 abstract class DictSource {
   abstract DictTable current();
 
-  /** The second table, or the first again when there is only one. */
+  /** The rehash target, or the current table if no rehash is in progress. */
   abstract DictTable next();
 
   /** First bucket of {@link #current()} that is still in use. */

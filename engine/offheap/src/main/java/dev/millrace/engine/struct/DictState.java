@@ -2,7 +2,7 @@ package dev.millrace.engine.struct;
 
 import dev.millrace.engine.memory.Memory;
 
-/** The packed end of the block that {@link Dict#store} fills; see there for its layout. */
+/** Accessors for a dict's state block; see {@link Dict#store} for the layout. */
 final class DictState {
   private static final int MOVED = 16;
   private static final int LOG2 = 40;
@@ -25,10 +25,10 @@ final class DictState {
   }
 
   /**
-   * Takes up the tables of a block.
+   * Loads the tables from a state block.
    *
-   * @param second used for the next table, when there is one
-   * @return the next table; {@code current} when there is none
+   * @param second receives the next table during a rehash
+   * @return the next table, or {@code current} if there is none
    */
   static DictTable tables(long state, DictTable current, DictTable second) {
     current.set(Memory.getLong(state), log2(state));
@@ -50,7 +50,7 @@ final class DictState {
     return Memory.getLong(state + Long.BYTES) + (nextIndex << Bucket.SHIFT);
   }
 
-  /** The entry with this hash that a look-up will most likely compare first; 0 when none is. */
+  /** The entry that a lookup of this hash will most likely compare first, or 0. */
   static long likely(long state, long hash) {
     return Bucket.likely(bucket(state, hash), fingerprint(state, hash));
   }
@@ -70,7 +70,7 @@ final class DictState {
     return (1L << log2) - 1;
   }
 
-  /** Notes the version of the walk that is on; 0 for none. */
+  /** Stores the version of the active walk; 0 for none. */
   static void putWalk(long state, int version) {
     Memory.putShort(state + LOG2 + 2, (short) version);
     Memory.putShort(state + NEXT_LOG2 + 2, (short) (version >>> HALF));

@@ -4,12 +4,11 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * One power-of-two array of buckets. The bucket is chosen by the lowest {@code log2} bits of the
- * hash. The fingerprint is 16 bits of the hash from {@link #fingerprintShift} on, the multiple of 8
- * at or below {@code log2}: so index and fingerprint together tell the lowest {@code
- * fingerprintShift + 16} bits, and an entry moves to a table of the next size without being read
- * (seven times in eight), while at least 9 bits of the fingerprint tell the entries of one bucket
- * apart.
+ * A power-of-two array of buckets, indexed by the lowest {@code log2} bits of the hash. The
+ * fingerprint is the 16 hash bits starting at {@link #fingerprintShift}, which is {@code log2}
+ * rounded down to a multiple of 8. Index and fingerprint together give the lowest {@code
+ * fingerprintShift + 16} bits, so seven out of eight doublings need not read the entries. At least
+ * 9 fingerprint bits remain to distinguish entries within a bucket.
  *
  * <p>Owned by: executor thread.
  */
@@ -55,12 +54,12 @@ final class DictTable {
     return base + (index << Bucket.SHIFT);
   }
 
-  /** The fingerprint in its place at the top of a slot. */
+  /** The fingerprint, shifted to the top bits of a slot. */
   long fingerprint(long hash) {
     return (hash >>> fingerprintShift) << Bucket.FINGERPRINT_SHIFT;
   }
 
-  /** {@link #fingerprint(long)} in a table of that length. */
+  /** Like {@link #fingerprint(long)}, for a table of 2^log2 buckets. */
   static long fingerprint(long hash, int log2) {
     return (hash >>> fingerprintShift(log2)) << Bucket.FINGERPRINT_SHIFT;
   }
@@ -79,13 +78,14 @@ final class DictTable {
   }
 
   /**
-   * Called when the bucket at {@code index} was left for good, in rising order: gives the memory of
-   * the buckets behind back in pieces, so that the table's end is not one long unmapping.
+   * Called in ascending order for each vacated bucket. Returns memory to the OS in pieces, so that
+   * freeing the table does not need one slow munmap.
    */
   void passed(SlabAllocator memory, long index) {
     long end = (index + 1) << Bucket.SHIFT;
     if ((end & (DISCARD_BYTES - 1)) == 0) {
-      // The table begins one line into its mapping: pieces shifted by a line are whole huge pages.
+      // The table starts one cache line into its mapping, so shift the range to align with huge
+      // pages.
       long from = Math.max(0, end - DISCARD_BYTES - Bucket.BYTES);
       memory.discard(base, from, end - Bucket.BYTES - from);
     }
@@ -98,7 +98,7 @@ final class DictTable {
     }
   }
 
-  /** Reads the bucket's line so that it is in the cache soon. */
+  /** Prefetches the bucket's cache line. */
   long touch(long hash) {
     return Memory.getLong(bucket(hash));
   }

@@ -5,30 +5,27 @@ import dev.millrace.engine.memory.SlotHashing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two tables of a {@link Dict} and the moving between them. Buckets of the current table go to
- * the next one in index order; an entry's place follows from its hash alone.
+ * The two tables of a {@link Dict} and incremental rehashing between them. Buckets move to the next
+ * table in index order, so the hash alone determines where an entry is.
  *
  * <p>Owned by: executor thread.
  */
 abstract class DictTables extends DictSource {
-  /** Grown at six entries per bucket, where one bucket in four has a child. */
+  /** The table grows at six entries per bucket, when one bucket in four has overflowed. */
   static final int GROW_LOAD = 6;
 
-  /** The next table is prepared when this power of two of the entries is still missing. */
+  /** Prefaulting of the next table starts within 1/2^4 of the growth threshold. */
   static final int PREPARED_SHARE = 4;
 
   /** After shrinking there are at most this many entries per bucket. */
   private static final int SHRUNK_LOAD = 3;
 
-  /**
-   * A table shrinks by this power of two at most in one go, to bound the length of its new chains.
-   */
+  /** Log2 of the maximum shrink factor per rehash, which bounds the new chain lengths. */
   private static final int MAX_SHRINK_LOG2 = 4;
 
   /**
-   * No table has more buckets than this power of two. What index and fingerprint read of a hash
-   * ends below bit 48 then, so that those above may say something else, as {@link SlotHashing}'s
-   * do.
+   * Log2 of the maximum bucket count. Index and fingerprint then use only the low 48 hash bits,
+   * leaving the rest for other uses such as {@link SlotHashing}.
    */
   private static final int MAX_LOG2 = 39;
 
@@ -39,7 +36,7 @@ abstract class DictTables extends DictSource {
   DictTable current = new DictTable();
   DictTable next = current;
 
-  /** Buckets of the current table moved to the next one; 0 when there is no next one. */
+  /** The number of buckets already rehashed; 0 if no rehash is in progress. */
   long moved;
 
   long size;
@@ -98,18 +95,17 @@ abstract class DictTables extends DictSource {
     }
   }
 
-  /** Increments the bits under the mask as a number whose highest digit is its lowest bit. */
+  /** Reverse-binary increment of the cursor bits under the mask. */
   private static long nextCursor(long cursor, long mask) {
     return Long.reverse(Long.reverse(cursor | ~mask) + 1);
   }
 
   /**
-   * Near the end of a table the next one is begun, unless other entries had to go for its sake:
-   * then longer chains do, for half as many entries again.
+   * Grows the table when it is nearly full. If the new table would cause evictions, growth is
+   * postponed until the size is 50 % over the threshold.
    *
-   * <p>Near the end of a large table the memory of the next one is prepared by another thread, and
-   * at the end it is taken. While it is not ready entries go on into this one, up to an eighth
-   * more.
+   * <p>A large table is first prefaulted in the background. Until it is ready, the size may exceed
+   * the threshold by up to 1/8.
    */
   final void growSoon() {
     int log2 = Math.min(current.log2 + 1, MAX_LOG2);
@@ -129,7 +125,7 @@ abstract class DictTables extends DictSource {
     try {
       startRehash(log2);
     } catch (OutOfMemoryError e) {
-      // Longer chains serve as well for now; ask again when there are an eighth more entries.
+      // Tolerate longer chains, and retry when the dict has grown by 1/8.
       growAbove = size + Math.max(1, size >>> 3);
     }
   }
@@ -150,7 +146,7 @@ abstract class DictTables extends DictSource {
     try {
       startRehash(log2);
     } catch (OutOfMemoryError e) {
-      // A removal never fails for want of memory; ask again when there are half as many entries.
+      // A removal must not fail for lack of memory. Retry when the size has halved.
       shrinkBelow = size >>> 1;
     }
   }
@@ -199,8 +195,8 @@ abstract class DictTables extends DictSource {
     if (walk != null) {
       walk.before(head);
     }
-    // What index and fingerprint tell of the hash is enough for a table whose own fingerprint
-    // begins at the same bit or a lower one; else the entries must be read.
+    // Index and fingerprint supply enough hash bits unless the new fingerprint starts at a higher
+    // bit; in that case the keys must be hashed again.
     boolean known = next.fingerprintShift <= current.fingerprintShift;
     long bucket = head;
     while (true) {

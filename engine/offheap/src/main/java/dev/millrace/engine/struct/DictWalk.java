@@ -3,13 +3,13 @@ package dev.millrace.engine.struct;
 import java.util.function.Consumer;
 
 /**
- * A walk over all entries that a dict has at one instant, while the dict goes on changing.
+ * A point-in-time snapshot of a dict that continues to be modified.
  *
- * <p>The invariant: a bucket whose version is not the walk's holds only entries of the cut, none of
- * them emitted; a bucket with the walk's version holds none still to be emitted. Whoever changes a
- * bucket, or adds to it, calls {@link #before} first. A rehash moves entries only between two
- * buckets of the walk's version, and a table made after the cut needs no walk at all: all it ever
- * gets is emitted or new.
+ * <p>Invariant: a bucket without the walk's version contains only snapshot entries, none yet
+ * emitted; a bucket with the walk's version has nothing left to emit. {@link #before} must be
+ * called before any change to a bucket. A rehash moves entries only between buckets with the walk's
+ * version, so a table created after the snapshot point need not be walked: its entries are already
+ * emitted or new.
  *
  * <p>Owned by: executor thread.
  */
@@ -94,7 +94,7 @@ final class DictWalk implements Walk {
   private void emit(DictTable table, long index) {
     long head = table.bucketAt(index);
     if (index < table.mask) {
-      // The entries of the next bucket come from memory while this one's are written.
+      // Prefetch the next bucket's entries while this bucket is being emitted.
       touched = Bucket.touchEntries(head + Bucket.BYTES);
     }
     before(head);

@@ -4,19 +4,19 @@ import dev.millrace.engine.memory.Memory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The walks that are on over dicts kept off-heap. Such a dict has no object of its own: its block
- * names the walk by its version, and whoever takes the dict up finds it here.
+ * The active snapshot walks over stored dicts. A stored dict has no Java object, so its state block
+ * holds the walk's version, by which the walk is looked up here.
  *
  * <p>Owned by: executor thread.
  */
 public final class DictWalks {
-  /** Each at the lowest bits of its version. */
+  /** Indexed by the low bits of the walk's version. */
   private @Nullable DictWalk[] open = new @Nullable DictWalk[8];
 
   private int count;
   private int lastVersion;
 
-  /** The tables of a dict as they were when it was last put away. */
+  /** A dict's tables as of its last store(). */
   private static final class Stored extends DictSource {
     private final DictTable current = new DictTable();
     private final DictTable second = new DictTable();
@@ -63,9 +63,8 @@ public final class DictWalks {
   }
 
   /**
-   * The cut of the dict that {@link Dict#store} put into this block. As {@link Dict#startWalk}; the
-   * dict may meanwhile be taken up and put away again, its block may move, and the dict may be
-   * freed by {@link DictClear}.
+   * Like {@link Dict#startWalk}, for a dict saved by {@link Dict#store}. During the walk the dict
+   * may be loaded and stored, its state block may move, and {@link DictClear} may free it.
    */
   public Walk start(long state, EntryVisitor emit) {
     if (count > open.length / 2) {
@@ -115,7 +114,7 @@ public final class DictWalks {
     return walk != null && walk.version() == version ? walk : null;
   }
 
-  /** The walk's dict is about to be put away with these tables. */
+  /** Records the dict's current tables for the walk, just before the dict is stored. */
   void tablesOf(DictWalk walk, DictTables dict) {
     if (walk.source() instanceof Stored tables) {
       tables.set(dict.current, dict.next, dict.moved);

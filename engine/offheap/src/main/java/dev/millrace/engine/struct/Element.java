@@ -4,8 +4,8 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Where an element of a collection is put when it is read: a string by its address, or a number
- * that is kept in binary. The address dies with the next change of the collection.
+ * A reusable holder for a collection element: either a string's address or an integer. The address
+ * becomes invalid when the collection is modified.
  *
  * <p>Owned by: executor thread.
  */
@@ -15,14 +15,14 @@ public final class Element {
   private long address;
   private int length;
 
-  /** Makes it a string of these bytes. */
+  /** Sets the element to a string. */
   public void string(long address, int length) {
     this.isInteger = false;
     this.address = address;
     this.length = length;
   }
 
-  /** Makes it a number. */
+  /** Sets the element to an integer. */
   public void number(long value) {
     this.isInteger = true;
     this.integer = value;
@@ -30,23 +30,23 @@ public final class Element {
     this.length = -1;
   }
 
-  /** Whether the element is kept as a number. Its text is then that number in decimal. */
+  /** Whether the element is integer-encoded. Its text is then the decimal form. */
   public boolean isInteger() {
     return isInteger;
   }
 
-  /** The number of an element for which {@link #isInteger} holds. */
+  /** The integer value; {@link #isInteger} must be true. */
   public long integer() {
     assert isInteger : "not a number";
     return integer;
   }
 
-  /** Where the bytes of a string are; 0 for a number. */
+  /** The address of the string, or 0 for an integer. */
   public long address() {
     return address;
   }
 
-  /** Length of the element's text in bytes, a number's too. */
+  /** The length in bytes of the string, or of the integer's decimal form. */
   public int length() {
     if (length < 0) {
       length = Decimal.length(integer);
@@ -66,7 +66,7 @@ public final class Element {
   /**
    * Writes the element's text.
    *
-   * @return how many bytes that was, {@link #length}
+   * @return the number of bytes written, {@link #length}
    */
   public int copyTo(long to) {
     if (isInteger) {

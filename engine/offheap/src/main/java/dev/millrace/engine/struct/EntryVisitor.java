@@ -3,6 +3,6 @@ package dev.millrace.engine.struct;
 /** Receives the entries of a {@link Dict} one by one. */
 @FunctionalInterface
 public interface EntryVisitor {
-  /** Takes one entry, by the address of its block. */
+  /** Receives the address of one entry. */
   void visit(long entry);
 }

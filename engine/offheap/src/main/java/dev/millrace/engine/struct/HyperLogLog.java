@@ -4,15 +4,15 @@ import dev.millrace.engine.memory.Memory;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Estimates how many different elements a set has, in Redis's own byte layout, which either server
- * reads when the other has written it. 16,384 registers of six bits: an element's hash names one of
- * them, and the register keeps the longest run of zeros any such hash went on with.
+ * A HyperLogLog cardinality estimator, byte-compatible with Redis. It has 16,384 six-bit registers.
+ * Part of an element's hash selects a register, which records the longest run of zeros seen in the
+ * remaining bits.
  *
  * <pre>
- *  +------+---+-----+-------------+--------------------------+
- *  | HYLL | E | 0 0 0 | cardinality | registers              |
- *  +------+---+-----+-------------+--------------------------+
- *   4      1   3      8, lowest first; the highest bit of its last byte says "no longer true"
+ *  +------+---+-------+-------------+-----------+
+ *  | HYLL | E | 0 0 0 | cardinality | registers |
+ *  +------+---+-------+-------------+-----------+
+ *   4      1   3       8, little-endian; the top bit marks the cached value as stale
  *
  *  E = 0, dense:  12,288 bytes, registers of six bits, the lowest bits of a byte first
  *  E = 1, sparse: runs of registers
@@ -21,8 +21,8 @@ import java.nio.charset.StandardCharsets;
  *      1vvvvvxx           1 to 4 registers are 1 to 32
  * </pre>
  *
- * <p>The estimate is Ertl's ("New cardinality estimation algorithms for HyperLogLog sketches",
- * 2017). Static functions over addresses; stateless, any thread.
+ * <p>Uses Ertl's estimator ("New cardinality estimation algorithms for HyperLogLog sketches",
+ * 2017). Static functions over addresses; stateless and thread-safe.
  */
 public final class HyperLogLog {
   /** Number of registers. */
@@ -36,9 +36,7 @@ public final class HyperLogLog {
   /** Length of a sparse value without elements. */
   public static final int EMPTY_BYTES = HEADER_BYTES + 2;
 
-  /**
-   * The greatest register value: so many bits of the hash are not its register's number, plus 1.
-   */
+  /** The maximum register value: the hash bits not used for the register index, plus 1. */
   static final int RANK_MAX = 64 - 14 + 1;
 
   private static final int MAGIC = 'H' | 'Y' << 8 | 'L' << 16 | 'L' << 24;
@@ -59,7 +57,7 @@ public final class HyperLogLog {
     SparseRegisters.putZeros(address + HEADER_BYTES, REGISTERS);
   }
 
-  /** Whether a string begins as one of these values does, and has a length it can have. */
+  /** Whether a string has a valid HyperLogLog header and length. */
   public static boolean isOne(long address, long bytes) {
     if (bytes < HEADER_BYTES || Memory.getInt(address) != MAGIC) {
       return false;
@@ -72,7 +70,7 @@ public final class HyperLogLog {
     return Memory.getByte(address + ENCODING_OFFSET) == DENSE;
   }
 
-  /** The cached estimate, or -1 when elements came since. */
+  /** The cached estimate, or -1 if it is stale. */
   public static long cached(long address) {
     long cardinality = Memory.getLong(address + CARDINALITY_OFFSET);
     return cardinality < 0 ? -1 : cardinality;
@@ -82,23 +80,23 @@ public final class HyperLogLog {
     Memory.putLong(address + CARDINALITY_OFFSET, cardinality);
   }
 
-  /** Says that the cached estimate is no longer true. */
+  /** Invalidates the cached estimate. */
   public static void forgetCached(long address) {
     long last = address + CARDINALITY_OFFSET + 7;
     Memory.putByte(last, (byte) (Memory.getByte(last) | 0x80));
   }
 
-  /** The register that an element's hash names. */
+  /** The register index for an element's hash. */
   public static int register(long hash) {
     return (int) hash & (REGISTERS - 1);
   }
 
-  /** What the element's hash would raise that register to. */
+  /** The register value for a hash: the trailing zeros after the index bits, plus 1. */
   public static int rank(long hash) {
     return Long.numberOfTrailingZeros(hash >>> 14 | 1L << (RANK_MAX - 1)) + 1;
   }
 
-  /** An element's hash, under the seed that Redis has. */
+  /** Hashes an element with the same seed as Redis. */
   public static long hash(long address, long bytes) {
     return MurmurHash.hash64(address, bytes, HASH_SEED);
   }
@@ -114,7 +112,7 @@ public final class HyperLogLog {
     return bits & 63;
   }
 
-  /** Raises a register of a dense value to {@code rank}; false when it is there already. */
+  /** Raises a dense register to {@code rank}; returns false if it is already at least that high. */
   public static boolean raiseDense(long address, int index, int rank) {
     if (denseRegister(address, index) >= rank) {
       return false;
@@ -135,10 +133,10 @@ public final class HyperLogLog {
   }
 
   /**
-   * Writes a sparse value as a dense one.
+   * Converts a sparse value to the dense encoding.
    *
-   * @param to room for {@link #DENSE_BYTES}, elsewhere
-   * @return false when the sparse value is damaged
+   * @param to a separate buffer of {@link #DENSE_BYTES}
+   * @return false if the sparse value is corrupt
    */
   public static boolean toDense(long sparse, long bytes, long to) {
     Memory.copy(sparse, to, HEADER_BYTES);
@@ -162,17 +160,17 @@ public final class HyperLogLog {
     return index == REGISTERS;
   }
 
-  /** Eight registers of six bits, from one whose number is a multiple of eight. */
+  /** Reads eight six-bit registers starting at {@code index}, a multiple of eight. */
   static long eightRegisters(long address, int index) {
-    // Two bytes early, where the header is, so that the last eight are not read past their end.
+    // Start two bytes early (safe because of the header) to avoid reading past the last register.
     return Memory.getLong(address + HEADER_BYTES + index / 8 * 6L - 2) >>> 16;
   }
 
   /**
    * Estimates the cardinality.
    *
-   * @param histogram 64 numbers, overwritten
-   * @return -1 when the value is damaged
+   * @param histogram a scratch array of 64 ints
+   * @return -1 if the value is corrupt
    */
   public static long count(long address, long bytes, int[] histogram) {
     java.util.Arrays.fill(histogram, 0);
@@ -199,7 +197,7 @@ public final class HyperLogLog {
     return index == REGISTERS ? estimate(histogram) : -1;
   }
 
-  /** Ertl's improved estimator over how many registers have which value. */
+  /** Ertl's improved estimator, from a histogram of register values. */
   static long estimate(int[] histogram) {
     double m = REGISTERS;
     double z = m * tau((m - histogram[RANK_MAX]) / m);
@@ -210,10 +208,7 @@ public final class HyperLogLog {
     return estimate(z, histogram[0]);
   }
 
-  /**
-   * The same from the sum of 2^-rank over the registers that are not 0, and the number of the
-   * others.
-   */
+  /** Estimates from the sum of 2^-rank over non-zero registers and the count of zero registers. */
   static long estimate(double weights, int zeros) {
     double m = REGISTERS;
     return Math.round(ALPHA * m * m / (weights + m * sigma(zeros / m)));

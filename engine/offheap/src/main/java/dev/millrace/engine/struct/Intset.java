@@ -3,16 +3,16 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * A sorted array of different numbers in the narrowest width that holds them all, in Redis's
- * format, so that RDB and DUMP take it as it is:
+ * A sorted array of distinct integers in the smallest width that fits them all. Uses Redis's intset
+ * format, so RDB and DUMP need no conversion:
  *
  * <pre>
  *   0                   4             8
  *   | width 2, 4 or 8   | count (u32) | number | number | ...   (little-endian, ascending)
  * </pre>
  *
- * <p>Static functions over an address. A set grows wider with its first number that needs it and
- * never narrower. Owned by: executor thread.
+ * <p>Static functions over an address. The width is upgraded when needed and never downgraded.
+ * Owned by: executor thread.
  */
 public final class Intset {
   /** Length of an empty set. */
@@ -34,7 +34,7 @@ public final class Intset {
     return NUMBERS + count(set) * width(set);
   }
 
-  /** How many numbers. */
+  /** The number of members. */
   public static int count(long set) {
     return Memory.getInt(set + COUNT);
   }
@@ -76,9 +76,9 @@ public final class Intset {
   }
 
   /**
-   * Looks a number up.
+   * Binary search for a number.
    *
-   * @return its index, or {@code -1 - index} of where it belongs
+   * @return its index, or {@code -1 - insertionPoint} if it is absent
    */
   public static int find(long set, long number) {
     int width = width(set);
@@ -105,15 +105,15 @@ public final class Intset {
     return find(set, number) >= 0;
   }
 
-  /** Length in bytes after a number that is absent was added. */
+  /** The set's length in bytes after adding {@code number}, which must be absent. */
   public static int bytesWith(long set, long number) {
     return NUMBERS + (count(set) + 1) * Math.max(width(set), widthOf(number));
   }
 
   /**
-   * Adds a number that is absent; there must be room for {@link #bytesWith}.
+   * Adds an absent number; the block must have space for {@link #bytesWith}.
    *
-   * @param place what {@link #find} answered
+   * @param place the result of {@link #find}
    */
   public static void add(long set, int place, long number) {
     assert place < 0 : "present already";
@@ -132,7 +132,7 @@ public final class Intset {
     Memory.putInt(set + COUNT, count + 1);
   }
 
-  /** A number that needs more width than all others comes before or after all of them. */
+  /** Upgrades the width. The new number is the minimum or maximum, so it goes first or last. */
   private static void widen(long set, int count, int width, int wider, boolean leaveFirst) {
     int shift = leaveFirst ? 1 : 0;
     for (int i = count - 1; i >= 0; i--) {
@@ -150,7 +150,7 @@ public final class Intset {
     Memory.putInt(set + COUNT, count - 1);
   }
 
-  /** Whether the bytes are a set in every part. Reads nothing beyond them whatever they say. */
+  /** Fully validates untrusted bytes as an intset, without reading out of bounds. */
   public static boolean isSound(long set, long bytes) {
     if (bytes < EMPTY_BYTES) {
       return false;

@@ -4,8 +4,8 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * A list of strings and numbers in one run of bytes, walked from either end. The format is Redis's,
- * byte for byte (its listpack specification), so that RDB and DUMP take it as it is:
+ * A contiguous list of strings and integers that can be traversed in both directions.
+ * Byte-compatible with Redis's listpack specification, so RDB and DUMP need no conversion:
  *
  * <pre>
  *   0             4           6
@@ -19,22 +19,22 @@ import dev.millrace.engine.memory.Memory;
  *   0xF3 + 4, 0xF4 + 8 bytes    32, 64 bits
  * </pre>
  *
- * <p>Numbers are two's complement, little-endian but for the 13 bits. The back length is the length
- * of encoding and data in groups of seven bits, highest first, the top bit set in all but the first
- * byte: it is read from its last byte backwards. A count of 65535 means that the elements must be
+ * <p>Integers are two's complement and, except for the 13-bit form, little-endian. The back length
+ * is the length of encoding and data in 7-bit groups, most significant first, with the top bit set
+ * in all but the first byte; it is read backwards. A count of 65535 means that the elements must be
  * counted.
  *
- * <p>Static functions over an address; positions are offsets from the listpack's first byte, so
- * they survive a move; 0 means none. What is inserted must not lie inside the listpack. The length
- * is at most 2^31 - 1 bytes, which is the caller's to keep.
+ * <p>Static functions over an address. Positions are offsets from the first byte, so they survive a
+ * move; 0 means none. Inserted data must not point into the listpack. The caller must keep the
+ * length at or below 2^31 - 1 bytes.
  *
  * <p>Owned by: executor thread.
  */
 public final class Listpack {
-  /** Length of an empty listpack, and what a header and the end marker need. */
+  /** Length of an empty listpack: the header plus the end marker. */
   public static final int EMPTY_BYTES = 7;
 
-  /** The count that stands for "more than the header can say". */
+  /** The count stored when the number of elements does not fit in the header. */
   public static final int UNKNOWN_COUNT = 0xFFFF;
 
   static final int COUNT = 4;
@@ -51,7 +51,7 @@ public final class Listpack {
 
   private Listpack() {}
 
-  // The whole
+  // Whole-list operations
 
   /** Writes an empty listpack of {@link #EMPTY_BYTES}. */
   public static void create(long lp) {
@@ -82,12 +82,12 @@ public final class Listpack {
     return count;
   }
 
-  /** Position of the end marker: where an element is inserted to become the last. */
+  /** Position of the end marker. Inserting here appends. */
   public static int end(long lp) {
     return bytes(lp) - 1;
   }
 
-  // Walking
+  // Traversal
 
   /** Position of the first element, or 0. */
   public static int first(long lp) {
@@ -175,7 +175,7 @@ public final class Listpack {
   private static long wideInteger(long at, int head) {
     return switch (head) {
       case INT_16 -> Memory.getShort(at + 1);
-      // The byte before the three is the head: shifted out with its sign kept.
+      // Read four bytes, then shift out the encoding byte with sign extension.
       case INT_24 -> Memory.getInt(at) >> 8;
       case INT_32 -> Memory.getInt(at + 1);
       case INT_64 -> Memory.getLong(at + 1);
@@ -184,10 +184,10 @@ public final class Listpack {
   }
 
   /**
-   * The first element with this text, looking at one and passing over {@code skip} after each.
+   * Finds the first element with this text, skipping {@code skip} elements after each comparison.
    *
-   * @param from position of the first element looked at; 0 finds nothing
-   * @return its position, or 0
+   * @param from the start position; 0 finds nothing
+   * @return the element's position, or 0
    */
   public static int find(long lp, int from, long address, int length, int skip) {
     if (from == 0) {
@@ -220,7 +220,7 @@ public final class Listpack {
     return 0;
   }
 
-  /** As {@link #find}, for the text of a number. */
+  /** Like {@link #find}, for an integer. */
   public static int findInteger(long lp, int from, long number, int skip) {
     if (from == 0) {
       return 0;
@@ -301,7 +301,7 @@ public final class Listpack {
     };
   }
 
-  /** How many bytes a text occupies as an element, its back length included. */
+  /** The encoded size of a string, including its back length. */
   public static int encodedBytes(long address, int length) {
     if (Decimal.isLong(address, length)) {
       return encodedBytes(Decimal.parse(address, length));
@@ -310,7 +310,7 @@ public final class Listpack {
     return bytes + backBytes(bytes);
   }
 
-  /** How many bytes a number occupies as an element, its back length included. */
+  /** The encoded size of an integer, including its back length. */
   public static int encodedBytes(long number) {
     return integerBytes(number) + 1;
   }
@@ -339,8 +339,8 @@ public final class Listpack {
   }
 
   /**
-   * Length of a back length. The bounds are one short of what seven bits more would hold, as in
-   * Redis: a validation compares them.
+   * The size of the back length field. The thresholds are one lower than necessary, as in Redis,
+   * and must match because validation checks them.
    */
   static int backBytes(int length) {
     if (length <= 127) {
@@ -366,11 +366,11 @@ public final class Listpack {
     return value;
   }
 
-  // Changing
+  // Modification
 
   /**
-   * Inserts a text before a position, or at the {@link #end}. The element is {@link #encodedBytes}
-   * long, for which there must be room behind the end; it stands at {@code pos} afterwards.
+   * Inserts a string at {@code pos}, which may be the {@link #end}. There must be {@link
+   * #encodedBytes} of free space after the listpack.
    */
   public static void insert(long lp, int pos, long address, int length) {
     if (Decimal.isLong(address, length)) {
@@ -383,7 +383,7 @@ public final class Listpack {
     writeString(lp + pos, address, length, bytes);
   }
 
-  /** As {@link #insert(long, int, long, int)}, for the text of a number. */
+  /** Like {@link #insert(long, int, long, int)}, for an integer. */
   public static void insert(long lp, int pos, long number) {
     int bytes = integerBytes(number);
     open(lp, pos, bytes + 1);
@@ -392,10 +392,10 @@ public final class Listpack {
   }
 
   /**
-   * Inserts a text before the first element by beginning lower, so that no other element moves: the
-   * {@link #encodedBytes} before the listpack must be free.
+   * Prepends a string by moving the header to a lower address, so that no element moves. There must
+   * be {@link #encodedBytes} of free space before the listpack.
    *
-   * @return where the listpack begins now
+   * @return the listpack's new address
    */
   public static long prepend(long lp, long address, int length) {
     if (Decimal.isLong(address, length)) {
@@ -407,7 +407,7 @@ public final class Listpack {
     return lower;
   }
 
-  /** As {@link #prepend(long, long, int)}, for the text of a number. */
+  /** Like {@link #prepend(long, long, int)}, for an integer. */
   public static long prepend(long lp, long number) {
     int bytes = integerBytes(number);
     long lower = beginLower(lp, bytes + 1);
@@ -415,7 +415,7 @@ public final class Listpack {
     return lower;
   }
 
-  /** Writes the header of one element more, which may lie over the one there is. */
+  /** Moves the header down to make space for one element; it may overlap the old header. */
   private static long beginLower(long lp, int bytes) {
     int length = bytes(lp) + bytes;
     short count = Memory.getShort(lp + COUNT);
@@ -427,11 +427,10 @@ public final class Listpack {
   }
 
   /**
-   * Removes an element and those after it. The next one, or the end, stands at {@code pos}
-   * afterwards.
+   * Removes consecutive elements. Afterwards {@code pos} refers to the next element or the end.
    *
-   * @param count how many; fewer are removed when the list ends before
-   * @return how many were removed
+   * @param count the maximum number to remove
+   * @return the number removed
    */
   public static int remove(long lp, int pos, int count) {
     int end = end(lp);
@@ -451,12 +450,12 @@ public final class Listpack {
     return encodedBytes(address, length) - elementBytes(lp, pos);
   }
 
-  /** As {@link #replaceGrowth(long, int, long, int)}, for the text of a number. */
+  /** Like {@link #replaceGrowth(long, int, long, int)}, for an integer. */
   public static int replaceGrowth(long lp, int pos, long number) {
     return encodedBytes(number) - elementBytes(lp, pos);
   }
 
-  /** Puts a text in the place of an element; there must be room for the growth behind the end. */
+  /** Replaces an element with a string. There must be space after the listpack for any growth. */
   public static void replace(long lp, int pos, long address, int length) {
     if (Decimal.isLong(address, length)) {
       replace(lp, pos, Decimal.parse(address, length));
@@ -468,7 +467,7 @@ public final class Listpack {
     writeString(lp + pos, address, length, bytes);
   }
 
-  /** As {@link #replace(long, int, long, int)}, for the text of a number. */
+  /** Like {@link #replace(long, int, long, int)}, for an integer. */
   public static void replace(long lp, int pos, long number) {
     int bytes = integerBytes(number);
     int old = elementBytes(lp, pos);
@@ -477,7 +476,7 @@ public final class Listpack {
   }
 
   /**
-   * Appends all elements of another listpack, for which there must be room: its {@link #bytes} less
+   * Appends all elements of another listpack. Requires free space of its {@link #bytes} minus
    * {@link #EMPTY_BYTES}.
    */
   public static void append(long lp, long other) {
@@ -490,12 +489,12 @@ public final class Listpack {
     Memory.putShort(lp + COUNT, (short) Math.min(ours + theirs, UNKNOWN_COUNT));
   }
 
-  /** Length of a listpack of the elements from a position on. */
+  /** The size of a listpack containing the elements from {@code pos} to the end. */
   public static int tailBytes(long lp, int pos) {
     return bytes(lp) - (pos - HEADER_BYTES);
   }
 
-  /** Writes a listpack of the elements from a position on; {@link #tailBytes} long. */
+  /** Copies the elements from {@code pos} to the end into a new listpack of {@link #tailBytes}. */
   public static void copyTail(long lp, int pos, long to) {
     int end = end(lp);
     int count = 0;
@@ -507,7 +506,7 @@ public final class Listpack {
     Memory.copy(lp + pos, to + HEADER_BYTES, end - pos + 1L);
   }
 
-  /** Moves what stands from a position on by so many bytes, up or down. */
+  /** Shifts the bytes from {@code pos} to the end by a signed distance. */
   private static void open(long lp, int pos, int by) {
     if (by == 0) {
       return;
@@ -520,7 +519,7 @@ public final class Listpack {
   private static void addToCount(long lp, int change) {
     int count = Memory.getShort(lp + COUNT) & 0xFFFF;
     if (count != UNKNOWN_COUNT) {
-      // One more than 65534 is 65535, which says "unknown" from then on.
+      // Incrementing 65534 gives 65535, which is UNKNOWN_COUNT.
       Memory.putShort(lp + COUNT, (short) (count + change));
     }
   }

@@ -3,16 +3,16 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Shows that bytes from elsewhere are a {@link Listpack} before anything trusts them.
+ * Validates untrusted bytes as a {@link Listpack}.
  *
- * <p>Static functions over an address. Threads: any.
+ * <p>Static functions over an address. Thread-safe.
  */
 public final class ListpackValidation {
   private ListpackValidation() {}
 
   /**
-   * Whether the bytes are a listpack in every part: lengths, each element, each back length, the
-   * count. Reads nothing beyond them whatever they say.
+   * Validates the total length, every element and back length, and the count, without reading out
+   * of bounds.
    */
   public static boolean isSound(long lp, long bytes) {
     if (bytes < Listpack.EMPTY_BYTES
@@ -36,7 +36,7 @@ public final class ListpackValidation {
     return claimed == Listpack.UNKNOWN_COUNT || claimed == count;
   }
 
-  /** Length of an element that lies before the end and has the right back length, else 0. */
+  /** Returns the element's size, or 0 if it overruns the end or has a wrong back length. */
   private static int soundElementBytes(long lp, int pos, int end) {
     int head = Memory.getByte(lp + pos) & 0xFF;
     int headBytes = head == Listpack.STRING_32 ? 5 : 2;
@@ -55,7 +55,7 @@ public final class ListpackValidation {
     if (back > end - pos - bytes) {
       return 0;
     }
-    // Read only as far back as the right one would reach: a wrong one may not end before the start.
+    // Read only the expected number of bytes; a corrupt back length could run past the start.
     long at = lp + pos + bytes + back - 1;
     int value = 0;
     for (int i = 0; i < back; i++) {

@@ -3,15 +3,15 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * MurmurHash64A (Austin Appleby, public domain): what is hashed with it is stored, so it may never
- * change. Stateless; any thread.
+ * MurmurHash64A (Austin Appleby, public domain). Persisted data depends on it, so it must never
+ * change. Stateless and thread-safe.
  */
 public final class MurmurHash {
   private static final long FACTOR = 0xc6a4a7935bd1e995L;
 
   private MurmurHash() {}
 
-  /** The hash of some bytes under a seed. */
+  /** Hashes a byte range with the given seed. */
   public static long hash64(long address, long bytes, long seed) {
     long h = seed ^ bytes * FACTOR;
     long i = 0;

@@ -3,13 +3,13 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Look-ups in a dict by one word that tells its table ({@link Dict#packed}). Whoever has thousands
- * of dicts finds the words of all of them in the processor's cache, but not their states.
+ * Dict lookups through a table descriptor packed into one long ({@link Dict#packed}). With
+ * thousands of dicts, the descriptors fit in the CPU cache whereas the full states do not.
  *
  * <pre>
  *   63     48 47                                  6 5        0
  *   +--------+-------------------------------------+----------+
- *   |   0    | address of the table, without its 0s |   log2   |
+ *   |   0    | table address (64-byte aligned)     |   log2   |
  *   +--------+-------------------------------------+----------+
  * </pre>
  *
@@ -44,7 +44,7 @@ public final class PackedTable {
   /**
    * As {@link Dict#touch}.
    *
-   * @return what was loaded, for the caller to make use of, lest the load be optimized away
+   * @return a value that the caller must consume, so that the load is not optimized away
    */
   public static long touch(long packed, long hash) {
     return Memory.getLong(bucket(packed, hash));

@@ -5,16 +5,16 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * A long list: a chain of nodes, each a listpack of bounded size, or one element too long for it.
- * Adding and taking at both ends costs the same however long the list is; an index is sought from
- * the nearer end, node by node; a change in the middle moves at most one node's bytes.
+ * A linked list of nodes, each holding a bounded listpack or one oversized element. Push and pop at
+ * either end are O(1). An index lookup walks the nodes from the nearer end, and a change in the
+ * middle moves at most one node's bytes.
  *
- * <p>How large a node may become is told by {@link #limits} in the terms of {@code
- * list-max-listpack-size}. A node filled at an end gets room ahead; one that has become half empty
- * gives its room back; neighbours that have become small through removals in the middle are joined.
+ * <p>{@link #limits} sets the node size as {@code list-max-listpack-size} does. End nodes are
+ * over-allocated, half-empty nodes are shrunk, and small neighbours are merged after removals in
+ * the middle.
  *
- * <p>One object serves any number of lists, which are kept off-heap in {@link #STATE_BYTES}: {@link
- * #load}, change, {@link #store}. Strings passed in must not lie inside the list.
+ * <p>This is a flyweight: each list is stored off-heap in {@link #STATE_BYTES}. Call {@link #load},
+ * modify the list, then {@link #store}. String arguments must not point into the list.
  *
  * <p>Owned by: executor thread.
  */
@@ -29,33 +29,33 @@ public final class Quicklist extends QuicklistChain {
   static final int BOOKMARK = 32;
   static final int WALK = 40;
 
-  /** How large a node may be by {@code list-max-listpack-size} -1 to -5, its header included. */
+  /** Maximum node sizes, including the header, for {@code list-max-listpack-size} -1 to -5. */
   private static final int[] NODE_BYTES = {4096, 8192, 16384, 32768, 65536};
 
-  /** How large a node may be when the setting bounds the number of its elements. */
+  /** Maximum node size when the setting limits the element count. */
   private static final int COUNTED_NODE_BYTES = 8192;
 
   private static final int NODE_COUNT_MAX = Short.MAX_VALUE;
 
   private final QuicklistWalks walks;
 
-  /** The longest listpack in a node. */
+  /** Maximum listpack size per node. */
   private int nodeBytes;
 
   private int nodeCount;
 
   private long length;
-  // What seek found: a node, how many are before it, and the element's index in it.
+  // Results of seek(): the node, its ordinal, and the element's index within it.
   private long soughtNode;
   private long soughtOrdinal;
   private int soughtIndex;
 
-  /** A list object for lists that are never walked. */
+  /** Creates a flyweight for lists that are never snapshotted. */
   public Quicklist(SlabAllocator memory) {
     this(memory, new QuicklistWalks());
   }
 
-  /** A list object that holds no list yet. */
+  /** Creates a flyweight that is not yet bound to a list. */
   public Quicklist(SlabAllocator memory, QuicklistWalks walks) {
     super(memory);
     this.walks = walks;
@@ -63,13 +63,13 @@ public final class Quicklist extends QuicklistChain {
   }
 
   /**
-   * Sets how large nodes may become.
+   * Sets the maximum node size.
    *
-   * @param maxListpackSize -1 to -5: 4, 8, 16, 32 or 64 KiB; positive: so many elements
+   * @param maxListpackSize -1 to -5 for 4, 8, 16, 32 or 64 KiB; if positive, an element count
    */
   public void limits(long maxListpackSize) {
     if (maxListpackSize < 0) {
-      // The header is taken off, so that a full node is just a size class of the allocator.
+      // Subtract the header, so that a full node exactly fits an allocator size class.
       int step = (int) Math.min(-maxListpackSize, NODE_BYTES.length);
       nodeBytes = NODE_BYTES[step - 1] - QuicklistNode.HEADER_BYTES;
       nodeCount = NODE_COUNT_MAX;
@@ -79,14 +79,14 @@ public final class Quicklist extends QuicklistChain {
     }
   }
 
-  /** Whether a listpack of so many bytes and elements is within the limits. */
+  /** Whether a listpack with this size and element count is within the limits. */
   public boolean allows(long listpackBytes, long count) {
     return listpackBytes <= nodeBytes && count <= nodeCount;
   }
 
-  // The whole
+  // Whole-list operations
 
-  /** Begins an empty list. */
+  /** Binds this object to a new empty list. */
   public void create() {
     head = 0;
     tail = 0;
@@ -96,7 +96,7 @@ public final class Quicklist extends QuicklistChain {
     walk = null;
   }
 
-  /** Turns to the list whose state is there. */
+  /** Binds this object to the list stored at {@code state}. */
   public void load(long state) {
     head = Memory.getLong(state + HEAD);
     tail = Memory.getLong(state + TAIL);
@@ -106,7 +106,7 @@ public final class Quicklist extends QuicklistChain {
     walk = walks.of(state);
   }
 
-  /** Puts the state there; {@link #STATE_BYTES}. */
+  /** Saves the list's state to a block of {@link #STATE_BYTES}. */
   public void store(long state) {
     Memory.putLong(state + HEAD, head);
     Memory.putLong(state + TAIL, tail);
@@ -116,17 +116,17 @@ public final class Quicklist extends QuicklistChain {
     Memory.putLong(state + WALK, walkVersion());
   }
 
-  /** The first node of the list whose state is there, or 0. */
+  /** The first node of the stored list, or 0. */
   public static long head(long state) {
     return Memory.getLong(state + HEAD);
   }
 
-  /** Number of elements of the list whose state is there. */
+  /** The number of elements in the stored list. */
   public static long length(long state) {
     return Memory.getLong(state + LENGTH);
   }
 
-  /** Number of nodes of the list whose state is there. */
+  /** The number of nodes in the stored list. */
   public static long nodes(long state) {
     return Memory.getLong(state + NODES);
   }
@@ -146,7 +146,7 @@ public final class Quicklist extends QuicklistChain {
     return QuicklistNode.isPlain(node);
   }
 
-  /** Where a node's listpack, or its one element, begins. */
+  /** The address of a node's listpack or plain element. */
   public static long content(long node) {
     return QuicklistNode.content(node);
   }
@@ -156,12 +156,12 @@ public final class Quicklist extends QuicklistChain {
     return QuicklistNode.contentBytes(node);
   }
 
-  /** The listpack of a list that is one listpack, or 0. */
+  /** Returns the listpack if the list consists of a single packed node, otherwise 0. */
   public long onlyListpack() {
     return nodes == 1 && !QuicklistNode.isPlain(head) ? QuicklistNode.content(head) : 0;
   }
 
-  /** Makes this list a copy of the one whose state is there, which stays as it is. */
+  /** Binds this object to a deep copy of the list stored at {@code state}. */
   public void copyOf(long state) {
     create();
     for (long from = Memory.getLong(state + HEAD); from != 0; from = QuicklistNode.next(from)) {
@@ -170,7 +170,7 @@ public final class Quicklist extends QuicklistChain {
     length = Memory.getLong(state + LENGTH);
   }
 
-  // The ends
+  // Head and tail operations
 
   /** Adds a string as the first element, or as the last. */
   public void push(boolean first, long address, int bytes) {
@@ -197,7 +197,7 @@ public final class Quicklist extends QuicklistChain {
     length++;
   }
 
-  /** As {@link #push(boolean, long, int)}, for the text of a number. */
+  /** Like {@link #push(boolean, long, int)}, for an integer. */
   public void push(boolean first, long number) {
     int needed = Listpack.encodedBytes(number);
     long node = roomAtEnd(first, needed);
@@ -213,7 +213,7 @@ public final class Quicklist extends QuicklistChain {
     length++;
   }
 
-  /** Adds a whole listpack behind the last element, as a node of its own. */
+  /** Appends a copy of a listpack as a new tail node. */
   public void appendListpack(long listpack) {
     int bytes = Listpack.bytes(listpack);
     long node = memory.allocate(QuicklistNode.HEADER_BYTES + (long) bytes);
@@ -228,7 +228,7 @@ public final class Quicklist extends QuicklistChain {
     return position == 0 ? Listpack.end(lp) : position;
   }
 
-  /** The node at an end with room for an element of that length, or 0 when none may take it. */
+  /** Reserves space in the head or tail node and returns it, or 0 if the element does not fit. */
   private long roomAtEnd(boolean first, int needed) {
     long node = first ? head : tail;
     if (node == 0 || !takes(node, needed)) {
@@ -237,7 +237,7 @@ public final class Quicklist extends QuicklistChain {
     return first ? reserveBefore(node, needed, nodeBytes) : reserveAhead(node, needed, nodeBytes);
   }
 
-  /** A new node at an end, with room there for an element of that length. */
+  /** Adds a head or tail node with space for an element of {@code needed} bytes. */
   private long newEnd(boolean first, int needed) {
     long node = packed(needed);
     linkAtEnd(first, node);
@@ -251,11 +251,9 @@ public final class Quicklist extends QuicklistChain {
     link(node, first ? 0 : tail, first ? head : 0);
   }
 
-  // Anywhere
+  // Operations at any position
 
-  /**
-   * Inserts before or behind the element a cursor stands on. The cursor is worthless afterwards.
-   */
+  /** Inserts before or after the cursor's element. Invalidates the cursor. */
   public void insert(QuicklistCursor at, boolean before, long address, int bytes) {
     int needed = Listpack.encodedBytes(address, bytes);
     if (at.position != QuicklistCursor.PLAIN && takes(at.node, needed)) {
@@ -274,7 +272,7 @@ public final class Quicklist extends QuicklistChain {
     insertBetween(left, address, bytes, needed);
   }
 
-  /** Puts a string in the place of the element a cursor stands on; the cursor is worthless then. */
+  /** Replaces the cursor's element with a string. Invalidates the cursor. */
   public void replace(QuicklistCursor at, long address, int bytes) {
     aboutToChange(at.node);
     int needed = Listpack.encodedBytes(address, bytes);
@@ -293,7 +291,7 @@ public final class Quicklist extends QuicklistChain {
     insertBetween(left, address, bytes, needed);
   }
 
-  /** Inserts behind a whole node, 0 for the beginning. */
+  /** Inserts after the node {@code left}, or at the head if it is 0. */
   private void insertBetween(long left, long address, int bytes, int needed) {
     long right = left == 0 ? head : QuicklistNode.next(left);
     if (left != 0 && takes(left, needed)) {
@@ -334,7 +332,7 @@ public final class Quicklist extends QuicklistChain {
     }
   }
 
-  /** Moves the elements of a node from a position on to a new node behind it. */
+  /** Splits a node, moving the elements from {@code position} on to a new successor. */
   private void split(long node, int position) {
     aboutToChange(node);
     long lp = QuicklistNode.content(node);
@@ -346,10 +344,7 @@ public final class Quicklist extends QuicklistChain {
     link(added, node, QuicklistNode.next(node));
   }
 
-  /**
-   * Removes the element a cursor stands on, which then stands on the one after it in the given
-   * direction.
-   */
+  /** Removes the cursor's element and moves the cursor to the next one in the given direction. */
   public void remove(QuicklistCursor at, boolean forward) {
     long node = at.node;
     aboutToChange(node);
@@ -376,7 +371,7 @@ public final class Quicklist extends QuicklistChain {
     }
   }
 
-  /** Joins a node that has become small with a small neighbour; the cursor keeps its place. */
+  /** Merges a small node with a small neighbour, keeping the cursor valid. */
   private void joinNeighbours(QuicklistCursor at) {
     long node = at.node;
     long next = QuicklistNode.next(node);
@@ -405,11 +400,11 @@ public final class Quicklist extends QuicklistChain {
   }
 
   /**
-   * Removes elements by index. Many nodes at once are only taken out of the list: see {@link
+   * Removes a range of elements. Interior nodes are unlinked but not freed; see {@link
    * #hasDetached}.
    *
-   * @param start index of the first, not negative
-   * @param count how many, all of them present
+   * @param start non-negative index of the first element
+   * @param count the number of elements, which must all exist
    */
   public void removeRange(long start, long count) {
     assert start >= 0 && count > 0 && start + count <= length;

@@ -6,8 +6,8 @@ import dev.millrace.engine.memory.SlabAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The chain of a {@link Quicklist}'s nodes: making, moving, linking and freeing them, whatever they
- * hold.
+ * Node management for {@link Quicklist}: allocating, moving, linking and freeing nodes, regardless
+ * of their content.
  *
  * <p>Owned by: executor thread.
  */
@@ -21,15 +21,15 @@ abstract class QuicklistChain {
   long nodes;
 
   /**
-   * The node at which a compaction goes on, or 0. It is part of the list's state and follows its
-   * node, because seeking a node by its number would take time in proportion to the list.
+   * The node at which defragmentation resumes, or 0. Stored in the list's state and updated when
+   * the node moves, because seeking by node number would be O(n).
    */
   long bookmark;
 
-  /** The walk over the list in use, if a snapshot is saving it. */
+  /** The active snapshot walk over the loaded list, if any. */
   @Nullable QuicklistWalk walk;
 
-  /** Nodes taken out of the list in use, chained by their next; 0: none. */
+  /** Unlinked nodes waiting to be freed, chained by their next pointers; 0 if none. */
   private long detached;
 
   private long detachedNodes;
@@ -38,7 +38,7 @@ abstract class QuicklistChain {
     this.memory = memory;
   }
 
-  /** Must precede a change of a node's content, and its end. */
+  /** Must be called before a node is modified or freed. */
   final void aboutToChange(long node) {
     if (walk != null) {
       walk.before(node);
@@ -59,7 +59,7 @@ abstract class QuicklistChain {
     return head;
   }
 
-  /** Bytes of the nodes as handed out, reckoned from some of them when there are many. */
+  /** Allocated size of all nodes, extrapolated from at most {@code nodesMax} of them. */
   public long memoryBytes(int nodesMax) {
     long bytes = 0;
     long seen = 0;
@@ -71,7 +71,7 @@ abstract class QuicklistChain {
   }
 
   /**
-   * Frees up to so many nodes.
+   * Frees up to {@code nodesMax} nodes.
    *
    * @return whether more remain
    */
@@ -87,9 +87,9 @@ abstract class QuicklistChain {
   }
 
   /**
-   * One step of a compaction: offers one node for moving.
+   * Defragments one node.
    *
-   * @param first whether to begin at the head, or to go on behind the node of the last step
+   * @param first true to start at the head, false to resume after the previous step
    * @return whether more nodes follow
    */
   public boolean compact(boolean first, BlockMover mover) {
@@ -103,32 +103,31 @@ abstract class QuicklistChain {
     return bookmark != 0;
   }
 
-  // Nodes taken out and not freed yet
+  // Detached nodes, not yet freed
 
   final void detach(long first, long last, long count) {
-    // No run of a walk may reach across the links that are cut here.
+    // A snapshot walk's run of pending nodes must not span the links removed here.
     aboutToChange(QuicklistNode.previous(first));
     aboutToChange(QuicklistNode.next(last));
     bridge(QuicklistNode.previous(first), QuicklistNode.next(last));
     nodes -= count;
-    // It may be among them.
+    // The bookmarked node may have been detached.
     bookmark = 0;
     QuicklistNode.next(last, detached);
     detached = first;
     detachedNodes += count;
   }
 
-  /** Whether {@link Quicklist#removeRange} has taken out nodes that are still to be freed. */
+  /** Whether {@link Quicklist#removeRange} has detached nodes that still need to be freed. */
   public boolean hasDetached() {
     return detached != 0;
   }
 
-  /** Number of those nodes. */
   public long detachedNodes() {
     return detachedNodes;
   }
 
-  /** Frees those nodes now. */
+  /** Frees the detached nodes synchronously. */
   public void freeDetached() {
     while (detached != 0) {
       long node = detached;
@@ -139,7 +138,7 @@ abstract class QuicklistChain {
     detachedNodes = 0;
   }
 
-  /** Hands those nodes over as a list that is good for nothing but {@link #freeSome}. */
+  /** Moves the detached nodes into a stored list that supports only {@link #freeSome}. */
   public void storeDetached(long state) {
     Memory.putLong(state + Quicklist.HEAD, detached);
     Memory.putLong(state + Quicklist.TAIL, 0);
@@ -153,7 +152,7 @@ abstract class QuicklistChain {
 
   // Nodes
 
-  /** A node with an empty listpack and room for an element of that length. */
+  /** Allocates a node with an empty listpack and {@code needed} spare bytes. */
   final long packed(int needed) {
     long node = memory.allocate(QuicklistNode.HEADER_BYTES + Listpack.EMPTY_BYTES + (long) needed);
     QuicklistNode.setPacked(node);
@@ -168,7 +167,7 @@ abstract class QuicklistChain {
     return node;
   }
 
-  /** A copy of a node, as short as may be and linked to nothing. */
+  /** Returns an unlinked copy of a node, without spare capacity. */
   final long copyOfNode(long from) {
     long bytes = QuicklistNode.contentBytes(from);
     long node = memory.allocate(QuicklistNode.HEADER_BYTES + bytes);
@@ -181,13 +180,13 @@ abstract class QuicklistChain {
     return node;
   }
 
-  /** Length of a block for a node's content, so much longer, without any gap. */
+  /** The block size for a node whose content grows by {@code growth}, without a leading gap. */
   private static long needed(long node, int growth) {
     return QuicklistNode.HEADER_BYTES + QuicklistNode.contentBytes(node) + growth;
   }
 
   /**
-   * Makes room for a listpack to grow at its end by so many bytes.
+   * Reserves {@code growth} bytes after a node's listpack.
    *
    * @return the node, which may have moved
    */
@@ -202,7 +201,7 @@ abstract class QuicklistChain {
     return needed <= usable ? node : moved(node, memory.reallocate(node, needed));
   }
 
-  /** As {@link #reserve}, with room for more growth, up to a listpack of so many bytes. */
+  /** Like {@link #reserve}, but over-allocates, up to a listpack size of {@code bytesMax}. */
   final long reserveAhead(long node, int growth, int bytesMax) {
     aboutToChange(node);
     long needed = needed(node, growth);
@@ -214,12 +213,12 @@ abstract class QuicklistChain {
       QuicklistNode.gap(node, 0);
       return withRoom(node, needed, bytesMax);
     }
-    // An only node may be filled from both sides.
+    // A list's only node can grow at both ends, so split the spare space.
     QuicklistNode.gap(node, QuicklistNode.previous(node) == 0 ? (usable - needed) / 2 : 0);
     return node;
   }
 
-  /** As {@link #reserveAhead}, with the room before the listpack. */
+  /** Like {@link #reserveAhead}, but reserves the space before the listpack. */
   final long reserveBefore(long node, int growth, int bytesMax) {
     aboutToChange(node);
     if (QuicklistNode.gap(node) >= growth) {
@@ -242,7 +241,7 @@ abstract class QuicklistChain {
         node, memory.reallocate(node, Math.max(needed, Math.min(needed + needed / 4, most))));
   }
 
-  /** Gives back the room of a node that is half empty; returns the node, which may have moved. */
+  /** Shrinks a half-empty node; returns the node, which may have moved. */
   final long shrink(long node) {
     long usable = memory.usableBytes(node);
     long needed = needed(node, 0);
@@ -253,7 +252,7 @@ abstract class QuicklistChain {
     return moved(node, memory.reallocate(node, needed));
   }
 
-  /** Tells a node's neighbours where it is now. */
+  /** Updates all references to a node that has moved. */
   private long moved(long from, long node) {
     if (walk != null) {
       walk.moved(from, node);
@@ -268,7 +267,7 @@ abstract class QuicklistChain {
     return node;
   }
 
-  /** Makes two nodes neighbours; 0 stands for what is before the head and behind the tail. */
+  /** Links two nodes. If one is 0, the other becomes the head or tail. */
   private void bridge(long left, long right) {
     if (left == 0) {
       head = right;
@@ -282,11 +281,11 @@ abstract class QuicklistChain {
     }
   }
 
-  /** Puts a node between two that are neighbours, or at an end (0). */
+  /** Inserts a node between two adjacent nodes; 0 denotes an end of the list. */
   final void link(long node, long left, long right) {
     QuicklistNode.mark(node, walkVersion());
     if (left != 0 && right != 0) {
-      // No run of a walk may reach across the new node.
+      // A snapshot walk's run of pending nodes must not span the new node.
       aboutToChange(left);
     }
     bridge(left, node);

@@ -1,30 +1,30 @@
 package dev.millrace.engine.struct;
 
 /**
- * A place in a list: in a {@link Quicklist}, or in a lone listpack that is a small list. It stands
- * on an element, or beyond the end, and walks both ways.
+ * A bidirectional cursor over a {@link Quicklist}, or over the standalone listpack of a small list.
+ * It points at an element or past the end.
  *
- * <p>Any change of the list but those through the cursor itself make it worthless.
+ * <p>Modifying the list other than through the cursor invalidates it.
  *
  * <p>Owned by: executor thread.
  */
 public final class QuicklistCursor {
-  /** Position of the one element of a plain node; no listpack has an element there. */
+  /** Sentinel position for a plain node's element; never a valid listpack position. */
   static final int PLAIN = 1;
 
-  /** The node, or 0 in a lone listpack. */
+  /** The current node, or 0 in a standalone listpack. */
   long node;
 
-  /** The listpack, or where the element of a plain node begins. */
+  /** The address of the listpack, or of a plain node's element. */
   long content;
 
   /** Position in the listpack, {@link #PLAIN}, or 0 beyond the end. */
   int position;
 
   /**
-   * Stands on an element of a lone listpack.
+   * Positions the cursor in a standalone listpack.
    *
-   * @param index from 0 for the first, or from -1 backwards for the last
+   * @param index zero-based; negative values count from the end
    */
   public void open(long listpack, long index) {
     node = 0;
@@ -33,9 +33,9 @@ public final class QuicklistCursor {
   }
 
   /**
-   * Stands on an element of a list.
+   * Positions the cursor in a quicklist.
    *
-   * @param index from 0 for the first, or from -1 backwards for the last
+   * @param index zero-based; negative values count from the end
    */
   public void open(Quicklist list, long index) {
     long left = index;
@@ -65,7 +65,7 @@ public final class QuicklistCursor {
     }
   }
 
-  /** Stands on an element of a node by its index there; beyond the end when there is no node. */
+  /** Moves to the element at {@code index} within a node, or past the end if the node is 0. */
   void enter(long at, long index) {
     node = at;
     if (at == 0) {
@@ -76,15 +76,15 @@ public final class QuicklistCursor {
     position = QuicklistNode.isPlain(at) ? PLAIN : Listpack.seek(content, index);
   }
 
-  /** The lone listpack it stands in is now, as it was, the only node of that list. */
+  /** Updates the cursor after its standalone listpack became the only node of {@code list}. */
   public void movedInto(Quicklist list) {
     node = list.head;
     content = QuicklistNode.content(node);
   }
 
   /**
-   * Removes the element from the lone listpack it stands in; it then stands on the one after it in
-   * the given direction.
+   * Removes the current element from a standalone listpack, and moves to the next one in the given
+   * direction.
    */
   public void removeFromListpack(boolean forward) {
     Listpack.remove(content, position, 1);
@@ -95,17 +95,17 @@ public final class QuicklistCursor {
     }
   }
 
-  /** Whether it stands on an element. */
+  /** Whether the cursor points at an element rather than past the end. */
   public boolean isOnElement() {
     return position != 0;
   }
 
-  /** Position in the lone listpack it was opened on, as {@link Listpack} counts. */
+  /** The {@link Listpack} position within the standalone listpack. */
   public int position() {
     return position;
   }
 
-  /** Reads the element it stands on. */
+  /** Reads the current element. */
   public void read(Element into) {
     if (position == PLAIN) {
       into.string(content, Math.toIntExact(QuicklistNode.plainBytes(node)));
@@ -114,7 +114,7 @@ public final class QuicklistCursor {
     }
   }
 
-  /** Goes on to the next element, or beyond the end. */
+  /** Moves to the next element, or past the end. */
   public void next() {
     position = position == PLAIN ? 0 : Listpack.next(content, position);
     if (position == 0 && node != 0) {
@@ -122,7 +122,7 @@ public final class QuicklistCursor {
     }
   }
 
-  /** Goes back to the element before, or beyond the end. */
+  /** Moves to the previous element, or off the start of the list. */
   public void previous() {
     position = position == PLAIN ? 0 : Listpack.previous(content, position);
     if (position == 0 && node != 0) {
@@ -130,7 +130,7 @@ public final class QuicklistCursor {
     }
   }
 
-  /** Goes on in one of the two directions. */
+  /** Moves one element forward or backward. */
   public void move(boolean forward) {
     if (forward) {
       next();

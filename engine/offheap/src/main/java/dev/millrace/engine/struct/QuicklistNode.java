@@ -3,17 +3,16 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * One node of a {@link Quicklist}: a block of its own that holds a listpack, or, when an element is
- * too long for one, that element's bytes.
+ * A {@link Quicklist} node: one allocation holding either a listpack or a single oversized element.
  *
  * <pre>
  *   0          8        16     20     24
- *   | previous | next   | kind | mark | gap   | listpack | room |
- *                       | kind | mark | the element             |
+ *   | previous | next   | kind | mark | gap   | listpack | spare |
+ *                       | kind | mark | the element              |
  *
- *   mark   what a {@link QuicklistWalk} knows of the node
- *   kind   the element's length, or -1 less the gap
- *   gap    room before the listpack, so that an element added at the front moves no other
+ *   mark   the node's state in a {@link QuicklistWalk}
+ *   kind   the plain element's length, or (-1 - gap) for a listpack
+ *   gap    free space before the listpack, so that prepending moves no elements
  * </pre>
  *
  * <p>Static functions over an address. Owned by: executor thread.
@@ -66,17 +65,17 @@ final class QuicklistNode {
     Memory.putInt(node + KIND, Math.toIntExact(bytes));
   }
 
-  /** The node holds a listpack, with no gap before it. */
+  /** Marks the node as holding a listpack with no leading gap. */
   static void setPacked(long node) {
     Memory.putInt(node + KIND, PACKED);
   }
 
-  /** The room before the listpack; 0 before a plain element. */
+  /** The free space before the listpack; 0 for a plain node. */
   static long gap(long node) {
     return Math.max(0, PACKED - Memory.getInt(node + KIND));
   }
 
-  /** Moves the listpack within its block, so that there is this much room before it. */
+  /** Moves the listpack within its block so that {@code bytes} are free before it. */
   static void gap(long node, long bytes) {
     long from = content(node);
     Memory.putInt(node + KIND, Math.toIntExact(PACKED - bytes));
@@ -85,12 +84,12 @@ final class QuicklistNode {
     }
   }
 
-  /** The listpack has grown into the gap, and begins there by now. */
+  /** Records the listpack's new address after it has grown into the gap. */
   static void beginsAt(long node, long listpack) {
     Memory.putInt(node + KIND, Math.toIntExact(PACKED - (listpack - node - HEADER_BYTES)));
   }
 
-  /** Where the listpack, or the plain element, begins. */
+  /** The address of the listpack or plain element. */
   static long content(long node) {
     return node + HEADER_BYTES + gap(node);
   }

@@ -7,14 +7,13 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A walk over the nodes that a quicklist has at one instant, while the list goes on changing. Each
- * node is emitted once with its ordinal: when the walk reaches it, or before it changes.
+ * A point-in-time snapshot of a quicklist that continues to be modified. Each node is emitted once
+ * with its ordinal: when the walk reaches it, or before it changes.
  *
- * <p>The nodes that are still owed form <em>runs</em>: unchanged nodes that are linked as they were
- * at the cut. The ordinals of a run's two ends are known, so that of a node inside is found by
- * stepping to the nearer end, which costs no more than the command's own search for that node. A
- * node's mark is the walk's version if it is new or emitted, and the negated version if it ends a
- * run.
+ * <p>Pending nodes form <em>runs</em> of unchanged nodes, linked as at the snapshot point. The
+ * ordinals of a run's ends are known, so an inner node's ordinal is found by stepping to the nearer
+ * end, which costs no more than the command's own search for that node. A node's mark is the walk's
+ * version if it is new or emitted, and the negated version if it is an end of a run.
  *
  * <p>Owned by: executor thread.
  */
@@ -52,7 +51,7 @@ final class QuicklistWalk implements Walk {
     return version;
   }
 
-  /** An unchanged node is at another address now. */
+  /** Updates the runs after an unchanged node has moved. */
   void moved(long from, long to) {
     Run run = isEnd(to) ? runsByEnd.remove(from) : null;
     if (run != null) {
@@ -62,7 +61,7 @@ final class QuicklistWalk implements Walk {
     }
   }
 
-  /** Emits the node if it is still owed, and takes it out of its run. */
+  /** Emits the node if it is still pending, and removes it from its run. */
   void before(long node) {
     if (QuicklistNode.mark(node) == version) {
       return;

@@ -6,15 +6,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The walks over quicklists. A list has no object of its own: its state names the walk by version.
+ * The active snapshot walks over quicklists. A list has no Java object, so its state block refers
+ * to its walk by version.
  *
  * <p>Owned by: executor thread.
  */
 public final class QuicklistWalks {
-  /** Takes the nodes of a list as they were at the cut, in any order. */
+  /** Receives a list's nodes as of the snapshot point, in any order. */
   @FunctionalInterface
   public interface Visitor {
-    /** The node that had {@code ordinal} nodes before it. */
+    /** Receives a node and its zero-based position in the snapshot. */
     void visit(long ordinal, long node);
   }
 
@@ -22,8 +23,8 @@ public final class QuicklistWalks {
   private int lastVersion;
 
   /**
-   * Makes the cut of the list that {@link Quicklist#store} put into this block. The block may move
-   * meanwhile, but a {@link Quicklist} that had loaded it must load it again before a change.
+   * Starts a snapshot of a list saved by {@link Quicklist#store}. The state block may move during
+   * the walk. A {@link Quicklist} that has already loaded it must reload it before making changes.
    */
   public Walk start(long state, Visitor emit) {
     lastVersion = lastVersion == Integer.MAX_VALUE ? 1 : lastVersion + 1;
@@ -34,7 +35,7 @@ public final class QuicklistWalks {
     return walk;
   }
 
-  /** Whether a walk may still read nodes of the list whose state is there. */
+  /** Whether a walk may still read nodes of the stored list. */
   public boolean isWalked(long state) {
     return of(state) != null;
   }

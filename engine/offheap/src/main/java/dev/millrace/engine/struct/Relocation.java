@@ -5,22 +5,22 @@ import dev.millrace.engine.memory.BlockMover;
 /** Moves the entries of a {@link Dict} or the items of a {@link Tree} during a compaction. */
 @FunctionalInterface
 public interface Relocation {
-  /** For a structure whose entries are moved by way of another one. */
+  /** For a structure whose entries are relocated through another structure. */
   Relocation NONE = (entry, mover) -> entry;
 
-  /** For entries to which nothing but the structure refers. */
+  /** For entries that only this structure references. */
   Relocation UNSHARED = (entry, mover) -> mover.compact(entry);
 
   /**
-   * May move an entry, and then replaces all references to it outside the calling structure, which
-   * it must not use.
+   * Optionally moves an entry and updates all references to it outside the calling structure. Must
+   * not access that structure.
    *
-   * @return the entry's address, old or new
+   * @return the entry's current address
    */
   long relocate(long entry, BlockMover mover);
 
   /** Whether this is not {@link #NONE}, so that entries have to be visited. */
-  @SuppressWarnings("ReferenceEquality") // that very constant
+  @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   default boolean movesEntries() {
     return this != NONE;
   }

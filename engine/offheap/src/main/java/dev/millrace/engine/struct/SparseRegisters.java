@@ -3,18 +3,17 @@ package dev.millrace.engine.struct;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Changes the registers of one sparse {@link HyperLogLog} value, run by run, to the very bytes that
- * Redis would make of it: a run that a register falls into is split, and equal neighbours near it
- * are joined.
+ * Updates the registers of a sparse {@link HyperLogLog}, producing the same bytes as Redis: the run
+ * containing the register is split, and nearby adjacent runs with equal values are merged.
  *
- * <p>Used as: {@link #locate} a register, see whether {@link #wouldRaise}, make room for {@link
- * #ROOM_BYTES} more, then {@link #raise}. Registers located in ascending order are found from where
- * the last one was, so that merging many costs one pass.
+ * <p>Usage: {@link #locate} a register, check {@link #wouldRaise}, reserve {@link #ROOM_BYTES} more
+ * bytes, then {@link #raise}. Searches in ascending register order resume from the previous
+ * position, so a merge takes one pass.
  *
  * <p>Owned by: executor thread.
  */
 public final class SparseRegisters {
-  /** By how much raising one register can lengthen the value. */
+  /** The maximum growth in bytes from raising one register. */
   public static final int ROOM_BYTES = 3;
 
   private static final int ZEROS_SHORT_MAX = 64;
@@ -23,7 +22,7 @@ public final class SparseRegisters {
   private static final int RUNS_JOINED = 5;
   private static final int NONE = -1;
 
-  // Positions count from the value's first byte, so that they survive its being moved.
+  // Positions are offsets into the value, so they stay valid if it moves.
   private int index;
   private int at;
   private int first;
@@ -37,20 +36,20 @@ public final class SparseRegisters {
   private int resumeFirst;
   private int resumeIndex;
 
-  /** Forgets where the last register was; must come before another value is looked at. */
+  /** Resets the search position. Call before working on a different value. */
   public void begin() {
     resume = NONE;
   }
 
   /**
-   * Finds the run that holds a register.
+   * Finds the run that contains a register.
    *
-   * @return false when the value is damaged: no run holds it
+   * @return false if there is none, meaning that the value is corrupt
    */
   public boolean locate(long address, int bytes, int register) {
     if (resume != NONE && register > resumeIndex) {
       boolean found = search(address, bytes, register, resume, resumeFirst);
-      // The run before the found one must be known, and is not when the search began on it.
+      // The preceding run is needed too; it is unknown if the search matched its first run.
       if (found && before != NONE) {
         return true;
       }
@@ -85,12 +84,12 @@ public final class SparseRegisters {
     return value(address + at) < rank;
   }
 
-  /** Whether a rank can be written to a sparse value at all. */
+  /** Whether the sparse encoding can represent {@code rank}. */
   public static boolean canHold(int rank) {
     return rank <= VALUE_MAX;
   }
 
-  /** By how many bytes raising the located register lengthens the value, before runs are joined. */
+  /** The growth in bytes from raising the located register, before runs are merged. */
   public int growth(long address) {
     boolean isZeros = value(address + at) == 0;
     int left = index - first;
@@ -103,9 +102,9 @@ public final class SparseRegisters {
   }
 
   /**
-   * Raises the located register; there is room for {@link #growth} more bytes.
+   * Raises the located register. The caller must have reserved {@link #growth} more bytes.
    *
-   * @return how many bytes the value has now
+   * @return the value's new length
    */
   public int raise(long address, int bytes, int rank) {
     int value = value(address + at);
@@ -127,7 +126,7 @@ public final class SparseRegisters {
     return length;
   }
 
-  /** How many registers the run before the run before covers. */
+  /** The length of the run two positions before the located one. */
   private int lengthOf(long address, int bytes) {
     return run(address + beforeThat, address + bytes);
   }
@@ -143,7 +142,7 @@ public final class SparseRegisters {
     return 1;
   }
 
-  /** Joins equal neighbours, as far as a run can be long, from the run before the changed one. */
+  /** Merges adjacent equal runs up to the maximum run length, starting before the changed run. */
   private int join(long address, int bytes) {
     int length = bytes;
     int position = before == NONE ? HyperLogLog.HEADER_BYTES : before;
@@ -183,12 +182,12 @@ public final class SparseRegisters {
     return (byte) (0x80 | (value - 1) << 2 | length - 1);
   }
 
-  /** How many bytes the run at an address takes. */
+  /** The encoded size of a run: 1 or 2 bytes. */
   static int bytes(long run) {
     return (Memory.getByte(run) & 0xc0) == 0x40 ? 2 : 1;
   }
 
-  /** How many registers it covers; the value ends at {@code end}. */
+  /** The number of registers in a run; {@code end} is the end address of the value. */
   static int run(long run, long end) {
     int head = Memory.getByte(run);
     if (head < 0) {
@@ -197,12 +196,12 @@ public final class SparseRegisters {
     if ((head & 0x40) == 0) {
       return (head & 0x3f) + 1;
     }
-    // A damaged value may end in the middle of a run.
+    // A corrupt value may end in the middle of a run.
     int low = run + 1 < end ? Memory.getByte(run + 1) & 0xff : 0;
     return ((head & 0x3f) << 8 | low) + 1;
   }
 
-  /** What those registers are. */
+  /** The value of the registers in a run. */
   static int value(long run) {
     int head = Memory.getByte(run);
     return head < 0 ? (head >>> 2 & 31) + 1 : 0;

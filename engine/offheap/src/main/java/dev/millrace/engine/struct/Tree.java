@@ -5,19 +5,19 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * An off-heap B+tree that knows how many slots lie below each of its nodes: an ordered set of items
- * in which an item's rank, and the item of a rank, cost a descent.
+ * An off-heap order-statistic B+tree: an ordered set whose nodes store subtree sizes, so that rank
+ * and select take one descent.
  *
- * <p>A slot is two longs: an order prefix, compared as a signed number (flip the highest bit of an
- * unsigned one), and an item, which is the caller's address or number, never 0. Only slots with
- * equal prefixes are told apart by the caller's comparator, so that most comparisons read nothing
- * outside the node. No two slots compare as equal.
+ * <p>A slot is two longs: an order prefix, compared as a signed number (flip the top bit of an
+ * unsigned value), and a non-zero item, which is an address or number defined by the caller. The
+ * comparator only breaks ties between equal prefixes, so most comparisons stay within the node.
+ * Duplicates are not allowed.
  *
- * <p>Every inner slot begins with a copy of the first slot below it; so each item that is referred
- * to anywhere is also in a leaf, and may be freed as soon as it was removed. Leaves are linked both
- * ways for {@link TreeCursor}. A full leaf at either end splits so that what comes in order leaves
- * full leaves behind; other nodes split in the middle. A node less than a quarter full is merged or
- * evened out with a neighbour. The root of a small tree is one leaf that grows with it.
+ * <p>Each inner slot starts with a copy of its subtree's first slot, so inner nodes never refer to
+ * removed items and an item may be freed right after removal. Leaves are doubly linked for {@link
+ * TreeCursor}. The first and last leaves split unevenly so that sorted insertion produces full
+ * leaves; other nodes split in the middle. A node less than a quarter full is merged or rebalanced
+ * with a neighbour. A small tree is a single growable leaf.
  *
  * <p>Owned by: executor thread.
  */
@@ -29,17 +29,17 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     int compare(long item, long other);
   }
 
-  /** A place to look for among slots of one prefix; usually a reused object with fields. */
+  /** A search key among the slots with the same prefix; usually a reused mutable object. */
   @FunctionalInterface
   public interface Target {
     /** Negative, zero or positive as the target comes before, equals or comes after the item. */
     int compareTo(long item);
   }
 
-  /** Comes before every item of its prefix. */
+  /** A target that sorts before every item with the same prefix. */
   public static final Target BEFORE_ALL = item -> -1;
 
-  /** Comes after every item of its prefix. */
+  /** A target that sorts after every item with the same prefix. */
   public static final Target AFTER_ALL = item -> 1;
 
   /** Length of the block that {@link #store} fills. */
@@ -65,7 +65,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
 
   private final ItemTarget sought;
 
-  /** An empty tree, which holds no memory; or one to be pointed at stored trees by load. */
+  /** Creates an empty tree without allocating. It can also be bound to stored trees by load(). */
   public Tree(SlabAllocator memory, Order order) {
     super(memory);
     this.sought = new ItemTarget(order);
@@ -79,8 +79,8 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   /**
    * Adds a slot.
    *
-   * @return false when one that compares as equal is there already; nothing is changed then
-   * @throws OutOfMemoryError when there is no memory for it; the slot is not in the tree then
+   * @return false, without any change, if an equal slot exists
+   * @throws OutOfMemoryError if allocation fails; the slot is not added
    */
   public boolean insert(long prefix, long item) {
     if (item == 0) {
@@ -102,9 +102,9 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Takes a slot out.
+   * Removes a slot.
    *
-   * @return its item, which is the caller's to free, or 0 when there is none
+   * @return its item, which the caller must free, or 0 if not found
    */
   public long remove(long prefix, Target target) {
     if (root == 0) {
@@ -120,16 +120,16 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     return item;
   }
 
-  /** Takes the slot of this item out; whether there was one. */
+  /** Removes an item; returns whether it was present. */
   public boolean remove(long prefix, long item) {
     sought.wanted = item;
     return remove(prefix, sought) != 0;
   }
 
   /**
-   * Takes the slots of consecutive ranks out.
+   * Removes a range of slots by rank.
    *
-   * @param removed is given each item, in order, and may free it; must not use the tree
+   * @param removed receives each item in order and may free it; must not use the tree
    */
   public void removeRange(long firstRank, long slots, EntryVisitor removed) {
     if (slots < 0) {
@@ -151,7 +151,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     }
   }
 
-  /** Puts another item, equal in order, in the place of the one at a rank; no item is read. */
+  /** Replaces the item at {@code rank} with one that sorts equally, without reading either. */
   public void replace(long rank, long newItem) {
     requireRank(rank);
     if (newItem == 0) {
@@ -178,7 +178,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     return exact ? TreeNode.item(TreeNode.leafSlot(leaf, index)) : 0;
   }
 
-  /** Rank of an item, from 0, or -1 when it is not here. */
+  /** The zero-based rank of an item, or -1 if it is absent. */
   public long rank(long prefix, long item) {
     sought.wanted = item;
     return rank(prefix, sought);
@@ -195,8 +195,8 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * How many slots come before a target in a tree whose items are in the target's order from end to
-   * end, whatever their prefixes.
+   * Counts the slots before a target, ignoring prefixes. All items must be sorted in the target's
+   * order.
    */
   public long countBefore(Target target) {
     if (root == 0) {
@@ -206,9 +206,9 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Puts the cursor on the slot with a rank.
+   * Moves the cursor to the slot at {@code rank}.
    *
-   * @return whether there is one; else the cursor is behind the last slot
+   * @return false if there is none; the cursor is then past the end
    */
   public boolean select(long rank, TreeCursor cursor) {
     if (rank < 0 || rank >= size) {
@@ -221,18 +221,18 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Puts the cursor on the first slot at or after a target.
+   * Moves the cursor to the first slot at or after a target.
    *
-   * @return whether there is one; else the cursor is behind the last slot
+   * @return false if there is none; the cursor is then past the end
    */
   public boolean seek(long prefix, Target target, TreeCursor cursor) {
     return seek(prefix, target, false, cursor);
   }
 
   /**
-   * Puts the cursor on the first slot after a target.
+   * Moves the cursor to the first slot after a target.
    *
-   * @return whether there is one; else the cursor is behind the last slot
+   * @return false if there is none; the cursor is then past the end
    */
   public boolean seekAfter(long prefix, Target target, TreeCursor cursor) {
     return seek(prefix, target, true, cursor);
@@ -273,10 +273,10 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * One step of a compaction: offers a few items for moving, and with the first items of a node
-   * that node. Items may be missed when lower ranks are removed between the steps.
+   * Defragments a few items and, at the start of a node, the node itself. Items may be missed if
+   * lower ranks are removed between steps.
    *
-   * @param rank 0 to begin, then what the last call returned
+   * @param rank 0 to begin, then the previous result
    * @return the next rank, 0 at the end
    */
   public long compact(long rank, BlockMover mover, Relocation items) {
@@ -309,10 +309,10 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Frees a part of the tree, from its end; it is good for nothing but more of this afterwards.
+   * Frees part of the tree, starting from the end. Afterwards only this method may be called.
    *
-   * @param slots about how many slots to free
-   * @param free is given each item, and may free it
+   * @param slots the approximate number of slots to free
+   * @param free receives each item and may free it
    * @return whether more remains
    */
   public boolean freeSome(long slots, EntryVisitor free) {
@@ -324,8 +324,8 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Writes where this tree's nodes are to a block of {@link #STATE_BYTES}, from which {@link #load}
-   * takes the tree up again, in this object or another with the same allocator and order.
+   * Saves this tree's state to a block of {@link #STATE_BYTES}. {@link #load} restores it into any
+   * object with the same allocator and order.
    *
    * <pre>
    * 0 long root or 0   8 long size   16 long bytes of the nodes   24 int height   28 int 0
@@ -339,9 +339,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     Memory.putInt(state + 28, 0);
   }
 
-  /**
-   * Takes up the tree that {@link #store} wrote; what this object pointed at before is left alone.
-   */
+  /** Binds this object to a tree saved by {@link #store}, leaving the previous tree untouched. */
   public void load(long state) {
     root = Memory.getLong(state);
     size = Memory.getLong(state + 8);
@@ -349,7 +347,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     height = Memory.getInt(state + 24);
   }
 
-  /** Makes this object an empty tree; what it pointed at before is left alone. */
+  /** Binds this object to a new empty tree, leaving the previous tree untouched. */
   public void create() {
     root = 0;
     size = 0;

@@ -1,9 +1,8 @@
 package dev.millrace.engine.struct;
 
 /**
- * A place in a {@link Tree}: on a slot, behind the last one, or before the first one. Made once and
- * set by the tree's methods as often as wanted. A change of the tree makes it worthless until it is
- * set again.
+ * A reusable position in a {@link Tree}: on a slot, past the end, or before the start. The tree's
+ * methods position it, and modifying the tree invalidates it.
  *
  * <p>Owned by: executor thread.
  */
@@ -12,12 +11,12 @@ public final class TreeCursor {
   private int index;
   private long rank;
 
-  /** A cursor on nothing. */
+  /** Creates an unpositioned cursor. */
   public TreeCursor() {
     clear();
   }
 
-  /** Puts the cursor on nothing. */
+  /** Resets the cursor to unpositioned. */
   void clear() {
     leaf = 0;
     index = 0;
@@ -47,15 +46,15 @@ public final class TreeCursor {
     return TreeNode.item(TreeNode.leafSlot(leaf, index));
   }
 
-  /** Place in the order, from 0: the tree's size behind the last slot, -1 before the first. */
+  /** The zero-based rank; the tree's size when past the end, and -1 when before the start. */
   public long rank() {
     return rank;
   }
 
   /**
-   * Goes to the next slot: from before the first to the first, from the last to behind it.
+   * Moves forward by one slot, possibly from before the start or to past the end.
    *
-   * @return whether there is one
+   * @return whether the cursor is on a slot
    */
   public boolean next() {
     if (leaf == 0) {
@@ -80,9 +79,9 @@ public final class TreeCursor {
   }
 
   /**
-   * Goes to the slot before: from behind the last to the last, from the first to before it.
+   * Moves back by one slot, possibly from past the end or to before the start.
    *
-   * @return whether there is one
+   * @return whether the cursor is on a slot
    */
   public boolean previous() {
     if (leaf == 0 || index < 0) {

@@ -116,7 +116,7 @@ final class TreeNode {
     Memory.putLong(slot + ITEM, item);
   }
 
-  /** Sets what both kinds of slot begin with. */
+  /** Sets the prefix and item of a leaf or inner slot. */
   static void set(long slot, long prefix, long item) {
     Memory.putLong(slot, prefix);
     Memory.putLong(slot + ITEM, item);
@@ -147,7 +147,7 @@ final class TreeNode {
     Memory.putLong(slot + BELOW, below);
   }
 
-  /** Makes an inner slot's order that of its child's first slot again. */
+  /** Refreshes an inner slot's key from its child's first slot. */
   static void takeFirst(long inner, int index, long child, boolean childIsLeaf) {
     long first = slot(child, 0, childIsLeaf);
     set(innerSlot(inner, index), prefix(first), item(first));
@@ -161,7 +161,7 @@ final class TreeNode {
     count(node, count + 1);
   }
 
-  /** Takes {@code n} slots out. */
+  /** Removes {@code n} slots starting at {@code index}. */
   static void close(long node, int index, int n, boolean leaf) {
     int count = count(node);
     long from = slot(node, index + n, leaf);
@@ -170,9 +170,9 @@ final class TreeNode {
   }
 
   /**
-   * Evens out neighbours: afterwards the left one has {@code inLeft} slots and the right the rest.
+   * Redistributes slots between siblings so that the left one has {@code inLeft}.
    *
-   * @return how many slots below moved from right to left; negative when they moved the other way
+   * @return the signed change in the left subtree's size
    */
   static long share(long left, long right, int inLeft, boolean leaf) {
     int leftCount = count(left);
@@ -195,7 +195,7 @@ final class TreeNode {
     return leaf ? moved : -sum(right, 0, n);
   }
 
-  /** Slots below the children from {@code from} (inclusive) to {@code to} (exclusive). */
+  /** The total subtree size of the children in {@code [from, to)}. */
   static long sum(long inner, int from, int to) {
     long sum = 0;
     for (int i = from; i < to; i++) {

@@ -10,13 +10,13 @@ import dev.millrace.engine.memory.SlabAllocator;
  * <p>Owned by: executor thread.
  */
 abstract class TreeNodes {
-  /** With a sixth of every inner node filled, 2^64 slots would need no more levels. */
+  /** Enough for 2^64 slots even if inner nodes are only one-sixth full. */
   private static final int MAX_HEIGHT = 28;
 
   private static final int LEAF_MIN = TreeNode.LEAF_SLOTS / 4;
   private static final int INNER_MIN = TreeNode.INNER_SLOTS / 4;
 
-  /** Neighbours are made one node when it has an eighth to spare; else their slots are shared. */
+  /** Siblings are merged if the result is at most 7/8 full; otherwise they are rebalanced. */
   private static final int LEAF_MERGED = TreeNode.LEAF_SLOTS * 7 / 8;
 
   private static final int INNER_MERGED = TreeNode.INNER_SLOTS * 7 / 8;
@@ -89,7 +89,7 @@ abstract class TreeNodes {
     return target.compareTo(TreeNode.item(slot));
   }
 
-  /** The last child whose first slot is at or before the target, or the first of all. */
+  /** Index of the last child whose first slot is at or before the target, or 0 if there is none. */
   private static int childOf(long inner, long prefix, Tree.Target target) {
     int low = 1;
     int high = TreeNode.count(inner);
@@ -104,7 +104,7 @@ abstract class TreeNodes {
     return low - 1;
   }
 
-  /** The leaf where the target is or would be; sums up its first slot's rank. */
+  /** Finds the target's leaf and stores the rank of its first slot in rankOfLeaf. */
   final long leafOf(long prefix, Tree.Target target) {
     long node = root;
     long before = 0;
@@ -117,7 +117,7 @@ abstract class TreeNodes {
     return node;
   }
 
-  /** How many slots come before the target when only their items are asked. */
+  /** Counts the slots before the target, comparing only items and ignoring prefixes. */
   final long countOfBefore(Tree.Target target) {
     long node = root;
     long before = 0;
@@ -143,10 +143,10 @@ abstract class TreeNodes {
   }
 
   /**
-   * The leaf where the target is or would be; keeps the path to it.
+   * Finds the target's leaf and records the path to it.
    *
-   * @param making whether to split full inner nodes on the way, so that each has room for one more
-   *     (the root must have it already)
+   * @param making whether to split full inner nodes preemptively for an insert; the root must not
+   *     be full
    */
   final long descend(long prefix, Tree.Target target, boolean making) {
     long node = root;
@@ -170,7 +170,7 @@ abstract class TreeNodes {
     return node;
   }
 
-  /** The leaf of a rank that exists; keeps the path to it. */
+  /** Finds the leaf of an existing rank and records the path to it. */
   final long descendToRank(long rank) {
     long left = rank;
     long node = root;
@@ -204,7 +204,7 @@ abstract class TreeNodes {
     TreeNode.setChild(parent, index + 1, right, leaf, below);
   }
 
-  /** Puts a slot into the leaf at the end of the kept path, which makes room where needed. */
+  /** Inserts a slot into the recorded path's leaf, growing or splitting the leaf if it is full. */
   final void insertAt(long leaf, int index, long prefix, long item) {
     long target = leaf;
     int at = index;
@@ -242,10 +242,10 @@ abstract class TreeNodes {
   }
 
   /**
-   * Splits a full leaf for a slot to come at {@code at}. At either end of the tree all slots stay
-   * on one side, so that slots that come in order fill their leaves.
+   * Splits a full leaf before an insert at index {@code at}. At either end of the tree all slots
+   * stay on one side, so that sorted insertion produces full leaves.
    *
-   * @return how many slots stayed in the left leaf
+   * @return the number of slots in the left leaf
    */
   private int splitLeaf(long left, int at) {
     if (height == 0) {
@@ -276,9 +276,7 @@ abstract class TreeNodes {
     return kept;
   }
 
-  /**
-   * Copies the first slot of the leaf at the end of the kept path to the slots above that need it.
-   */
+  /** Propagates a leaf's new first slot to its ancestors on the recorded path. */
   final void firstChanged(long leaf) {
     long node = leaf;
     for (int level = height - 1; level >= 0; level--) {
@@ -290,7 +288,7 @@ abstract class TreeNodes {
     }
   }
 
-  /** Takes slots out of the leaf at the end of the kept path, and mends the path. */
+  /** Removes slots from the recorded path's leaf, and rebalances along the path. */
   final void removeAt(long leaf, int index, int n) {
     TreeNode.close(leaf, index, n, true);
     size -= n;
@@ -369,10 +367,10 @@ abstract class TreeNodes {
   }
 
   /**
-   * Offers the leaf at the end of the kept path for moving, and the inner nodes whose first leaf it
-   * is. The path follows them.
+   * Defragments the recorded path's leaf and the ancestors for which it is the first leaf, and
+   * updates the path.
    *
-   * @return the leaf's address, old or new
+   * @return the leaf's current address
    */
   final long compactPath(long leaf, BlockMover mover) {
     long moved = mover.compact(leaf);
@@ -392,7 +390,7 @@ abstract class TreeNodes {
     return moved;
   }
 
-  /** Writes the address of the kept path's node at a level into its parent. */
+  /** Updates the pointer to the recorded path's node at {@code level} in its parent. */
   private void setNode(int level, long node) {
     if (level == 0) {
       root = node;
@@ -401,7 +399,7 @@ abstract class TreeNodes {
     }
   }
 
-  /** Frees the last leaf, and what is above it when that is empty then; returns its slots. */
+  /** Frees the last leaf and any ancestors that become empty; returns the leaf's slot count. */
   final int freeLastLeaf(EntryVisitor visitor) {
     long node = root;
     for (int level = 0; level < height; level++) {

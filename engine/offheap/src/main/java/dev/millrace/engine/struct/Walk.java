@@ -1,17 +1,16 @@
 package dev.millrace.engine.struct;
 
 /**
- * A walk over all that a structure holds at one instant, the cut, while the structure goes on
- * changing.
+ * An incremental point-in-time snapshot of a structure that continues to be modified.
  *
  * <p>Owned by: executor thread.
  */
 public interface Walk {
   /**
-   * Goes on.
+   * Emits the next part of the snapshot.
    *
-   * @param effort about how much to do: buckets of a dict, nodes of a list
-   * @return false when everything of the cut has been emitted
+   * @param effort the approximate amount of work, in dict buckets or list nodes
+   * @return false once the whole snapshot has been emitted
    */
   boolean advance(int effort);
 

@@ -3,12 +3,14 @@ package dev.millrace.engine.value.hash;
 import dev.millrace.engine.keyspace.Database;
 
 /**
- * Is notified of each hash field before it is deleted because it has expired, and propagates the
- * deletion. It must change no key.
+ * Notified before an expired hash field is deleted, in order to propagate the deletion. Must not
+ * modify any key.
  */
 @FunctionalInterface
 public interface FieldExpiredListener {
-  /** In a sweep, the field's bytes stay valid until it ends; otherwise they are the command's. */
+  /**
+   * The field's bytes stay valid until the sweep ends; outside a sweep they are a command argument.
+   */
   void expired(
       Database database, long keyAddress, int keyLength, long fieldAddress, int fieldLength);
 
@@ -16,9 +18,9 @@ public interface FieldExpiredListener {
   default void sweepBegins() {}
 
   /**
-   * Active expiry has reported those fields.
+   * Active expiry has finished reporting a hash's fields.
    *
-   * @param emptied whether they were the last, so that the key is deleted too
+   * @param emptied whether no fields remain, so that the key is deleted too
    */
   default void sweepEnds(Database database, long keyAddress, int keyLength, boolean emptied) {}
 }

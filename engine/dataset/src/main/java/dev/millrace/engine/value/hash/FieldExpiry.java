@@ -10,23 +10,23 @@ import dev.millrace.engine.value.ItemTable;
 import java.util.Arrays;
 
 /**
- * The fields of large hashes that expire by themselves: which are past, and their deletion by whom
- * meets them or by active expiry. Behind the table, the inline value of such a hash has
+ * Per-field expiry for table-encoded hashes, with lazy and active deletion. This state follows the
+ * table's in the inline value:
  *
  * <pre>
  *   56                     64                      72                     80
- *   | no field expires     | the same for fields   | where active expiry  | how many fields  |
- *   | before this moment   | passed in this round  | goes on              | expire           |
+ *   | lower bound for the  | earliest expiry seen  | scan cursor of       | number of fields |
+ *   | next field expiry    | in the current scan   | active expiry        | with a TTL       |
  * </pre>
  *
- * <p>A field past its expiry is never shown. Where keys past their expiry are deleted when met, so
- * are fields by commands that name them, and the deletion is reported before the command's own
+ * <p>Expired fields are never visible. If the expiry mode deletes keys on access, a command also
+ * deletes the expired fields that it names, and the deletion is propagated before the command's own
  * effect.
  *
  * <p>Owned by: executor thread.
  */
 final class FieldExpiry {
-  /** Length of the inline value of a hash some of whose fields expire. */
+  /** Length of the inline value of a hash with field TTLs. */
   static final int STATE_BYTES = ItemTable.STATE_BYTES + 32;
 
   private static final int NEXT = ItemTable.STATE_BYTES;
@@ -44,7 +44,7 @@ final class FieldExpiry {
 
   private long shown;
 
-  // The hash that active expiry looks at.
+  // The hash that active expiry is scanning.
   private long visitedEntry;
   private long[] past = new long[16];
   private int expired;
@@ -54,7 +54,7 @@ final class FieldExpiry {
     this.table = table;
   }
 
-  /** The hash of the key that a hash with fields is under. */
+  /** The hash code of the entry's key. */
   long keyHash(long entry) {
     return keyspace.hashOf(entry);
   }
@@ -63,13 +63,13 @@ final class FieldExpiry {
     listener = to;
   }
 
-  /** Whether an item's field is past its expiry, and so not there for whoever asks. */
+  /** Whether the field has expired and must be treated as absent. */
   boolean isPast(long item) {
     long at = FieldItem.expireAt(item);
     return at != FieldItem.NO_EXPIRY && keyspace.isPastMoment(at);
   }
 
-  /** Whether what has expired is deleted when it is met, as on a master. */
+  /** Whether expired fields are deleted on access, as on a master. */
   boolean deletes() {
     return keyspace.expiryMode() == ExpiryMode.DELETE;
   }
@@ -79,20 +79,20 @@ final class FieldExpiry {
     return Entry.hasExpiringFields(entry) && keyspace.isPastMoment(next(entry));
   }
 
-  /** Begins the state of a hash that is to have its first field with an expiry. */
+  /** Initializes the expiry state before a hash gets its first field TTL. */
   static void begin(long entry) {
     put(entry, NEXT, Long.MAX_VALUE);
     put(entry, COUNT, 0);
     restart(entry);
   }
 
-  /** Lets active expiry begin anew, for a table that is another now. */
+  /** Restarts the active expiry scan after the table has been replaced. */
   static void restart(long entry) {
     put(entry, PASSED, Long.MAX_VALUE);
     put(entry, CURSOR, 0);
   }
 
-  /** A moment before which no field expires. */
+  /** A lower bound for the earliest field expiry time. */
   static long next(long entry) {
     return Memory.getLong(Entry.inlineAddress(entry) + NEXT);
   }
@@ -106,7 +106,7 @@ final class FieldExpiry {
     Memory.putLong(Entry.inlineAddress(entry) + offset, value);
   }
 
-  /** Notes a field's new expiry; {@code more} is 1 when it had none. */
+  /** Records a field's new expiry; {@code more} is 1 if it had none before. */
   static void set(long entry, long at, int more) {
     put(entry, NEXT, Math.min(at, next(entry)));
     long passed = Memory.getLong(Entry.inlineAddress(entry) + PASSED);
@@ -114,12 +114,12 @@ final class FieldExpiry {
     put(entry, COUNT, count(entry) + more);
   }
 
-  /** Notes that an item with an expiry is gone, or has none any more. */
+  /** Records that a field with a TTL was deleted or made persistent. */
   static void gone(long entry) {
     put(entry, COUNT, count(entry) - 1);
   }
 
-  /** Number of fields that are shown; the table must be open. */
+  /** The number of unexpired fields; the table must be open. */
   long shownLength() {
     shown = 0;
     table.dict.forEach(countShown);
@@ -131,10 +131,10 @@ final class FieldExpiry {
   }
 
   /**
-   * Deletes a field that a command met past its expiry, if keys would be deleted so; the table is
-   * open and must be stored afterwards.
+   * Lazily deletes an expired field, if the expiry mode allows it. The table must be open, and
+   * stored afterwards.
    *
-   * @return whether it was deleted
+   * @return whether the field was deleted
    */
   boolean deleteMet(Database database, long entry, long item, long fieldAddress) {
     if (!deletes()) {
@@ -156,7 +156,7 @@ final class FieldExpiry {
         database, Entry.keyAddress(entry), Entry.keyLength(entry), fieldAddress, fieldLength);
   }
 
-  /** Looks at about so many fields of a hash and deletes those past their expiry. */
+  /** Scans about {@code effort} fields of a hash and deletes the expired ones. */
   int expireSome(Database database, long entry, int effort) {
     if (!isDue(entry)) {
       return 0;
@@ -182,7 +182,7 @@ final class FieldExpiry {
     return expired;
   }
 
-  /** All are reported before any is freed, so that one event can name them all. */
+  /** Reports all expired fields before freeing any, so that one event can list them all. */
   private void deletePast(Database database, long entry) {
     listener.sweepBegins();
     for (int i = 0; i < expired; i++) {

@@ -31,7 +31,7 @@ final class FieldItem {
         }
       };
 
-  /** What {@link #expireAt} answers for a field that does not expire. */
+  /** Returned by {@link #expireAt} for a field without a TTL. */
   static final long NO_EXPIRY = -1;
 
   private static final int WIDE = 1;
@@ -40,7 +40,7 @@ final class FieldItem {
 
   private FieldItem() {}
 
-  /** A new item whose field and value are text. */
+  /** Creates an item from a field and a value given as byte ranges. */
   static long create(
       SlabAllocator memory,
       long fieldAddress,
@@ -54,7 +54,7 @@ final class FieldItem {
     return item;
   }
 
-  /** A new item of two elements of a listpack. */
+  /** Creates an item from two listpack elements. */
   static long create(SlabAllocator memory, Element field, Element value, long expireAt) {
     long item = allocate(memory, field.length(), value.length(), expireAt);
     field.copyTo(fieldAddress(item));

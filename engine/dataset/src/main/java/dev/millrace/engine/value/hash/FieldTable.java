@@ -7,8 +7,8 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.value.ItemTable;
 
 /**
- * Changes to hashes in their large form, a dict of {@link FieldItem}s: fields set, removed, made to
- * expire. Every method returns the entry, which may have moved.
+ * Sets, removes and expires fields of table-encoded hashes, which are dicts of {@link FieldItem}s.
+ * The methods return the entry, which may have moved.
  *
  * <p>Owned by: executor thread.
  */
@@ -60,7 +60,9 @@ final class FieldTable {
     return settled(database, entry, hash);
   }
 
-  /** Finds an item of the open table; one past its expiry is deleted on the way, or not found. */
+  /**
+   * Finds a field in the open table. If it has expired and may be deleted, does so and returns 0.
+   */
   private long findUnlessPast(
       Database database, long entry, long fieldAddress, int fieldLength, long fieldHash) {
     long item = table.dict.find(fieldAddress, fieldLength, fieldHash);
@@ -74,7 +76,7 @@ final class FieldTable {
     return item;
   }
 
-  /** The entry in its plainest form: no field of it may expire any more. */
+  /** Reverts to the plain table encoding if no field has a TTL any more; returns the entry. */
   private long settled(Database database, long entry, long hash) {
     if (!Entry.hasExpiringFields(entry) || FieldExpiry.count(entry) > 0) {
       return entry;
@@ -101,14 +103,14 @@ final class FieldTable {
     return settled(database, entry, hash);
   }
 
-  /** What the last {@link #set} or {@link #remove} did: whether the number of fields changed. */
+  /** Whether the last {@link #set} added a field, or the last {@link #remove} removed one. */
   boolean changed() {
     return changed;
   }
 
   /**
-   * Sets when a field expires that is there, or with {@link FieldItem#NO_EXPIRY} that it does not.
-   * Returns the entry.
+   * Sets an existing field's expiry, or clears it with {@link FieldItem#NO_EXPIRY}. Returns the
+   * entry.
    */
   long expire(
       Database database, long entry, long hash, long fieldAddress, int fieldLength, long atMillis) {
@@ -157,7 +159,7 @@ final class FieldTable {
     return current;
   }
 
-  /** Deletes some of the fields past their expiry, and the key with the last. */
+  /** Deletes some expired fields, and the key if the hash becomes empty. */
   int expireSome(Database database, long entry, int effort) {
     int expired = expiry.expireSome(database, entry, effort);
     if (expired > 0) {
@@ -171,7 +173,7 @@ final class FieldTable {
     return expired;
   }
 
-  /** Gives a copy items of its own. */
+  /** Deep-copies the items into a copied entry. */
   void duplicate(long from, long to) {
     ItemTable copy = new ItemTable(memory, FieldItem.KEYS, table.walks());
     copy.create(ItemTable.size(from));

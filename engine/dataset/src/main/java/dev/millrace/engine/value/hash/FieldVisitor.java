@@ -2,9 +2,9 @@ package dev.millrace.engine.value.hash;
 
 import dev.millrace.engine.struct.Element;
 
-/** Is shown the fields of a hash one by one; must not change the hash. */
+/** Visits the fields of a hash; must not modify the hash. */
 @FunctionalInterface
 public interface FieldVisitor {
-  /** The two elements hold until the visit ends. */
+  /** Both elements are valid only during the call. */
   void visit(Element field, Element value);
 }

@@ -7,8 +7,7 @@ import dev.millrace.engine.value.ByteRun;
 import dev.millrace.engine.value.ValueFormatException;
 
 /**
- * A hash that is being put together as it is read; what is there of it goes away unless it is
- * finished.
+ * Builds a hash during loading. Closing it before finish() deletes the partial hash.
  *
  * <p>Owned by: executor thread.
  */
@@ -71,7 +70,7 @@ final class HashLoading implements AutoCloseable {
     }
   }
 
-  /** Sets when the field of the last value expires. */
+  /** Sets the expiry of the most recently added field. */
   void expire(long at) throws ValueFormatException {
     if (at == FieldItem.NO_EXPIRY) {
       return;

@@ -17,11 +17,10 @@ import dev.millrace.engine.value.set.MemberSet;
 import java.io.IOException;
 
 /**
- * The RDB forms of hashes. Written are a plain list of fields and values (4) for a large hash, and
- * the listpack as it is (16) for a small one, and Redis 7.4's list with expiries (24) where fields
- * have any; read are also the zipmap (9) and the ziplist (13) of older files, the listpack with
- * expiries (25), what the release candidates of 7.4 wrote in place of these two (22, 23), Valkey's
- * list with expiries, and hashes by a template ({@link HashTemplateRdb}).
+ * The RDB encodings of hashes. Writes plain field-value pairs (4) for a large hash, the raw
+ * listpack (16) for a small one, and Redis 7.4's format (24) for a hash with field TTLs. Also reads
+ * the legacy zipmap (9) and ziplist (13), the listpack with TTLs (25), the 7.4 release candidate
+ * formats (22, 23), Valkey's format with TTLs, and templated hashes ({@link HashTemplateRdb}).
  *
  * <p>Owned by: executor thread.
  */
@@ -103,7 +102,7 @@ final class HashRdb {
     to.string(FieldItem.valueAddress(item), FieldItem.valueLength(item));
   }
 
-  /** A large hash as {@link #save} writes it, its fields as the walk meets them. */
+  /** Incrementally saves a large hash in the format of {@link #save}, with fields in walk order. */
   Walk startSaving(long entry, ValueSink to) {
     if (Entry.hasExpiringFields(entry)) {
       long base = beginWithExpiries(entry, to);
@@ -137,7 +136,7 @@ final class HashRdb {
         case PLAIN -> plain(from, loading);
         case ZIPMAP -> zipmap(from, loading);
         case ZIPLIST -> ziplist(from, loading);
-        // Times are told from the first one on, 1 being that; the release candidates knew none.
+        // Expiries are stored as (time - earliest + 1); the release candidates used absolute times.
         case WITH_EXPIRIES -> withExpiries(from, from.eightBytes() - 1, loading);
         case WITH_EXPIRIES_EARLY -> withExpiries(from, 0, loading);
         case WITH_EXPIRIES_OF_VALKEY -> withExpiriesOfValkey(from, loading);

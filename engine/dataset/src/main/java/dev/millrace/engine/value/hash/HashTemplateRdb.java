@@ -12,13 +12,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads hashes as Redis 8.10 writes them where many have the same fields: the names are the
- * template's, and a hash has only the values, in the same order.
+ * Reads the templated hashes of Redis 8.10. A template holds the field names shared by many hashes,
+ * and each hash stores only its values, in the same order.
  *
  * <pre>
- *                   a file names the template     a payload of DUMP tells it
- * values a listpack 30  (id value ...)            29  names (id value ...)
- * values apart      32  id value ...              31  names value ...
+ *                   RDB file: template by ID      DUMP payload: inline names
+ * listpack values   30  (id value ...)            29  names (id value ...)
+ * separate values   32  id value ...              31  names value ...
  *
  * names             0 (name ...)  or  1 count name ...
  * </pre>

@@ -24,13 +24,13 @@ import java.io.IOException;
 import java.util.random.RandomGenerator;
 
 /**
- * Hashes. A small one is a listpack of field, value, field, value in order of insertion ({@link
- * Packed}); a large one is a dict of {@link FieldItem}s ({@link ItemTable}). The bounds are {@code
- * hash-max-listpack-entries} and {@code hash-max-listpack-value}; a hash that became large stays
- * so.
+ * The hash type. A small hash is a listpack of alternating fields and values in insertion order
+ * ({@link Packed}); a large one is a dict of {@link FieldItem}s ({@link ItemTable}). The thresholds
+ * are {@code hash-max-listpack-entries} and {@code hash-max-listpack-value}, and a hash never
+ * converts back.
  *
- * <p>A hash is never empty: who removes the last field deletes the key. A method that returns an
- * entry may have moved it. Fields and values passed in must not lie inside the hash.
+ * <p>A hash is never empty: the caller must delete the key after removing the last field. A method
+ * that returns an entry may have moved it. Field and value arguments must not point into the hash.
  *
  * <p>Owned by: executor thread.
  */
@@ -38,10 +38,10 @@ public final class HashType extends PackedOrTable {
   static final int LISTPACK = 0;
   static final int TABLE = 1;
 
-  /** For a field that does not expire. */
+  /** The expiry value of a field without a TTL. */
   public static final long NO_EXPIRY = FieldItem.NO_EXPIRY;
 
-  /** What {@link #expireAt} answers for a field that is not there. */
+  /** Returned by {@link #expireAt} for a missing field. */
   public static final long NO_FIELD = -2;
 
   private static final int RANDOM_TRIES = 100;
@@ -54,7 +54,7 @@ public final class HashType extends PackedOrTable {
   private final FieldTable large;
   private final HashRdb rdb;
 
-  /** Room for the text of a number. */
+  /** A scratch buffer for formatting numbers. */
   private final long text;
 
   private final Element scratch = new Element();
@@ -83,12 +83,12 @@ public final class HashType extends PackedOrTable {
 
   // Reading
 
-  /** Number of fields; those past their expiry that were not met yet are among them. */
+  /** The number of fields, including expired fields that are not yet deleted. */
   public long length(long entry) {
     return isTable(entry) ? ItemTable.size(entry) : Listpack.count(Packed.address(entry)) / 2;
   }
 
-  /** Number of fields that {@link #forEach} shows. */
+  /** The number of unexpired fields, which {@link #forEach} visits. */
   public long shownLength(long entry) {
     if (!expiry.isDue(entry)) {
       return length(entry);
@@ -98,10 +98,10 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Looks a field up.
+   * Looks up a field.
    *
-   * @param value where its value is put; it holds until the hash changes
-   * @return whether the field is there
+   * @param value receives the value, which is valid until the hash changes
+   * @return whether the field exists
    */
   public boolean get(long entry, long fieldAddress, int fieldLength, Element value) {
     if (isTable(entry)) {
@@ -126,7 +126,7 @@ public final class HashType extends PackedOrTable {
     return get(entry, fieldAddress, fieldLength, scratch);
   }
 
-  /** Shows every field: of a small hash in order of insertion, of a large one in none. */
+  /** Visits every unexpired field: in insertion order for a listpack, otherwise unordered. */
   public void forEach(long entry, FieldVisitor to) {
     if (isTable(entry)) {
       visitor = to;
@@ -153,7 +153,7 @@ public final class HashType extends PackedOrTable {
     return table;
   }
 
-  /** Shows every item of a large hash, those past their expiry too. */
+  /** Visits every item of a table-encoded hash, including expired ones. */
   void forEachItem(long entry, EntryVisitor to) {
     table.open(entry);
     table.dict.forEach(to);
@@ -172,8 +172,8 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * One step of a scan that meets every field present throughout it at least once; a small hash is
-   * shown in one step.
+   * One HSCAN step. A field that is present for the whole scan is visited at least once; a listpack
+   * is visited in a single step.
    *
    * @return the next cursor, 0 at the end
    */
@@ -188,9 +188,9 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Draws a field at random, every one with about the same chance.
+   * Picks a random field, approximately uniformly.
    *
-   * @return false when none is shown
+   * @return false if all fields have expired
    */
   public boolean random(long entry, Element field, Element value) {
     if (!isTable(entry)) {
@@ -219,7 +219,7 @@ public final class HashType extends PackedOrTable {
     return found;
   }
 
-  /** Shows so many different fields drawn at random, or all when there are not more. */
+  /** Visits {@code count} distinct random fields, or all fields if there are fewer. */
   public void sample(long entry, long count, FieldVisitor to) {
     boolean due = expiry.isDue(entry);
     long[] left = {shownLength(entry), count};
@@ -240,10 +240,10 @@ public final class HashType extends PackedOrTable {
     }
   }
 
-  // Changing
+  // Modification
 
   /**
-   * A new hash without fields under a key that is absent; at least one field must follow.
+   * Creates an empty hash under an absent key. The caller must then add at least one field.
    *
    * @return the entry
    */
@@ -257,10 +257,10 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Makes a hash large already if it will not stay small with what is to be set.
+   * Converts the hash to a table up front if the pending writes would exceed the listpack limits.
    *
-   * @param longest length of the longest field or value that comes
-   * @param together length of all that come
+   * @param longest length of the longest new field or value
+   * @param together total length of the new fields and values
    * @return the entry
    */
   public long prepare(Database database, long entry, long hash, long longest, long together) {
@@ -276,7 +276,7 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Sets a field, which does not expire then; {@link #changed} tells whether it is new.
+   * Sets a field and clears its TTL; {@link #changed} reports whether it is new.
    *
    * @return the entry
    */
@@ -345,21 +345,23 @@ public final class HashType extends PackedOrTable {
     return convertIfLong(database, current, hash);
   }
 
-  /** The limit may have been lowered since: as in Redis, a field that is set again shows it. */
+  /**
+   * Converts a hash with too many fields. As in Redis, an overwrite also applies a lowered limit.
+   */
   private long convertIfLong(Database database, long entry, long hash) {
     return length(entry) > settings.hashMaxListpackEntries()
         ? convert(database, entry, hash)
         : entry;
   }
 
-  /** Sets a field, new or not, to a number; it keeps its expiry. */
+  /** Sets a new or existing field to an integer, preserving its TTL. */
   public long set(
       Database database, long entry, long hash, long fieldAddress, int fieldLength, long number) {
     int length = Decimal.format(number, text);
     return set(database, entry, hash, fieldAddress, fieldLength, text, length, true);
   }
 
-  /** Sets a field, new or not, to a number's text; it keeps its expiry. */
+  /** Sets a new or existing field to a formatted number, preserving its TTL. */
   public long set(
       Database database, long entry, long hash, long fieldAddress, int fieldLength, byte[] value) {
     Memory.put(text, value, 0, value.length);
@@ -367,8 +369,8 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Removes a field; {@link #changed} tells whether it was there. Who removes the last one deletes
-   * the key.
+   * Removes a field; {@link #changed} reports whether it existed. The caller must delete the key if
+   * the hash becomes empty.
    *
    * @return the entry
    */
@@ -390,11 +392,11 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Deletes a field if it has expired and keys would be deleted so, and the key with its last
-   * field. A write calls this first for each field that it depends on: replicas and the AOF then
-   * get the deletion before the write, and apply the write to the same hash.
+   * Lazily deletes an expired field if the expiry mode allows it, and the key if the hash becomes
+   * empty. A write calls this first for each field it depends on, so that replicas and the AOF get
+   * the deletion first and apply the write to the same state.
    *
-   * @return the entry, or 0 when the key is gone
+   * @return the entry, or 0 if the key was deleted
    */
   public long deleteIfPast(
       Database database, long entry, long hash, long fieldAddress, int fieldLength) {
@@ -409,21 +411,21 @@ public final class HashType extends PackedOrTable {
     return 0;
   }
 
-  /** What the last {@link #set} or {@link #remove} did: whether the number of fields changed. */
+  /** Whether the last {@link #set} added a field, or the last {@link #remove} removed one. */
   public boolean changed() {
     return changed;
   }
 
-  // Fields that expire
+  // Field expiry
 
-  /** Sets who hears of fields that are deleted because they expired. */
+  /** Sets the listener for expired fields. */
   public void onFieldExpired(FieldExpiredListener listener) {
     expiry.onExpired(listener);
   }
 
   /**
-   * When a field expires, in Unix milliseconds, {@link #NO_EXPIRY}, or {@link #NO_FIELD} when it is
-   * not there.
+   * Returns a field's expiry in Unix milliseconds, {@link #NO_EXPIRY} if it has none, or {@link
+   * #NO_FIELD} if the field is missing.
    */
   public long expireAt(long entry, long fieldAddress, int fieldLength) {
     if (!isTable(entry)) {
@@ -435,7 +437,7 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Sets when a field expires that is there, or with {@link #NO_EXPIRY} that it does not.
+   * Sets an existing field's expiry, or clears it with {@link #NO_EXPIRY}.
    *
    * @return the entry
    */
@@ -453,7 +455,7 @@ public final class HashType extends PackedOrTable {
     return large.expireSome(database, entry, effort);
   }
 
-  /** Turns a small hash into a large one. */
+  /** Converts a hash from listpack to table encoding. */
   long convert(Database database, long entry, long hash) {
     database.aboutToChange(hash);
     long lp = Packed.address(entry);
@@ -468,7 +470,9 @@ public final class HashType extends PackedOrTable {
     return converted;
   }
 
-  /** A hash of this listpack under a key that is absent, small or large as the settings say. */
+  /**
+   * Creates a hash from a listpack under an absent key, converting it if it has too many fields.
+   */
   long adopt(Database database, long keyAddress, int keyLength, long hash, long lp, long expireAt) {
     long entry =
         packed.create(
@@ -489,7 +493,7 @@ public final class HashType extends PackedOrTable {
     return Entry.encoding(entry) != LISTPACK;
   }
 
-  // As a type of value
+  // ValueType implementation
 
   @Override
   public String name() {
@@ -505,7 +509,7 @@ public final class HashType extends PackedOrTable {
     return later && isWithinListpackLimits(entry) ? "listpackex" : "hashtable";
   }
 
-  /** A hash with expiring fields is always a table here; Redis names it by these limits. */
+  /** Whether Redis would report listpackex. Here a hash with field TTLs is always a table. */
   private boolean isWithinListpackLimits(long entry) {
     if (length(entry) > settings.hashMaxListpackEntries()) {
       return false;

@@ -16,8 +16,8 @@ import dev.millrace.engine.value.ZiplistReader;
 import java.io.IOException;
 
 /**
- * Lists in RDB's forms: writes the one of Redis 7.0 (a quicklist of listpacks), reads that one, a
- * quicklist of ziplists, a single ziplist, and the plain sequence of elements.
+ * The RDB encodings of lists. Writes Redis 7.0's quicklist of listpacks. Also reads a quicklist of
+ * ziplists, a single ziplist, and a plain sequence of elements.
  *
  * <p>Owned by: executor thread.
  */
@@ -39,7 +39,7 @@ final class ListLoader {
     list = new Quicklist(memory);
   }
 
-  /** Writes a list: its listpack, or the state of its quicklist. */
+  /** Writes a list; {@code inline} points to its listpack or its quicklist state. */
   static void save(boolean isListpack, long inline, ValueSink to) {
     to.type(TYPE_QUICKLIST_2);
     if (isListpack) {
@@ -79,9 +79,7 @@ final class ListLoader {
         || rdbType == TYPE_QUICKLIST_2;
   }
 
-  /**
-   * Reads a list. What it returns is this object's own until the next call, its nodes the caller's.
-   */
+  /** Reads a list. The returned object is reused by the next call; the caller owns its nodes. */
   Quicklist load(int rdbType, ValueSource from, long maxListpackSize) throws IOException {
     list.create();
     list.limits(maxListpackSize);
@@ -102,7 +100,7 @@ final class ListLoader {
     } finally {
       if (!done) {
         while (list.freeSome(Integer.MAX_VALUE)) {
-          // All at once: the load has failed.
+          // The load failed, so free all nodes synchronously.
         }
       }
     }
@@ -157,7 +155,7 @@ final class ListLoader {
     }
   }
 
-  /** A listpack within the limits becomes a node as it is; of another the elements are added. */
+  /** Appends a listpack as one node if it is within the limits, otherwise element by element. */
   private void listpack(long listpack, long bytes) throws ValueFormatException {
     if (!ListpackValidation.isSound(listpack, bytes)) {
       throw new ValueFormatException("a list's listpack is corrupt");

@@ -21,13 +21,12 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Lists. A small one is a listpack inside its key's entry ({@link #PACKED}); one that has outgrown
- * it is a {@link Quicklist}, whose state is the entry's inline value ({@link #QUICKLIST}). Clients
- * see "listpack" for a list of one node.
+ * The list type. A small list is a listpack inside its entry ({@link #PACKED}); a larger one is a
+ * {@link Quicklist} whose state is the entry's inline value ({@link #QUICKLIST}). A single-node
+ * list is reported to clients as "listpack".
  *
- * <p>A list that becomes empty is deleted here: methods that remove return 0 then. Methods that
- * change a list return its entry, which may have moved. Strings passed in must not lie inside the
- * list.
+ * <p>If a removal empties a list, the method deletes the key and returns 0. Methods that modify a
+ * list return its entry, which may have moved. String arguments must not point into the list.
  *
  * <p>Owned by: executor thread.
  */
@@ -38,10 +37,10 @@ public final class ListType implements StoredType, ValueLoader {
   /** Encoding: the state of a quicklist. */
   public static final int QUICKLIST = 1;
 
-  /** The longest listpack kept inside an entry; half of it brings a list back there. */
+  /** The maximum size of an inline listpack. A quicklist converts back at half this size. */
   static final int INLINE_BYTES_MAX = 1024;
 
-  /** More nodes than this are not freed at once, but in slices. */
+  /** Removing more nodes than this uses lazy freeing. */
   private static final int NODES_FREED_AT_ONCE = 64;
 
   private static final int MEASURED_NODES_MAX = 256;
@@ -51,7 +50,7 @@ public final class ListType implements StoredType, ValueLoader {
   private final QuicklistWalks walks = new QuicklistWalks();
   private final Quicklist list;
 
-  // What the keyspace asks for may come while a command is in the middle of a change of its own.
+  // A separate flyweight for keyspace callbacks, which can run while a command modifies a list.
   private final Quicklist background;
 
   private final ListBuilder builder;
@@ -60,7 +59,7 @@ public final class ListType implements StoredType, ValueLoader {
   private final QuicklistCursor cursor = new QuicklistCursor();
   private long removed;
 
-  /** The type, whose lists live in {@code memory}. */
+  
   public ListType(SlabAllocator memory, EncodingLimits settings) {
     this.memory = memory;
     this.settings = settings;
@@ -79,9 +78,9 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /**
-   * Puts a cursor on an element, for reading until the next change of any list.
+   * Positions a read cursor, which stays valid until any list is modified.
    *
-   * @param index from 0 for the first, or from -1 backwards for the last
+   * @param index zero-based; negative values count from the end
    */
   public void seek(long entry, long index, QuicklistCursor at) {
     long inline = Entry.inlineAddress(entry);
@@ -100,9 +99,9 @@ public final class ListType implements StoredType, ValueLoader {
   // Adding
 
   /**
-   * Adds a string at an end.
+   * Pushes a string at the head or tail.
    *
-   * @param entry the list, or 0 when the key is absent: then it is made
+   * @param entry the list, or 0 to create the key
    * @return the entry
    */
   public long push(
@@ -127,7 +126,7 @@ public final class ListType implements StoredType, ValueLoader {
     return to;
   }
 
-  /** As the other, for an element read from another list. */
+  /** Pushes an element that was read from another list. */
   public long push(
       Database database,
       long keyAddress,
@@ -163,7 +162,7 @@ public final class ListType implements StoredType, ValueLoader {
     return to;
   }
 
-  /** The entry, with room for an element in its listpack, or with its quicklist in use. */
+  /** Prepares a push by growing the inline listpack or loading the quicklist; returns the entry. */
   private long forPush(
       Database database, long keyAddress, int keyLength, long hash, long entry, int needed) {
     if (entry == 0) {
@@ -201,7 +200,7 @@ public final class ListType implements StoredType, ValueLoader {
     return position == 0 ? Listpack.end(lp) : position;
   }
 
-  /** Makes room in the entry's listpack, or, when it is too much for it, a quicklist of it. */
+  /** Grows the inline listpack, or converts it to a quicklist if it would exceed the limits. */
   private long growPacked(Database database, long entry, long hash, int growth, int more) {
     long lp = Entry.inlineAddress(entry);
     long bytes = (long) Listpack.bytes(lp) + growth;
@@ -231,7 +230,7 @@ public final class ListType implements StoredType, ValueLoader {
     return builder;
   }
 
-  // Changing
+  // Modification
 
   /**
    * LSET.
@@ -262,9 +261,9 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /**
-   * LINSERT: puts a string before or behind the first element that is {@code pivot}.
+   * LINSERT: inserts a string before or after the first element equal to {@code pivot}.
    *
-   * @return the entry, or 0 when there is no such element and nothing has changed
+   * @return the entry, or 0 if the pivot is not found and nothing has changed
    */
   public long insert(
       Database database,
@@ -308,15 +307,15 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /**
-   * LREM: removes elements that are a given string; {@link #removedCount} says how many.
+   * LREM: removes elements equal to a string; {@link #removedCount} returns their number.
    *
-   * @param count at most so many from the first on; negative: from the last back; 0: all
-   * @return the entry, or 0 when the list has become empty
+   * @param count the maximum to remove from the head, or from the tail if negative; 0 for all
+   * @return the entry, or 0 if the list has become empty
    */
   public long removeEqual(
       Database database, long entry, long hash, long count, long address, int length) {
     boolean forward = count >= 0;
-    // The smallest number has no opposite, but no list is that long.
+    // Long.MIN_VALUE cannot be negated; treat it as unlimited, since no list is that long.
     long most = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
     removed = 0;
     useLimits();
@@ -351,11 +350,11 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /**
-   * Removes elements by index.
+   * Removes a range of elements.
    *
-   * @param start index of the first, not negative
-   * @param count how many, all of them present
-   * @return the entry, or 0 when the list has become empty
+   * @param start non-negative index of the first element
+   * @param count the number of elements, which must all exist
+   * @return the entry, or 0 if the list has become empty
    */
   public long removeRange(Database database, long entry, long hash, long start, long count) {
     if (count == 0) {
@@ -377,7 +376,7 @@ public final class ListType implements StoredType, ValueLoader {
     return settle(database, entry, hash);
   }
 
-  /** Moves an element from an end to an end of the same list; returns the entry. */
+  /** Pops an element and pushes it onto the same list; returns the entry. */
   public long rotate(Database database, long entry, long hash, boolean fromFirst, boolean toFirst) {
     if (fromFirst == toFirst || length(entry) == 1) {
       return entry;
@@ -400,7 +399,7 @@ public final class ListType implements StoredType, ValueLoader {
     return to;
   }
 
-  /** Gives back the room of a listpack that has become shorter. */
+  /** Shrinks the entry to fit its listpack, or deletes the key if the list is empty. */
   private static long fit(Database database, long entry, long hash) {
     long lp = Entry.inlineAddress(entry);
     if (Listpack.first(lp) == 0) {
@@ -410,7 +409,7 @@ public final class ListType implements StoredType, ValueLoader {
     return database.resizeInline(entry, hash, Listpack.bytes(lp));
   }
 
-  /** Ends a change of the quicklist in use that may have made it shorter. */
+  /** Stores the modified quicklist, deleting it if empty or inlining it if small. */
   private long settle(Database database, long entry, long hash) {
     if (list.hasDetached()) {
       release(database);
@@ -442,7 +441,7 @@ public final class ListType implements StoredType, ValueLoader {
     database.release(rest);
   }
 
-  // For the keyspace
+  // ValueType implementation
 
   @Override
   public String name() {
@@ -457,7 +456,7 @@ public final class ListType implements StoredType, ValueLoader {
         : "quicklist";
   }
 
-  /** A single element can be larger than a node may be. */
+  /** Whether the list is one listpack within the node limits; one element can exceed them. */
   private boolean fitsOneNode(long entry) {
     if (isPacked(entry)) {
       return true;
