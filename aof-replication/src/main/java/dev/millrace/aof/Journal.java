@@ -121,7 +121,7 @@ public final class Journal implements EventHandler<StreamEvent> {
     this.lastCheckpointNanos = lastFsyncNanos;
     this.lastRetireNanos = lastFsyncNanos;
     syncer.onDurable(offset -> {
-      letGo();
+      advanceHold();
       durableListener.durable(offset);
     });
   }
@@ -220,7 +220,7 @@ public final class Journal implements EventHandler<StreamEvent> {
       awaitBaseShortOfRoom();
       health.withRoom(writingNext);
       afterWrite.run();
-      letGo();
+      advanceHold();
     }
   }
 
@@ -239,7 +239,7 @@ public final class Journal implements EventHandler<StreamEvent> {
    * Releases written bytes from the backlog. Under {@code always} they are held until fsynced, so
    * that they can be rewritten if the fsync fails. Called on the journal or sync thread.
    */
-  private synchronized void letGo() {
+  private synchronized void advanceHold() {
     long done =
         log.options().fsync() == FsyncPolicy.ALWAYS ? log.durableOffset() : log.writtenOffset();
     hold.advance(Math.max(hold.offset(), done));
@@ -272,7 +272,7 @@ public final class Journal implements EventHandler<StreamEvent> {
       case CONFIGURE -> {
         if (payload instanceof LogOptions options) {
           log.configure(options);
-          letGo();
+          advanceHold();
           requestRetirement();
         }
       }

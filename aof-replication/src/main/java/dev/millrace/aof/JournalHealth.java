@@ -66,7 +66,7 @@ final class JournalHealth {
       try {
         step.run();
         if (waiting) {
-          goesOn();
+          stopWaiting();
         }
         return;
       } catch (InterruptedIOException e) {
@@ -84,7 +84,7 @@ final class JournalHealth {
         quietRetries = log.retire() ? RETRIES_AFTER_DELETION : Math.max(0, quietRetries - 1);
         if (!waiting && quietRetries == 0) {
           waiting = true;
-          lacks(JournalState.DISK_FULL, e);
+          startWaiting(JournalState.DISK_FULL, e);
         }
         environment.parkNanos(FULL_RETRY_NANOS);
       } catch (IOException e) {
@@ -93,21 +93,21 @@ final class JournalHealth {
         }
         if (!waiting) {
           waiting = true;
-          lacks(JournalState.NO_DESCRIPTORS, e);
+          startWaiting(JournalState.NO_DESCRIPTORS, e);
         }
         environment.parkNanos(FULL_RETRY_NANOS);
       }
     }
   }
 
-  private synchronized void lacks(JournalState resource, IOException cause) {
+  private synchronized void startWaiting(JournalState resource, IOException cause) {
     waitingThreads++;
     if (state == JournalState.RUNNING) {
       enter(resource, String.valueOf(cause.getMessage()));
     }
   }
 
-  private synchronized void goesOn() {
+  private synchronized void stopWaiting() {
     waitingThreads--;
     if (waitingThreads == 0 && state.isWaiting()) {
       enter(JournalState.RUNNING, "");

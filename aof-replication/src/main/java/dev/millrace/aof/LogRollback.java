@@ -101,7 +101,7 @@ final class LogRollback {
     List<SegmentName> kept = new ArrayList<>();
     for (SegmentName segment : files.segments()) {
       if (segment.startOffset() > end) {
-        putAside(store, segment, step.former());
+        moveToCutFile(store, segment, step.former());
       } else if (segment.startOffset() < end) {
         kept.add(segment);
       }
@@ -134,7 +134,7 @@ final class LogRollback {
         new LedgerRecord.HistoryChanged(end, nowMillis, history));
   }
 
-  private static void putAside(SegmentStore store, SegmentName segment, ReplicationId former)
+  private static void moveToCutFile(SegmentStore store, SegmentName segment, ReplicationId former)
       throws IOException {
     long bytes;
     try (SegmentFile file = store.open(segment.fileName())) {

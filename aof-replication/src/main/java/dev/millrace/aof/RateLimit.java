@@ -25,7 +25,7 @@ public final class RateLimit {
   private static final long SECOND_NANOS = 1_000_000_000;
 
   // Sleep in short intervals, so that cancelled work frees its thread even at a low rate.
-  private static final long LOOK_NANOS = 10_000_000;
+  private static final long POLL_NANOS = 10_000_000;
 
   private final LongSupplier bytesPerSecond;
   private final Environment environment;
@@ -65,7 +65,7 @@ public final class RateLimit {
     long end = environment.nanoTime() + nanos;
     long left = nanos;
     while (left > 0 && !inVain.getAsBoolean()) {
-      environment.parkNanos(Math.min(left, LOOK_NANOS));
+      environment.parkNanos(Math.min(left, POLL_NANOS));
       left = end - environment.nanoTime();
     }
   }

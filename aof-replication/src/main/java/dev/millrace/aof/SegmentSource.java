@@ -136,7 +136,7 @@ public final class SegmentSource implements AutoCloseable {
       if (current != null && (!current.isSealed() || current.end(written) > offset)) {
         return current;
       }
-      moveOn();
+      openNextSegment();
     }
     return null;
   }
@@ -169,7 +169,7 @@ public final class SegmentSource implements AutoCloseable {
     return backlog.openReader(offset);
   }
 
-  private void moveOn() throws IOException {
+  private void openNextSegment() throws IOException {
     closeFile();
     Segment next = segments.addReader(offset);
     if (next == null) {

@@ -53,7 +53,7 @@ public final class BacklogReader implements AutoCloseable {
    * stop at an exact offset, such as the start of a new segment.
    */
   public @Nullable BlockSlice next(int maxBytes, long limitOffset) {
-    int length = stand(maxBytes, limitOffset);
+    int length = prepareRead(maxBytes, limitOffset);
     Block here = block;
     if (length == 0 || here == null) {
       return null;
@@ -70,7 +70,7 @@ public final class BacklogReader implements AutoCloseable {
    * calling {@link #advance}.
    */
   public @Nullable ByteBuffer peek(int maxBytes, long limitOffset) {
-    int length = stand(maxBytes, limitOffset);
+    int length = prepareRead(maxBytes, limitOffset);
     Block here = block;
     if (length == 0 || here == null) {
       return null;
@@ -102,7 +102,7 @@ public final class BacklogReader implements AutoCloseable {
   }
 
   /** Retains the block at the current offset and returns its readable byte count, possibly 0. */
-  private int stand(int maxBytes, long limitOffset) {
+  private int prepareRead(int maxBytes, long limitOffset) {
     Check.that(!closed, "a closed reader was read at %d", offset);
     Check.that(maxBytes > 0, "a reader was asked for %d bytes", maxBytes);
     long end = Math.min(backlog.publishedOffset(), limitOffset);

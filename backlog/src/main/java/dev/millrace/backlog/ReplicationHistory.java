@@ -106,7 +106,7 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     if (isNothing(offset)) {
       return startingWith(newId);
     }
-    return new ReplicationHistory(newId, left(offset, newId), true);
+    return new ReplicationHistory(newId, earlierAfterSwitch(offset, newId), true);
   }
 
   /** Whether the stream is empty and has only a local ID, so that no other server can share it. */
@@ -118,7 +118,7 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   public ReplicationHistory adopt(ReplicationId mastersId, long offset) {
     return mastersId.equals(id)
         ? this
-        : new ReplicationHistory(mastersId, left(offset, mastersId), false);
+        : new ReplicationHistory(mastersId, earlierAfterSwitch(offset, mastersId), false);
   }
 
   /**
@@ -127,7 +127,7 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    */
   public ReplicationHistory adopt(ReplicationHistory masters, long offset) {
     List<Earlier> all = new ArrayList<>(masters.earlier());
-    for (Earlier each : masters.id().equals(id) ? earlier : left(offset, masters.id())) {
+    for (Earlier each : masters.id().equals(id) ? earlier : earlierAfterSwitch(offset, masters.id())) {
       if (find(masters.earlier(), each.id()) == null) {
         all.add(each);
       }
@@ -153,7 +153,7 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /** Returns the list of earlier IDs after a switch to {@code next} at {@code offset}. */
-  private List<Earlier> left(long offset, ReplicationId next) {
+  private List<Earlier> earlierAfterSwitch(long offset, ReplicationId next) {
     List<Earlier> all = new ArrayList<>(earlier.size() + 1);
     for (Earlier each : earlier) {
       if (!each.id().equals(next)) {

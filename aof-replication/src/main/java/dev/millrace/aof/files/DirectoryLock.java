@@ -41,7 +41,7 @@ public final class DirectoryLock implements AutoCloseable {
   private static final int ATTEMPTS_MAX = 100;
 
   // Grace period for an owner that was signalled but has not yet marked itself as shutting down.
-  private static final long ENDING_UNSAID_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Path path;
   private final String taking;
@@ -79,7 +79,7 @@ public final class DirectoryLock implements AutoCloseable {
         String[] found = read(lock.path).split("\n", -1);
         // An owner deletes the file just before unlocking, so keep the last state if it is missing.
         ending = found.length > 2 ? found[2].equals(ENDING) : ending;
-        long wait = ending ? patience.toNanos() : Math.min(patience.toNanos(), ENDING_UNSAID_NANOS);
+        long wait = ending ? patience.toNanos() : Math.min(patience.toNanos(), GRACE_NANOS);
         if (environment.nanoTime() - started >= wait) {
           throw new DirectoryInUseException(whole, found[0]);
         }
@@ -109,7 +109,7 @@ public final class DirectoryLock implements AutoCloseable {
         if (!opened.lock()) {
           return false;
         }
-        kept = isNamed(opened);
+        kept = isStillLinked(opened);
       } finally {
         if (!kept) {
           opened.close();
@@ -123,7 +123,7 @@ public final class DirectoryLock implements AutoCloseable {
     throw new IOException(path + " does not retain the data written to it");
   }
 
-  private boolean isNamed(LockFile locked) {
+  private boolean isStillLinked(LockFile locked) {
     try {
       locked.write(text(false));
     } catch (IOException e) {
@@ -148,16 +148,16 @@ public final class DirectoryLock implements AutoCloseable {
 
   /** Sets or clears the shutdown marker, which makes other processes wait for the lock. */
   public synchronized void ending(boolean isEnding) {
-    say(isEnding);
+    writeOwner(isEnding);
   }
 
   /** Updates the owner description in the lock file. */
   public synchronized void owner(String described) {
     owner = described;
-    say(false);
+    writeOwner(false);
   }
 
-  private void say(boolean ending) {
+  private void writeOwner(boolean ending) {
     LockFile held = file;
     if (held != null) {
       try {

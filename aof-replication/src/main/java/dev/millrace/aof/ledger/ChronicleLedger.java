@@ -41,8 +41,8 @@ public final class ChronicleLedger implements Ledger {
   private static final long ROOM_BYTES_MIN = 8L << 20;
   private static final long ROOM_AGAIN_MILLIS = 200;
   private static final long FIRST_OPENING_MILLIS = 2_000;
-  private static final long ANEW_MILLIS = 10_000;
-  private static final long ANEW_INSTEAD_OF_STALE_MILLIS = 1_000;
+  private static final long RETRY_MILLIS = 10_000;
+  private static final long STALE_RETRY_MILLIS = 1_000;
 
   private final Environment environment;
   private final SegmentStore store;
@@ -52,7 +52,7 @@ public final class ChronicleLedger implements Ledger {
   // Consecutive failures to write the ledger.
   private int failures;
   // Whether the ledger's unavailability has been logged.
-  private boolean missed;
+  private boolean outageLogged;
 
   // Guarded by this.
   private final ArrayDeque<LedgerRecord> waiting = new ArrayDeque<>();
@@ -62,11 +62,11 @@ public final class ChronicleLedger implements Ledger {
   // Record counts: appended, dequeued, fsynced, and requested to be fsynced.
   private long appended;
   private long taken;
-  private long forced;
-  private long forceWanted;
+  private long synced;
+  private long syncRequested;
   // The files must be fsynced up to this record count, or else moved aside as stale.
-  private long beliefEnds;
-  private boolean doneWithout;
+  private long requiredUpTo;
+  private boolean suspended;
   private boolean closing;
 
   private ChronicleLedger(Environment environment, SegmentStore store, boolean fresh)
@@ -119,7 +119,7 @@ public final class ChronicleLedger implements Ledger {
 
   @Override
   public synchronized void sync() throws IOException {
-    beliefEnds = appended;
+    requiredUpTo = appended;
     force();
   }
 
@@ -134,11 +134,11 @@ public final class ChronicleLedger implements Ledger {
 
   private synchronized void force() throws IOException {
     long upTo = appended;
-    forceWanted = Math.max(forceWanted, upTo);
+    syncRequested = Math.max(syncRequested, upTo);
     unwritable = null;
     notifyAll();
-    await(() -> forced >= upTo || unwritable != null || doneWithout || !thread.isAlive());
-    if (forced >= upTo || doneWithout) {
+    await(() -> synced >= upTo || unwritable != null || suspended || !thread.isAlive());
+    if (synced >= upTo || suspended) {
       return;
     }
     if (unwritable instanceof DiskFullException full) {
@@ -183,7 +183,7 @@ public final class ChronicleLedger implements Ledger {
       try {
         atWork = writeGeneration();
       } catch (IOException | RuntimeException | Error e) {
-        atWork = goesOnAfter(e);
+        atWork = recoverFrom(e);
       }
     }
   }
@@ -220,7 +220,7 @@ public final class ChronicleLedger implements Ledger {
   private synchronized void awaitNeed() {
     long until = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FIRST_OPENING_MILLIS);
     await(() ->
-        forceWanted > forced
+        syncRequested > synced
             || closing
             || environment.nanoTime() - until >= 0
             || waiting.stream().anyMatch(LedgerRecord.Checkpoint.class::isInstance));
@@ -229,7 +229,7 @@ public final class ChronicleLedger implements Ledger {
   /** Writes one generation until it is full; returns false if the ledger was closed. */
   private boolean writeGeneration() throws IOException {
     try (LedgerGeneration current = nextGeneration()) {
-      while (current.count() < GENERATION_RECORDS_MAX && !isDoneWithout()) {
+      while (current.count() < GENERATION_RECORDS_MAX && !isSuspended()) {
         if (!work(current)) {
           return false;
         }
@@ -247,7 +247,7 @@ public final class ChronicleLedger implements Ledger {
     synchronized (this) {
       // Include the records queued during an outage; from now on, syncs block again.
       take();
-      doneWithout = false;
+      suspended = false;
     }
     List<Path> old = files.generations();
     LedgerGeneration generation = LedgerGeneration.create(files.next(old));
@@ -274,12 +274,12 @@ public final class ChronicleLedger implements Ledger {
   /** Writes the queued records and fsyncs if requested; returns false once closed. */
   private boolean work(LedgerGeneration current) throws IOException {
     synchronized (this) {
-      await(() -> !waiting.isEmpty() || forceWanted > forced || closing, UNTIL_NOTIFIED);
+      await(() -> !waiting.isEmpty() || syncRequested > synced || closing, UNTIL_NOTIFIED);
     }
     if (!awaitRoom()) {
       return false;
     }
-    if (isDoneWithout()) {
+    if (isSuspended()) {
       return true;
     }
     boolean force;
@@ -287,7 +287,7 @@ public final class ChronicleLedger implements Ledger {
     long upTo;
     List<LedgerRecord> batch;
     synchronized (this) {
-      force = forceWanted > forced;
+      force = syncRequested > synced;
       last = closing;
       batch = take();
       upTo = taken;
@@ -302,7 +302,7 @@ public final class ChronicleLedger implements Ledger {
     }
     synchronized (this) {
       if (force) {
-        forced = upTo;
+        synced = upTo;
       }
       notifyAll();
       return !(last && waiting.isEmpty());
@@ -318,14 +318,14 @@ public final class ChronicleLedger implements Ledger {
     return batch;
   }
 
-  private synchronized boolean isDoneWithout() {
-    return doneWithout;
+  private synchronized boolean isSuspended() {
+    return suspended;
   }
 
   private void succeeded() {
     failures = 0;
-    if (missed && !isDoneWithout()) {
-      missed = false;
+    if (outageLogged && !isSuspended()) {
+      outageLogged = false;
       LOG.warn("Ledger {} is being written again", files.directory());
     }
   }
@@ -336,7 +336,7 @@ public final class ChronicleLedger implements Ledger {
    *
    * @return false if the ledger is closed
    */
-  private boolean goesOnAfter(Throwable failure) {
+  private boolean recoverFrom(Throwable failure) {
     synchronized (this) {
       if (closing) {
         return false;
@@ -355,21 +355,21 @@ public final class ChronicleLedger implements Ledger {
       stale = e;
     }
     if (failures > 2) {
-      goOnWithout(failure, stale);
+      suspend(failure, stale);
     }
     return true;
   }
 
-  private void goOnWithout(Throwable failure, @Nullable IOException stale) {
+  private void suspend(Throwable failure, @Nullable IOException stale) {
     if (failures == 3) {
-      missed = true;
+      outageLogged = true;
       LOG.error(
           "Cannot write ledger {}; the AOF continues without it: {}",
           files.directory(),
           failure.toString());
     }
     synchronized (this) {
-      doneWithout = stale == null;
+      suspended = stale == null;
       unwritable = stale;
       notifyAll();
     }
@@ -377,7 +377,7 @@ public final class ChronicleLedger implements Ledger {
   }
 
   private synchronized void awaitAnotherTry() {
-    long rest = doneWithout ? ANEW_MILLIS : ANEW_INSTEAD_OF_STALE_MILLIS;
+    long rest = suspended ? RETRY_MILLIS : STALE_RETRY_MILLIS;
     long until = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(rest);
     while (!closing && environment.nanoTime() - until < 0) {
       await(() ->
@@ -397,10 +397,10 @@ public final class ChronicleLedger implements Ledger {
         return true;
       }
       synchronized (this) {
-        if (beliefEnds > forced && !doneWithout) {
+        if (requiredUpTo > synced && !suspended) {
           files.putAside();
-          doneWithout = true;
-          missed = true;
+          suspended = true;
+          outageLogged = true;
           LOG.warn(
               "Not enough disk space for ledger {}; the AOF continues without it until space"
                   + " is freed: {} bytes free",

@@ -46,7 +46,7 @@ final class ChronicleRecords implements RecordQueue {
 
   // How long Chronicle waits for another process to finish a header. There is no other writer, so a
   // missing header means corruption.
-  private static final long RUINED_MILLIS = 250;
+  private static final long HEADER_TIMEOUT_MILLIS = 250;
 
   static {
     // Otherwise Chronicle starts a background thread that only logs.
@@ -124,7 +124,7 @@ final class ChronicleRecords implements RecordQueue {
     return SingleChronicleQueueBuilder.single(directory.toFile())
         .rollCycle(RollCycles.FAST_DAILY)
         .timeProvider(() -> 0L)
-        .timeoutMS(RUINED_MILLIS)
+        .timeoutMS(HEADER_TIMEOUT_MILLIS)
         .blockSize(BLOCK_BYTES);
   }
 

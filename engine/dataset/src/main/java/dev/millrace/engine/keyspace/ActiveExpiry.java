@@ -18,11 +18,11 @@ final class ActiveExpiry {
   private static final int ACCEPTABLE_STALE_PERCENT = 10;
   private static final int EFFORT_MAX = 10;
   private static final int SHARE_PERCENT = 25;
-  private static final double MUCH_STALE = 0.25;
+  private static final double HIGH_STALE_FRACTION = 0.25;
   private static final int FIELDS_PER_STEP = 64;
 
   private final Keyspace keyspace;
-  private final EntryVisitor look = this::look;
+  private final EntryVisitor sample = this::sample;
   private final LongQueue past = new LongQueue();
   private int effort;
   private int nextDatabase;
@@ -59,7 +59,7 @@ final class ActiveExpiry {
    */
   int sharePercent() {
     int share = SHARE_PERCENT + 2 * effort;
-    return keyspace.statistics().expiredStaleFraction > MUCH_STALE ? 2 * share : share;
+    return keyspace.statistics().expiredStaleFraction > HIGH_STALE_FRACTION ? 2 * share : share;
   }
 
   /** Whether the last slice ran out of time with expired data remaining. */
@@ -101,7 +101,7 @@ final class ActiveExpiry {
         int expired = loop(database);
         allSampled += sampled;
         allExpired += expired;
-        repeat = sampled == 0 || isMuch(expired, sampled);
+        repeat = sampled == 0 || isAboveStaleLimit(expired, sampled);
         outOfTime = keyspace.clock().nanos() - start >= budgetNanos;
       }
       if (database.expiring() == 0) {
@@ -121,7 +121,7 @@ final class ActiveExpiry {
     return (int) allExpired;
   }
 
-  private boolean isMuch(long expired, long looked) {
+  private boolean isAboveStaleLimit(long expired, long looked) {
     return expired * 100 > looked * (ACCEPTABLE_STALE_PERCENT - effort);
   }
 
@@ -139,13 +139,13 @@ final class ActiveExpiry {
       Database database = keyspace.database(nextDatabase);
       Dict own = database.tables().ownExpiring();
       while (own.size() > 0) {
-        ownCursor = own.scan(ownCursor, look);
+        ownCursor = own.scan(ownCursor, sample);
         while (!past.isEmpty()) {
           expired++;
           database.expiry().expireNow(past.remove());
         }
         if (keyspace.clock().nanos() - start >= budgetNanos) {
-          keysBehind = isMuch(expired, sampled);
+          keysBehind = isAboveStaleLimit(expired, sampled);
           return expired;
         }
         if (ownCursor == 0) {
@@ -178,7 +178,7 @@ final class ActiveExpiry {
           expired += database.tables().isCopy(entry) ? 0 : expireFields(database, entry, deadline);
         }
         if (keyspace.clock().nanos() >= deadline) {
-          fieldsBehind = isMuch(expired, looked);
+          fieldsBehind = isAboveStaleLimit(expired, looked);
           return;
         }
       }
@@ -212,7 +212,7 @@ final class ActiveExpiry {
     ttlSamples = 0;
     int expired = 0;
     for (int buckets = 0; sampled < wanted && buckets < keysPerLoop * BUCKETS_PER_KEY; buckets++) {
-      database.tables().scanExpiring(look);
+      database.tables().scanExpiring(sample);
       // Delete a bucket's expired keys before scanning on, so that no key is collected twice.
       while (!past.isEmpty()) {
         long entry = past.remove();
@@ -228,7 +228,7 @@ final class ActiveExpiry {
     return expired;
   }
 
-  private void look(long entry) {
+  private void sample(long entry) {
     long ttlMillis = Entry.expireAt(entry) - now;
     sampled++;
     if (ttlMillis < 0) {

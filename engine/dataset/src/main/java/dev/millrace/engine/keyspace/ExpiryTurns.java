@@ -20,7 +20,7 @@ public final class ExpiryTurns {
   /** The accrued, unspent time budget; negative after a slice has overrun it. */
   private long savedNanos;
 
-  private long lookedNanos;
+  private long lastAccrualNanos;
 
   ExpiryTurns(Keyspace keyspace, ActiveExpiry expiry) {
     this.keyspace = keyspace;
@@ -43,9 +43,9 @@ public final class ExpiryTurns {
       return false;
     }
     long now = keyspace.clock().nanos();
-    long earned = Math.clamp(now - lookedNanos, 0, 100 * SLICE_NANOS_MAX) * expiry.sharePercent();
+    long earned = Math.clamp(now - lastAccrualNanos, 0, 100 * SLICE_NANOS_MAX) * expiry.sharePercent();
     savedNanos = Math.min(SLICE_NANOS_MAX, savedNanos + earned / 100);
-    lookedNanos = now;
+    lastAccrualNanos = now;
     if (!busy) {
       savedNanos = SLICE_NANOS_MAX;
     }

@@ -123,24 +123,24 @@ final class SlotTables extends EntryTables {
       return super.holds(entry, hash, true);
     }
     long state = stateOf(hash);
-    return Dict.isStored(state) && takeUp(state).contains(entry, hash);
+    return Dict.isStored(state) && loadDict(state).contains(entry, hash);
   }
 
-  private Dict takeUp(long state) {
+  private Dict loadDict(long state) {
     dict.load(state);
     return dict;
   }
 
   /** Loads the dict of a slot that is about to change. */
-  private Dict changing(long hash) {
+  private Dict loadForChange(long hash) {
     if (walk != null) {
       walk.begin(SlotHashing.slotOf(hash));
     }
-    return takeUp(stateOf(hash));
+    return loadDict(stateOf(hash));
   }
 
   /** Stores the modified dict and adjusts the slot's key count by {@code more}. */
-  private void changed(long hash, int more) {
+  private void storeAfterChange(long hash, int more) {
     int slot = SlotHashing.slotOf(hash);
     dict.store(state(states, slot));
     counts.add(slot, more);
@@ -153,7 +153,7 @@ final class SlotTables extends EntryTables {
   @Override
   void aboutToChange(long hash) {
     if (walk != null) {
-      changing(hash).aboutToChange(hash);
+      loadForChange(hash).aboutToChange(hash);
     }
   }
 
@@ -165,20 +165,20 @@ final class SlotTables extends EntryTables {
       dict.reserve(reserved);
       dict.store(state);
     }
-    changing(hash).insert(entry, hash);
-    changed(hash, 1);
+    loadForChange(hash).insert(entry, hash);
+    storeAfterChange(hash, 1);
   }
 
   @Override
   boolean removeEntry(long entry, long hash) {
-    boolean removed = changing(hash).removeEntry(entry, hash);
-    changed(hash, removed ? -1 : 0);
+    boolean removed = loadForChange(hash).removeEntry(entry, hash);
+    storeAfterChange(hash, removed ? -1 : 0);
     return removed;
   }
 
   @Override
   void replaceEntry(long old, long entry, long hash) {
-    changing(hash).replace(old, entry, hash);
+    loadForChange(hash).replace(old, entry, hash);
   }
 
   void copies(BitSet slots) {
@@ -218,14 +218,14 @@ final class SlotTables extends EntryTables {
         slot < SlotHashing.SLOTS;
         slot = counts.withKeys(slot + 1)) {
       if (!copies.get(slot)) {
-        takeUp(state(states, slot)).forEach(visitor);
+        loadDict(state(states, slot)).forEach(visitor);
       }
     }
   }
 
   /** Visits the entries of one slot under a cursor, as {@link Dict#scan} does. */
   long scan(int slot, long cursor, EntryVisitor visitor) {
-    return counts.of(slot) == 0 ? 0 : takeUp(state(states, slot)).scan(cursor, visitor);
+    return counts.of(slot) == 0 ? 0 : loadDict(state(states, slot)).scan(cursor, visitor);
   }
 
   @Override
@@ -258,7 +258,7 @@ final class SlotTables extends EntryTables {
       return super.sample(expiringOnly, random);
     }
     int slot = counts.slotOfKey(random.nextLong(counts.all()));
-    return takeUp(state(states, slot)).randomEntry(random);
+    return loadDict(state(states, slot)).randomEntry(random);
   }
 
   /** The slot distribution is unknown, so reserve the average over all slots, a lower bound. */
@@ -274,7 +274,7 @@ final class SlotTables extends EntryTables {
     int slot = rehashing.nextSetBit(0);
     if (slot >= 0) {
       long state = state(states, slot);
-      if (!takeUp(state).rehashStep(buckets)) {
+      if (!loadDict(state).rehashStep(buckets)) {
         rehashing.clear(slot);
         packed[slot] = dict.packed();
       }
@@ -289,7 +289,7 @@ final class SlotTables extends EntryTables {
     int slot = (int) position & SlotHashing.SLOTS - 1;
     long state = state(states, slot);
     if (Dict.isStored(state)) {
-      long next = takeUp(state).compact(position >>> SlotHashing.SLOT_BITS, mover, relocation);
+      long next = loadDict(state).compact(position >>> SlotHashing.SLOT_BITS, mover, relocation);
       dict.store(state);
       packed[slot] = dict.packed();
       if (next != 0) {
@@ -305,7 +305,7 @@ final class SlotTables extends EntryTables {
     long bytes = super.entriesBytes() + SlabAllocator.accountedBytes(STATES_BYTES);
     for (int slot = 0; slot < SlotHashing.SLOTS; slot++) {
       long state = state(states, slot);
-      bytes += Dict.isStored(state) ? takeUp(state).memoryBytes() : 0;
+      bytes += Dict.isStored(state) ? loadDict(state).memoryBytes() : 0;
     }
     return bytes;
   }

@@ -30,7 +30,7 @@ final class StringChange {
     if (Entry.encoding(entry) == Entry.BLOB) {
       long blob = Entry.valueAddress(entry);
       store.blockWalks().aboutToWrite(blob, from, newLength);
-      leaveToBorrowers(entry, oldLength);
+      copyIfLent(entry, oldLength);
       growBlob(entry, oldLength, length);
       store.blockWalks().moved(blob, Entry.valueAddress(entry));
       return entry;
@@ -71,7 +71,7 @@ final class StringChange {
   }
 
   /** Copy-on-write: if the string is still being sent to a client, switches the entry to a copy. */
-  private void leaveToBorrowers(long entry, long length) {
+  private void copyIfLent(long entry, long length) {
     long blob = Entry.valueAddress(entry);
     if (store.memory().isLent(blob)) {
       long copy = store.createBlob(blob, length, store.memory().usableBytes(blob));

@@ -125,7 +125,7 @@ public final class DumpPayload implements AutoCloseable {
     type = -1;
     ofLaterVersion = false;
     isInteger = false;
-    if (bytes < FOOTER_BYTES || !footerHolds(address, bytes)) {
+    if (bytes < FOOTER_BYTES || !isFooterValid(address, bytes)) {
       return Verdict.WRONG_VERSION_OR_CHECKSUM;
     }
     in.wrap(address, bytes - FOOTER_BYTES);
@@ -197,7 +197,7 @@ public final class DumpPayload implements AutoCloseable {
     return Memory.getShort(address + bytes - FOOTER_BYTES) & 0xffff;
   }
 
-  private boolean footerHolds(long address, long bytes) {
+  private boolean isFooterValid(long address, long bytes) {
     long summed = bytes - Long.BYTES;
     return RdbFormat.takesPayloadOf(versionOf(address, bytes))
         && (ignoresChecksum

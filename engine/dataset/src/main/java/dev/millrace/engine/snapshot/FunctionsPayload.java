@@ -73,7 +73,7 @@ public final class FunctionsPayload {
    * @throws MemoryRefusedError if the sources are too large for the heap
    */
   public static List<byte[]> decode(long address, long bytes) throws BadPayloadException {
-    if (bytes < FOOTER_BYTES || !footerHolds(address, bytes)) {
+    if (bytes < FOOTER_BYTES || !isFooterValid(address, bytes)) {
       throw new BadPayloadException("DUMP payload version or checksum are wrong");
     }
     List<byte[]> sources = new ArrayList<>();
@@ -101,7 +101,7 @@ public final class FunctionsPayload {
     return sources;
   }
 
-  private static boolean footerHolds(long address, long bytes) {
+  private static boolean isFooterValid(long address, long bytes) {
     long summed = bytes - Long.BYTES;
     int version = Memory.getShort(address + summed - VERSION_BYTES) & 0xffff;
     return RdbFormat.takesPayloadOf(version)

@@ -148,7 +148,7 @@ public final class KeyspaceLoader implements RdbVisitor {
 
   @Override
   public void string(RdbEntry entry, long valueAddress, long valueLength) {
-    if (isLeftOut(entry)) {
+    if (shouldSkip(entry)) {
       return;
     }
     int length = entry.keyLength();
@@ -161,7 +161,7 @@ public final class KeyspaceLoader implements RdbVisitor {
 
   @Override
   public void integer(RdbEntry entry, long value) {
-    if (isLeftOut(entry)) {
+    if (shouldSkip(entry)) {
       return;
     }
     int length = entry.keyLength();
@@ -207,7 +207,7 @@ public final class KeyspaceLoader implements RdbVisitor {
     }
     int length = entry.keyLength();
     long hash = keyspace.hash(entry.keyAddress(), length);
-    if (isLeftOut(entry)) {
+    if (shouldSkip(entry)) {
       // The value must be parsed in order to skip it.
       Database aside = keyspace.aside();
       long past =
@@ -244,7 +244,7 @@ public final class KeyspaceLoader implements RdbVisitor {
     afterKey.run();
   }
 
-  private boolean isLeftOut(RdbEntry entry) {
+  private boolean shouldSkip(RdbEntry entry) {
     if (!wants(entry)) {
       return true;
     }

@@ -40,7 +40,7 @@ public final class SnapshotFile {
   // Lower priority than the threads that serve clients, but not low enough to starve.
   private static final int NICE = 10;
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFile.class);
-  private static final long FORCE_EVERY_BYTES = 4 << 20;
+  private static final long FSYNC_EVERY_BYTES = 4 << 20;
 
   /**
    * Snapshot settings.
@@ -271,7 +271,7 @@ public final class SnapshotFile {
   private final class Limited implements WritableByteChannel {
     private final WritableByteChannel to;
     private final RateLimit limit = new RateLimit(environment, options.bytesPerSecond());
-    private final BooleanSupplier inVain = () -> channel.wasAborted() || channel.isBehind();
+    private final BooleanSupplier stopWaiting = () -> channel.wasAborted() || channel.isBehind();
 
     Limited(WritableByteChannel to) {
       this.to = to;
@@ -283,7 +283,7 @@ public final class SnapshotFile {
       int start = bytes.position();
       while (bytes.position() < end) {
         bytes.limit(bytes.position() + (int) limit.step(end - bytes.position()));
-        limit.keep(to.write(bytes), inVain);
+        limit.keep(to.write(bytes), stopWaiting);
       }
       return end - start;
     }
@@ -302,7 +302,7 @@ public final class SnapshotFile {
   /** Fsyncs the file every few MiB. */
   private static final class ForcedSteps implements WritableByteChannel {
     private final SnapshotStore.Target target;
-    private long unforced;
+    private long unsynced;
 
     ForcedSteps(SnapshotStore.Target target) {
       this.target = target;
@@ -311,10 +311,10 @@ public final class SnapshotFile {
     @Override
     public int write(ByteBuffer bytes) throws IOException {
       int written = target.write(bytes);
-      unforced += written;
-      if (unforced >= FORCE_EVERY_BYTES) {
+      unsynced += written;
+      if (unsynced >= FSYNC_EVERY_BYTES) {
         target.force();
-        unforced = 0;
+        unsynced = 0;
       }
       return written;
     }

@@ -47,7 +47,7 @@ public final class ZiplistReader {
     if (bytes < HEADER_BYTES + 1
         || Integer.toUnsignedLong(Memory.getInt(ziplist)) != bytes
         || (Memory.getByte(ziplist + bytes - 1) & 0xff) != END) {
-      throw damaged();
+      throw corrupt();
     }
     start = ziplist;
     limit = ziplist + bytes - 1;
@@ -60,7 +60,7 @@ public final class ZiplistReader {
   /** Advances to the next element. At the end, validates the header and returns false. */
   public boolean next() throws ValueFormatException {
     if (position == limit) {
-      requireSoundHeader();
+      validateHeader();
       return false;
     }
     long element = position;
@@ -101,11 +101,11 @@ public final class ZiplistReader {
     }
   }
 
-  private void requireSoundHeader() throws ValueFormatException {
+  private void validateHeader() throws ValueFormatException {
     int count = Memory.getShort(start + COUNT_OFFSET) & 0xffff;
     long last = Integer.toUnsignedLong(Memory.getInt(start + Integer.BYTES));
     if (last != lastStart - start || (count != COUNT_UNKNOWN && count != read)) {
-      throw damaged();
+      throw corrupt();
     }
   }
 
@@ -115,7 +115,7 @@ public final class ZiplistReader {
       previous = Integer.toUnsignedLong(Memory.getInt(take(Integer.BYTES)));
     }
     if (previous != previousBytes) {
-      throw damaged();
+      throw corrupt();
     }
   }
 
@@ -130,7 +130,7 @@ public final class ZiplistReader {
                 Integer.toUnsignedLong(Integer.reverseBytes(Memory.getInt(take(Integer.BYTES))));
           };
       if (encoding > 0x80) {
-        throw damaged();
+        throw corrupt();
       }
       isInteger = false;
       address = take(bytes);
@@ -150,7 +150,7 @@ public final class ZiplistReader {
           case 0xfe -> Memory.getByte(take(1));
           default -> {
             if (encoding < 0xf1 || encoding > 0xfd) {
-              throw damaged();
+              throw corrupt();
             }
             yield encoding - 0xf1;
           }
@@ -163,14 +163,14 @@ public final class ZiplistReader {
 
   private long take(long bytes) throws ValueFormatException {
     if (bytes > limit - position) {
-      throw damaged();
+      throw corrupt();
     }
     long at = position;
     position += bytes;
     return at;
   }
 
-  private static ValueFormatException damaged() {
+  private static ValueFormatException corrupt() {
     return new ValueFormatException("a corrupt ziplist");
   }
 }

@@ -32,7 +32,7 @@ public final class ZipmapReader {
   /** Starts reading a zipmap, whose memory must stay valid while it is read. */
   public void open(long zipmap, long bytes) throws ValueFormatException {
     if (bytes < 2 || (Memory.getByte(zipmap + bytes - 1) & 0xff) != END) {
-      throw damaged();
+      throw corrupt();
     }
     start = zipmap;
     limit = zipmap + bytes - 1;
@@ -45,7 +45,7 @@ public final class ZipmapReader {
     if (position == limit) {
       int count = Memory.getByte(start) & 0xff;
       if (count < COUNT_UNKNOWN && count != read) {
-        throw damaged();
+        throw corrupt();
       }
       return false;
     }
@@ -81,24 +81,24 @@ public final class ZipmapReader {
     if (length == LONG_LENGTH) {
       length = Integer.toUnsignedLong(Memory.getInt(take(Integer.BYTES)));
     } else if (length == END) {
-      throw damaged();
+      throw corrupt();
     }
     if (length > limit - position) {
-      throw damaged();
+      throw corrupt();
     }
     return length;
   }
 
   private long take(long bytes) throws ValueFormatException {
     if (bytes > limit - position) {
-      throw damaged();
+      throw corrupt();
     }
     long at = position;
     position += bytes;
     return at;
   }
 
-  private static ValueFormatException damaged() {
+  private static ValueFormatException corrupt() {
     return new ValueFormatException("a corrupt zipmap");
   }
 }

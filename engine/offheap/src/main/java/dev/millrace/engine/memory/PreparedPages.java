@@ -36,7 +36,7 @@ final class PreparedPages {
   /** A mapping being prefaulted. Once it is ready, the state holds its address. */
   private static final class Mapping {
     private static final long UNDERWAY = 0;
-    private static final long GIVEN_UP = 1;
+    private static final long CANCELLED = 1;
 
     final long bytes;
     private final AtomicLong state = new AtomicLong(UNDERWAY);
@@ -52,8 +52,8 @@ final class PreparedPages {
      *     unmaps it
      */
     long takeOver() {
-      long address = state.getAndSet(GIVEN_UP);
-      return address == GIVEN_UP ? 0 : address;
+      long address = state.getAndSet(CANCELLED);
+      return address == CANCELLED ? 0 : address;
     }
 
     void giveBack() {
@@ -72,7 +72,7 @@ final class PreparedPages {
         touch(map(bytes), 0);
       } catch (OutOfMemoryError e) {
         // The allocator will retry the mmap itself and report the failure.
-        state.set(GIVEN_UP);
+        state.set(CANCELLED);
       }
     }
 

@@ -72,9 +72,9 @@ public final class DictWalks {
     }
     do {
       lastVersion++;
-    } while (lastVersion == 0 || open[place(lastVersion)] != null);
+    } while (lastVersion == 0 || open[indexOf(lastVersion)] != null);
     DictWalk walk = new DictWalk(new Stored(state), lastVersion, emit, this::ended);
-    open[place(lastVersion)] = walk;
+    open[indexOf(lastVersion)] = walk;
     count++;
     DictState.putWalk(state, lastVersion);
     return walk;
@@ -85,7 +85,7 @@ public final class DictWalks {
     return count > 0 && find(DictState.walk(state)) != null;
   }
 
-  private int place(int version) {
+  private int indexOf(int version) {
     return version & (open.length - 1);
   }
 
@@ -94,13 +94,13 @@ public final class DictWalks {
     open = new @Nullable DictWalk[before.length * 2];
     for (DictWalk walk : before) {
       if (walk != null) {
-        open[place(walk.version())] = walk;
+        open[indexOf(walk.version())] = walk;
       }
     }
   }
 
   private void ended(DictWalk walk) {
-    open[place(walk.version())] = null;
+    open[indexOf(walk.version())] = null;
     count--;
   }
 
@@ -110,7 +110,7 @@ public final class DictWalks {
 
   /** The walk of that version; null when it has ended, or for 0. */
   @Nullable DictWalk find(int version) {
-    DictWalk walk = open[place(version)];
+    DictWalk walk = open[indexOf(version)];
     return walk != null && walk.version() == version ? walk : null;
   }
 

@@ -378,7 +378,7 @@ public final class Listpack {
       return;
     }
     int bytes = stringBytes(length);
-    open(lp, pos, bytes + backBytes(bytes));
+    shiftTail(lp, pos, bytes + backBytes(bytes));
     addToCount(lp, 1);
     writeString(lp + pos, address, length, bytes);
   }
@@ -386,7 +386,7 @@ public final class Listpack {
   /** Like {@link #insert(long, int, long, int)}, for an integer. */
   public static void insert(long lp, int pos, long number) {
     int bytes = integerBytes(number);
-    open(lp, pos, bytes + 1);
+    shiftTail(lp, pos, bytes + 1);
     addToCount(lp, 1);
     writeInteger(lp + pos, number, bytes);
   }
@@ -402,7 +402,7 @@ public final class Listpack {
       return prepend(lp, Decimal.parse(address, length));
     }
     int bytes = stringBytes(length);
-    long lower = beginLower(lp, bytes + backBytes(bytes));
+    long lower = moveHeaderDown(lp, bytes + backBytes(bytes));
     writeString(lower + HEADER_BYTES, address, length, bytes);
     return lower;
   }
@@ -410,13 +410,13 @@ public final class Listpack {
   /** Like {@link #prepend(long, long, int)}, for an integer. */
   public static long prepend(long lp, long number) {
     int bytes = integerBytes(number);
-    long lower = beginLower(lp, bytes + 1);
+    long lower = moveHeaderDown(lp, bytes + 1);
     writeInteger(lower + HEADER_BYTES, number, bytes);
     return lower;
   }
 
   /** Moves the header down to make space for one element; it may overlap the old header. */
-  private static long beginLower(long lp, int bytes) {
+  private static long moveHeaderDown(long lp, int bytes) {
     int length = bytes(lp) + bytes;
     short count = Memory.getShort(lp + COUNT);
     long lower = lp - bytes;
@@ -440,7 +440,7 @@ public final class Listpack {
       after += elementBytes(lp, after);
       removed++;
     }
-    open(lp, after, pos - after);
+    shiftTail(lp, after, pos - after);
     addToCount(lp, -removed);
     return removed;
   }
@@ -463,7 +463,7 @@ public final class Listpack {
     }
     int bytes = stringBytes(length);
     int old = elementBytes(lp, pos);
-    open(lp, pos + old, bytes + backBytes(bytes) - old);
+    shiftTail(lp, pos + old, bytes + backBytes(bytes) - old);
     writeString(lp + pos, address, length, bytes);
   }
 
@@ -471,7 +471,7 @@ public final class Listpack {
   public static void replace(long lp, int pos, long number) {
     int bytes = integerBytes(number);
     int old = elementBytes(lp, pos);
-    open(lp, pos + old, bytes + 1 - old);
+    shiftTail(lp, pos + old, bytes + 1 - old);
     writeInteger(lp + pos, number, bytes);
   }
 
@@ -507,7 +507,7 @@ public final class Listpack {
   }
 
   /** Shifts the bytes from {@code pos} to the end by a signed distance. */
-  private static void open(long lp, int pos, int by) {
+  private static void shiftTail(long lp, int pos, int by) {
     if (by == 0) {
       return;
     }

@@ -231,7 +231,7 @@ public final class Quicklist extends QuicklistChain {
   /** Reserves space in the head or tail node and returns it, or 0 if the element does not fit. */
   private long roomAtEnd(boolean first, int needed) {
     long node = first ? head : tail;
-    if (node == 0 || !takes(node, needed)) {
+    if (node == 0 || !canFit(node, needed)) {
       return 0;
     }
     return first ? reserveBefore(node, needed, nodeBytes) : reserveAhead(node, needed, nodeBytes);
@@ -256,7 +256,7 @@ public final class Quicklist extends QuicklistChain {
   /** Inserts before or after the cursor's element. Invalidates the cursor. */
   public void insert(QuicklistCursor at, boolean before, long address, int bytes) {
     int needed = Listpack.encodedBytes(address, bytes);
-    if (at.position != QuicklistCursor.PLAIN && takes(at.node, needed)) {
+    if (at.position != QuicklistCursor.PLAIN && canFit(at.node, needed)) {
       int position =
           before ? at.position : at.position + Listpack.elementBytes(at.content, at.position);
       insertInto(reserve(at.node, needed), position, address, bytes);
@@ -266,7 +266,7 @@ public final class Quicklist extends QuicklistChain {
     if (before) {
       left = splitBefore(at);
     } else {
-      splitBehind(at);
+      splitAfter(at);
       left = at.node;
     }
     insertBetween(left, address, bytes, needed);
@@ -294,10 +294,10 @@ public final class Quicklist extends QuicklistChain {
   /** Inserts after the node {@code left}, or at the head if it is 0. */
   private void insertBetween(long left, long address, int bytes, int needed) {
     long right = left == 0 ? head : QuicklistNode.next(left);
-    if (left != 0 && takes(left, needed)) {
+    if (left != 0 && canFit(left, needed)) {
       long node = reserve(left, needed);
       insertInto(node, Listpack.end(QuicklistNode.content(node)), address, bytes);
-    } else if (right != 0 && takes(right, needed)) {
+    } else if (right != 0 && canFit(right, needed)) {
       long node = reserve(right, needed);
       insertInto(node, frontPosition(QuicklistNode.content(node)), address, bytes);
     } else if (needed + Listpack.EMPTY_BYTES > nodeBytes) {
@@ -325,7 +325,7 @@ public final class Quicklist extends QuicklistChain {
   }
 
   /** Makes the element the last of its node. */
-  private void splitBehind(QuicklistCursor at) {
+  private void splitAfter(QuicklistCursor at) {
     int next = at.position == QuicklistCursor.PLAIN ? 0 : Listpack.next(at.content, at.position);
     if (next != 0) {
       split(at.node, next);
@@ -376,15 +376,15 @@ public final class Quicklist extends QuicklistChain {
     long node = at.node;
     long next = QuicklistNode.next(node);
     long previous = QuicklistNode.previous(node);
-    if (next != 0 && joins(node, next)) {
+    if (next != 0 && canMerge(node, next)) {
       at.node = join(node, next);
-    } else if (previous != 0 && joins(previous, node)) {
+    } else if (previous != 0 && canMerge(previous, node)) {
       at.position += Listpack.bytes(QuicklistNode.content(previous)) - Listpack.EMPTY_BYTES;
       at.node = join(previous, node);
     }
   }
 
-  private boolean joins(long left, long right) {
+  private boolean canMerge(long left, long right) {
     return !QuicklistNode.isPlain(left)
         && !QuicklistNode.isPlain(right)
         && QuicklistNode.contentBytes(left) + QuicklistNode.contentBytes(right) <= nodeBytes / 2
@@ -468,7 +468,7 @@ public final class Quicklist extends QuicklistChain {
 
   // Nodes
 
-  private boolean takes(long node, int needed) {
+  private boolean canFit(long node, int needed) {
     return !QuicklistNode.isPlain(node)
         && allows(QuicklistNode.contentBytes(node) + (long) needed, QuicklistNode.count(node) + 1L);
   }

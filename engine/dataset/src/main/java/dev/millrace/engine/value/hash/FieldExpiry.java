@@ -176,14 +176,14 @@ final class FieldExpiry {
       put(entry, PASSED, Long.MAX_VALUE);
     }
     if (expired > 0) {
-      deletePast(database, entry);
+      deleteExpired(database, entry);
     }
     table.store(entry);
     return expired;
   }
 
   /** Reports all expired fields before freeing any, so that one event can list them all. */
-  private void deletePast(Database database, long entry) {
+  private void deleteExpired(Database database, long entry) {
     listener.sweepBegins();
     for (int i = 0; i < expired; i++) {
       report(database, entry, FieldItem.fieldAddress(past[i]), FieldItem.fieldLength(past[i]));

@@ -37,7 +37,7 @@ final class FieldTable {
     database.aboutToChange(hash);
     table.open(entry);
     long fieldHash = Memory.hash(fieldAddress, fieldLength);
-    long item = findUnlessPast(database, entry, fieldAddress, fieldLength, fieldHash);
+    long item = findOrExpire(database, entry, fieldAddress, fieldLength, fieldHash);
     changed = item == 0;
     long before = item == 0 ? FieldItem.NO_EXPIRY : FieldItem.expireAt(item);
     long expireAt = keepExpiry ? before : FieldItem.NO_EXPIRY;
@@ -57,13 +57,13 @@ final class FieldTable {
     if (before != expireAt) {
       FieldExpiry.gone(entry);
     }
-    return settled(database, entry, hash);
+    return dropUnusedExpiryState(database, entry, hash);
   }
 
   /**
    * Finds a field in the open table. If it has expired and may be deleted, does so and returns 0.
    */
-  private long findUnlessPast(
+  private long findOrExpire(
       Database database, long entry, long fieldAddress, int fieldLength, long fieldHash) {
     long item = table.dict.find(fieldAddress, fieldLength, fieldHash);
     if (item == 0 || !expiry.isPast(item)) {
@@ -77,7 +77,7 @@ final class FieldTable {
   }
 
   /** Reverts to the plain table encoding if no field has a TTL any more; returns the entry. */
-  private long settled(Database database, long entry, long hash) {
+  private long dropUnusedExpiryState(Database database, long entry, long hash) {
     if (!Entry.hasExpiringFields(entry) || FieldExpiry.count(entry) > 0) {
       return entry;
     }
@@ -90,7 +90,7 @@ final class FieldTable {
     database.aboutToChange(hash);
     table.open(entry);
     long fieldHash = Memory.hash(fieldAddress, fieldLength);
-    long item = findUnlessPast(database, entry, fieldAddress, fieldLength, fieldHash);
+    long item = findOrExpire(database, entry, fieldAddress, fieldLength, fieldHash);
     changed = item != 0;
     if (changed) {
       boolean expires = FieldItem.expireAt(item) != FieldItem.NO_EXPIRY;
@@ -100,7 +100,7 @@ final class FieldTable {
         FieldExpiry.gone(entry);
       }
     }
-    return settled(database, entry, hash);
+    return dropUnusedExpiryState(database, entry, hash);
   }
 
   /** Whether the last {@link #set} added a field, or the last {@link #remove} removed one. */
@@ -135,7 +135,7 @@ final class FieldTable {
         FieldExpiry.set(current, atMillis, 1);
       }
     }
-    return settled(database, current, hash);
+    return dropUnusedExpiryState(database, current, hash);
   }
 
   /** A copy of an item with another expiry. */
@@ -167,7 +167,7 @@ final class FieldTable {
       if (ItemTable.size(entry) == 0) {
         database.delete(entry, hash);
       } else {
-        settled(database, entry, hash);
+        dropUnusedExpiryState(database, entry, hash);
       }
     }
     return expired;

@@ -58,9 +58,9 @@ public final class HashType extends PackedOrTable {
   private final long text;
 
   private final Element scratch = new Element();
-  private final Element shownField = new Element();
-  private final Element shownValue = new Element();
-  private final EntryVisitor showItem = this::showItem;
+  private final Element currentField = new Element();
+  private final Element currentValue = new Element();
+  private final EntryVisitor visitItem = this::visitItem;
   private FieldVisitor visitor = (field, value) -> {};
   private boolean changed;
 
@@ -131,20 +131,20 @@ public final class HashType extends PackedOrTable {
     if (isTable(entry)) {
       visitor = to;
       table.open(entry);
-      table.dict.forEach(showItem);
+      table.dict.forEach(visitItem);
       return;
     }
     long lp = Packed.address(entry);
     for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
       pos = readPair(lp, pos);
-      to.visit(shownField, shownValue);
+      to.visit(currentField, currentValue);
     }
   }
 
   private int readPair(long lp, int pos) {
-    Listpack.read(lp, pos, shownField);
+    Listpack.read(lp, pos, currentField);
     int valuePos = Listpack.next(lp, pos);
-    Listpack.read(lp, valuePos, shownValue);
+    Listpack.read(lp, valuePos, currentValue);
     return valuePos;
   }
 
@@ -159,10 +159,10 @@ public final class HashType extends PackedOrTable {
     table.dict.forEach(to);
   }
 
-  private void showItem(long item) {
+  private void visitItem(long item) {
     if (!expiry.isPast(item)) {
-      readItem(item, shownField, shownValue);
-      visitor.visit(shownField, shownValue);
+      readItem(item, currentField, currentValue);
+      visitor.visit(currentField, currentValue);
     }
   }
 
@@ -184,7 +184,7 @@ public final class HashType extends PackedOrTable {
     }
     visitor = to;
     table.open(entry);
-    return table.dict.scan(cursor, showItem);
+    return table.dict.scan(cursor, visitItem);
   }
 
   /**
@@ -228,7 +228,7 @@ public final class HashType extends PackedOrTable {
     } else if (isTable(entry) && !due) {
       visitor = to;
       table.open(entry);
-      Sample.of(table.dict, count, random, showItem);
+      Sample.of(table.dict, count, random, visitItem);
     } else {
       forEach(
           entry,
@@ -462,7 +462,7 @@ public final class HashType extends PackedOrTable {
     table.create(Listpack.count(lp) / 2);
     for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
       pos = readPair(lp, pos);
-      long item = FieldItem.create(memory, shownField, shownValue, FieldItem.NO_EXPIRY);
+      long item = FieldItem.create(memory, currentField, currentValue, FieldItem.NO_EXPIRY);
       table.insert(item, FieldItem.KEYS.hash(item));
     }
     long converted = packed.giveWay(database, entry, hash, TABLE, ItemTable.STATE_BYTES);
