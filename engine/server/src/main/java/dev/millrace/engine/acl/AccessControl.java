@@ -26,12 +26,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The users, who of them a client is, and what each may do. A user that may do everything costs a
- * command one comparison.
+ * Manages ACL users, authenticates clients and checks permissions. For an unrestricted user, the
+ * check costs one comparison per command.
  *
- * <p>{@code requirepass} is the password of the user {@code default}, which every new client is.
+ * <p>New clients start as the user {@code default}, whose password is {@code requirepass}.
  *
- * <p>Owned by: executor thread (the starting thread before it runs).
+ * <p>Owned by: executor thread (the startup thread until the executor runs).
  */
 public final class AccessControl implements AccessCheck, AutoCloseable {
   static final String DEFAULT = "default";
@@ -56,17 +56,17 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   private final LongSupplier clockMillis;
   private final Function<Client, String> describe;
 
-  /** By name, in the order of their bytes. */
+  /** Users sorted by name, in byte order. */
   private final TreeMap<String, AclUser> users = new TreeMap<>();
 
   private final AclUser defaultUser;
   private Runnable onOpenness = () -> {};
 
   /**
-   * One user, {@code default}, who may do everything; its password is {@code requirepass}.
+   * Starts with only the unrestricted {@code default} user, whose password is {@code requirepass}.
    *
-   * @param memory where patterns lie
-   * @param describe a client as CLIENT LIST shows it, for the log
+   * @param memory allocator for key and channel patterns
+   * @param describe formats a client as in CLIENT LIST, for ACL LOG
    */
   public AccessControl(
       ServerSettings settings,
@@ -107,30 +107,32 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     return user;
   }
 
-  /** All commands are declared now: what was allowed before they were is worked out again. */
+  /** Recomputes the default user's allowed commands once all commands are registered. */
   public void commandsDeclared() {
     defaultUser.root.commands.setAll(true, commands.all());
   }
 
-  /** Sets who is told when it may have changed whether new clients must authenticate. */
+  /**
+   * Sets the listener called when the authentication requirement for new clients may have changed.
+   */
   public void onOpennessChange(Runnable listener) {
     this.onOpenness = listener;
   }
 
-  // Who a client is
+  // Authentication
 
   @Override
   public boolean isOpen() {
     return defaultUser.noPassword && defaultUser.enabled;
   }
 
-  /** Makes a client what a new one is: the user {@code default}. */
+  /** Puts a client in the initial authentication state, as the user {@code default}. */
   public void admit(Client client) {
     client.user(defaultUser);
     client.authenticate(isOpen());
   }
 
-  /** {@code requirepass} was set: it becomes the only password of {@code default}. */
+  /** Applies {@code requirepass}, which replaces all passwords of the user {@code default}. */
   public void defaultPassword(byte[] password) {
     defaultUser.passwords.clear();
     defaultUser.noPassword = password.length == 0;
@@ -140,7 +142,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     onOpenness.run();
   }
 
-  /** AUTH with a password alone. */
+  /** Handles AUTH without a user name. */
   public void authenticate(Client client, byte[] password, String command) {
     if (defaultUser.noPassword) {
       throw NO_PASSWORD;
@@ -149,10 +151,10 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   }
 
   /**
-   * Makes a client another user.
+   * Authenticates a client as the named user.
    *
-   * @param command the command as the client wrote it, for the log
-   * @throws CommandError when the password is wrong
+   * @param command the command name as the client sent it, for ACL LOG
+   * @throws CommandError if the password is wrong
    */
   public void authenticate(Client client, byte[] name, byte[] password, String command) {
     String userName = new String(name, StandardCharsets.ISO_8859_1);
@@ -169,7 +171,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     client.authenticate(true);
   }
 
-  // What a client may do
+  // Authorization
 
   @Override
   public @Nullable String refusal(Client client, Request request, Command command) {
@@ -253,7 +255,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
             denial, context, object, userName, clockMillis.getAsLong(), describe.apply(client)));
   }
 
-  /** How often each reason for a denial has occurred, by the name of its INFO field. */
+  /** The number of denials for each reason, keyed by INFO field name. */
   public Map<String, Long> denials() {
     return log.totals();
   }
@@ -339,7 +341,10 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     onOpenness.run();
   }
 
-  /** Changes a user in place, and disconnects its subscribers of channels that it has lost. */
+  /**
+   * Updates a user in place, and disconnects its clients that are subscribed to channels it can no
+   * longer access.
+   */
   private void replace(AclUser known, AclUser changed, @Nullable Client caller) {
     for (Client client : List.copyOf(clients.all())) {
       if (client.user() == known
@@ -352,9 +357,9 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   }
 
   /**
-   * ACL DELUSER: forgets users, and closes the connections of their clients.
+   * ACL DELUSER: deletes users and disconnects their clients.
    *
-   * @param caller is closed after its reply
+   * @param caller if affected, is disconnected only after its reply
    */
   int delete(List<String> names, Client caller) {
     if (names.contains(DEFAULT)) {
@@ -404,9 +409,9 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   // Users from files
 
   /**
-   * Takes over the {@code user} lines of the configuration file.
+   * Applies the {@code user} lines of the configuration file.
    *
-   * @param lines their words, the first being {@code user}
+   * @param lines the tokenized lines, each starting with {@code user}
    */
   public void configure(List<List<String>> lines) throws AclException {
     new UserLines(rules, commands.version()).ofConfiguration(lines).forEach(this::put);
@@ -424,10 +429,10 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   }
 
   /**
-   * Applies the content of the ACL file, all of it or nothing. A user that it does not name is
-   * deleted, and {@code default} may do everything unless the file says otherwise.
+   * Applies the content of the ACL file atomically. Users missing from the file are deleted, and
+   * {@code default} is unrestricted unless the file defines it.
    *
-   * @param file its name, for the error
+   * @param file the file name, for error messages
    * @param caller gets its reply even if the new rules disconnect it; null at startup
    */
   public void load(String content, String file, @Nullable Client caller) throws AclException {

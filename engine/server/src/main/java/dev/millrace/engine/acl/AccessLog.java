@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * What was denied lately (ACL LOG): the newest first, the same event again within a minute counted
- * instead of listed. Bounded by {@code acllog-max-len} (L7).
+ * Recent denials for ACL LOG, newest first. A repeat of an event within a minute increments its
+ * count instead of adding an entry. Bounded by {@code acllog-max-len} (L7).
  *
  * <p>Owned by: executor thread.
  */

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * ACL, but for LOAD and SAVE, whose handlers are given, for they wait for a disk.
+ * The ACL command. The LOAD and SAVE handlers are injected, because they wait for disk I/O.
  *
  * <p>Owned by: executor thread.
  */
@@ -35,7 +35,6 @@ public final class AclCommands implements CommandGroup {
   private final CommandHandler save;
   private final SecureRandom random = new SecureRandom();
 
-  /** The commands over these users. */
   public AclCommands(AccessControl access, CommandHandler load, CommandHandler save) {
     this.access = access;
     this.load = load;

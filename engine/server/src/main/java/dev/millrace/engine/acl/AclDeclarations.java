@@ -9,7 +9,7 @@ import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
 
-/** What COMMAND says of ACL and its subcommands. */
+/** COMMAND metadata for ACL and its subcommands. */
 final class AclDeclarations {
   private AclDeclarations() {}
 

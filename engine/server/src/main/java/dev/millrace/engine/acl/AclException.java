@@ -1,6 +1,6 @@
 package dev.millrace.engine.acl;
 
-/** Users that cannot be taken over as they are declared; the message is Redis's text. */
+/** Thrown for invalid user definitions; the message is Redis's error text. */
 public final class AclException extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -8,7 +8,7 @@ public final class AclException extends Exception {
     super(message, null, false, false);
   }
 
-  /** What is wrong. */
+  /** The error message. */
   public String text() {
     return String.valueOf(getMessage());
   }

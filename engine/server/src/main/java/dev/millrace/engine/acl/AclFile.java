@@ -8,16 +8,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * The file of {@code aclfile}: one {@code user} line each. Reading and writing wait for a disk, so
- * never on the executor thread (L6).
+ * Reads and writes the {@code aclfile}, which has one {@code user} line per user. Both block on
+ * disk I/O, so they must not run on the executor thread (L6).
  */
 public final class AclFile {
   private AclFile() {}
 
   /**
-   * The content, one char a byte.
+   * Reads the file, mapping each byte to one char.
    *
-   * @throws IOException with Redis's text
+   * @throws IOException with Redis's error text
    */
   public static String read(Path file) throws IOException {
     try {

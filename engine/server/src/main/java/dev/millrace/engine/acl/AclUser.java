@@ -10,12 +10,15 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * A user. Clients hold on to the object, so a change of its rules acts on all of them at once.
+ * An ACL user. Clients share this object, so a rule change applies to all of them immediately.
  *
  * <p>Owned by: executor thread.
  */
 public final class AclUser implements User {
-  /** What is said about payloads of RESTORE; kept and shown, for every payload is checked here. */
+  /**
+   * The sanitize-payload flag. It is only stored and displayed, because RESTORE payloads are always
+   * validated.
+   */
   enum Sanitizing {
     UNSAID,
     SANITIZE,
@@ -71,7 +74,7 @@ public final class AclUser implements User {
             .anyMatch(selector -> selector.allowsReadingByName(command, request, view));
   }
 
-  /** Takes over everything but the name. */
+  /** Copies all state except the name from another user. */
   void become(AclUser other) {
     enabled = other.enabled;
     noPassword = other.noPassword;
@@ -90,15 +93,15 @@ public final class AclUser implements User {
     return copy;
   }
 
-  /** The argument of the call last denied by {@link #check}. */
+  /** Index of the argument that the last {@link #check} denied. */
   int deniedArgument() {
     return deniedArgument;
   }
 
   /**
-   * Judges a call: the most telling reason of all selectors, when none allows it.
+   * Checks a call against all selectors. If none allows it, returns the most specific denial.
    *
-   * @param at which argument is the command's name
+   * @param at index of the command name in the request
    */
   Denial check(Command command, Request request, int at) {
     Denial denial = root.check(command, request, at);
@@ -130,7 +133,7 @@ public final class AclUser implements User {
     return false;
   }
 
-  /** All selectors, the user's own first. */
+  /** All selectors, starting with the root selector. */
   List<Selector> all() {
     List<Selector> all = new ArrayList<>(List.of(root));
     all.addAll(selectors);

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /** The categories of commands, in the order in which Redis lists them. */
 public final class Categories {
-  /** Their words. */
+  /** The category names. */
   public static final List<String> ALL =
       List.of(
           "keyspace",
@@ -46,7 +46,7 @@ public final class Categories {
         .toList();
   }
 
-  /** What ACL CAT lists. */
+  /** The categories listed by ACL CAT. */
   static List<String> listed(RedisVersion version) {
     List<String> listed = new ArrayList<>(ALL);
     if (!version.isRedis70()) {

@@ -22,10 +22,10 @@ final class CommandSet {
   /** The rules applied since {@link #setAll}, in order, without those that a later one replaced. */
   private final List<String> rules = new ArrayList<>();
 
-  /** Whether a command that a later release brings would be allowed. */
+  /** Whether commands added in future releases are allowed. */
   private boolean future;
 
-  /** Nothing was taken away since everything was allowed. */
+  /** True if all commands were allowed and none has been denied since. */
   private boolean everything;
 
   CommandSet() {}
@@ -51,7 +51,7 @@ final class CommandSet {
     return everything || bits.get(command.number());
   }
 
-  /** First arguments with which a command is allowed that is not in the set. */
+  /** The first arguments with which an otherwise denied command is allowed. */
   List<String> firstArguments(Command command) {
     return firstArguments.getOrDefault(command.number(), List.of());
   }
@@ -67,7 +67,7 @@ final class CommandSet {
     return List.copyOf(rules);
   }
 
-  /** Records a rule that was applied. It replaces those about the same name and its subcommands. */
+  /** Records an applied rule, replacing earlier rules for the same name or its subcommands. */
   void record(String rule) {
     String added = rule.toLowerCase(Locale.ROOT);
     String name = added.substring(1);

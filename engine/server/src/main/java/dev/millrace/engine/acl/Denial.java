@@ -2,7 +2,7 @@ package dev.millrace.engine.acl;
 
 import dev.millrace.engine.command.Command;
 
-/** Why a call is denied; what comes later here is the more telling reason. */
+/** The reason why a call is denied, ordered from least to most specific. */
 enum Denial {
   NONE(""),
   COMMAND("command"),
@@ -17,7 +17,7 @@ enum Denial {
     this.word = word;
   }
 
-  /** The reason as ACL LOG tells it. */
+  /** The reason as shown in ACL LOG. */
   String word() {
     return word;
   }

@@ -6,7 +6,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Set;
 
-/** Hashes of passwords: no password is kept. Stateless; any thread. */
+/** Password hashing; plaintext passwords are never stored. Stateless and thread-safe. */
 final class Passwords {
   private static final int HASH_LENGTH = 64;
 
@@ -24,13 +24,15 @@ final class Passwords {
     return hash(password.getBytes(StandardCharsets.ISO_8859_1));
   }
 
-  /** Whether a text could be the hash of a password. */
+  /** Whether the text is a well-formed password hash. */
   static boolean isHash(String text) {
     return text.length() == HASH_LENGTH
         && text.chars().allMatch(c -> (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'));
   }
 
-  /** Whether one of the hashes is the password's; its time does not tell which, or how nearly. */
+  /**
+   * Whether the password matches one of the hashes. Compares against all of them in constant time.
+   */
   static boolean fits(Set<String> hashes, byte[] password) {
     byte[] given = hash(password).getBytes(StandardCharsets.US_ASCII);
     boolean fits = false;

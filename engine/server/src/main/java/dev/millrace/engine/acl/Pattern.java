@@ -4,12 +4,12 @@ import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * A glob over keys or channels, and what is allowed with what fits it. Its bytes lie off-heap, in
- * {@link PatternStore}.
+ * A key or channel glob, and the permissions it grants on matching names. Its bytes are stored
+ * off-heap in {@link PatternStore}.
  *
  * <p>Immutable.
  *
- * @param text the pattern, one char a byte
+ * @param text the pattern, one char per byte
  * @param permissions {@link #READ}, {@link #WRITE} or both
  */
 record Pattern(String text, long address, int permissions) {
@@ -22,17 +22,17 @@ record Pattern(String text, long address, int permissions) {
         || GlobPattern.matches(address, text.length(), string, length);
   }
 
-  /** Whether any key fits it, and what is wanted with it is allowed. */
+  /** Whether the pattern matches every key and grants the wanted permissions. */
   boolean isEverythingFor(int wanted) {
     return (permissions & wanted) == wanted && text.equals("*");
   }
 
-  /** Whether it is exactly these bytes: how a pattern of channels is compared. */
+  /** Compares the pattern literally, as required for pattern subscriptions. */
   boolean is(long string, int length) {
     return text.length() == length && Memory.equal(address, string, length);
   }
 
-  /** The rule that makes it one of a user's patterns of keys. */
+  /** Formats the pattern as an ACL key rule. */
   String keyRule() {
     return switch (permissions) {
       case READ -> "%R~" + text;

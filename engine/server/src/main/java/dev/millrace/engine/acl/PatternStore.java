@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The bytes of all patterns of all users, each once.
+ * Interns the bytes of all users' patterns off-heap.
  *
- * <p>Owned by: executor thread (the starting thread before it runs).
+ * <p>Owned by: executor thread (the startup thread until the executor runs).
  */
 final class PatternStore implements AutoCloseable {
   private final SlabAllocator memory;
@@ -20,7 +20,7 @@ final class PatternStore implements AutoCloseable {
     this.memory = memory;
   }
 
-  /** The pattern of that text. */
+  /** Creates a pattern, interning its text. */
   Pattern pattern(String text, int permissions) {
     long address =
         addresses.computeIfAbsent(
@@ -34,7 +34,7 @@ final class PatternStore implements AutoCloseable {
     return new Pattern(text, address, permissions);
   }
 
-  /** Frees the patterns that nobody has any more. */
+  /** Frees the patterns that are no longer in use. */
   void retainOnly(Set<String> used) {
     addresses
         .entrySet()

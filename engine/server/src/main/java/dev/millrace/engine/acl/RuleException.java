@@ -15,9 +15,7 @@ final class RuleException extends Exception {
     return String.valueOf(getMessage());
   }
 
-  /**
-   * The reason with the rule that caused it. A rule that holds a password or its hash is not shown.
-   */
+  /** Formats the error with the offending rule. Passwords and password hashes are redacted. */
   String about(String rule) {
     String shown = "><#!".indexOf(rule.charAt(0)) < 0 ? rule : rule.charAt(0) + "(redacted)";
     return "Error in applying operation '" + shown + "': " + reason();

@@ -9,10 +9,10 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Writes users as rules that recreate them. Command rules are shown as they were given.
+ * Formats users as rules that recreate them. Command rules are shown as they were given.
  *
- * <p>With {@code redis-version 7.0} they are derived from what is allowed instead: first the
- * closest categories, each time the one that leaves the fewest exceptions, then the exceptions.
+ * <p>With {@code redis-version 7.0} they are derived from the allowed commands instead: first
+ * categories, greedily choosing the one with the fewest exceptions, and then the exceptions.
  */
 final class RuleText {
   private final CommandTable commands;
@@ -30,7 +30,7 @@ final class RuleText {
     return String.join(" ", words);
   }
 
-  /** The rules that stand for a user's flags. */
+  /** Formats a user's flags as rules. */
   static List<String> flags(AclUser user) {
     List<String> flags = new ArrayList<>();
     flags.add(user.enabled ? "on" : "off");
@@ -74,7 +74,7 @@ final class RuleText {
         : String.join(" ", selector.channels.stream().map(each -> "&" + each.text()).toList());
   }
 
-  /** The rules that stand for the commands a selector allows. */
+  /** Formats a selector's allowed commands as rules. */
   String commands(Selector selector) {
     CommandSet wanted = selector.commands;
     boolean additive = !wanted.allowsFuture();
@@ -104,7 +104,10 @@ final class RuleText {
     return text.toString();
   }
 
-  /** The category with more commands that are as wanted than are not, fewest that are not first. */
+  /**
+   * Among the categories with more matching than mismatching commands, returns the one with the
+   * fewest mismatches.
+   */
   private @org.jspecify.annotations.Nullable String closest(
       CommandSet left, boolean additive, Set<String> applied) {
     String best = null;

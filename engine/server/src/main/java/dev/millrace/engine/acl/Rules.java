@@ -9,10 +9,10 @@ import java.util.Locale;
 import java.util.function.BooleanSupplier;
 
 /**
- * Applies the rules of ACL SETUSER, of {@code user} lines and of the ACL file, one by one, with
- * Redis's meaning and its words for what is wrong.
+ * Applies individual rules from ACL SETUSER, {@code user} lines and the ACL file, with Redis's
+ * semantics and error messages.
  *
- * <p>Owned by: executor thread (the starting thread before it runs).
+ * <p>Owned by: executor thread (the startup thread until the executor runs).
  */
 final class Rules {
   private static final String AFTER_ALL_KEYS =
@@ -41,7 +41,9 @@ final class Rules {
     this.newUsersHaveAllChannels = newUsersHaveAllChannels;
   }
 
-  /** A user as ACL SETUSER begins with: off, no password, nothing allowed. */
+  /**
+   * Creates a user in ACL SETUSER's initial state: disabled, with no passwords and no permissions.
+   */
   AclUser newUser(String name) {
     AclUser user = new AclUser(name, newUsersHaveAllChannels.getAsBoolean());
     user.sanitizing = sanitizingOfNewUsers();
@@ -53,9 +55,9 @@ final class Rules {
   }
 
   /**
-   * Joins the words of each selector in parentheses to one rule.
+   * Merges the tokens of each parenthesized selector into one rule.
    *
-   * @throws UnmatchedException when a parenthesis is not closed
+   * @throws UnmatchedException if a parenthesis is not closed
    */
   static List<String> join(List<String> words) throws UnmatchedException {
     List<String> rules = new ArrayList<>();
@@ -81,7 +83,7 @@ final class Rules {
     return rules;
   }
 
-  /** A selector's parenthesis that is not closed; the message is the word that opened it. */
+  /** Thrown for an unclosed selector; the message is the token that opened it. */
   static final class UnmatchedException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -225,7 +227,7 @@ final class Rules {
     int permissions = Pattern.ALL;
     int from = 1;
     if (rule.charAt(0) == '%') {
-      // Without a tilde it is the empty pattern, which is the empty key's alone.
+      // Without a tilde the pattern is empty, and matches only the empty key.
       int tilde = rule.indexOf('~');
       int end = tilde < 0 ? rule.length() : tilde;
       permissions = permissions(rule.substring(1, end));
@@ -245,7 +247,7 @@ final class Rules {
     selector.keys.add(patterns.pattern(text, permissions));
   }
 
-  /** R and W, each at most once; 0 for anything else. */
+  /** Parses R and W, each at most once; returns 0 for anything else. */
   private static int permissions(String letters) {
     return switch (letters.toUpperCase(Locale.ROOT)) {
       case "R" -> Pattern.READ;
@@ -297,7 +299,10 @@ final class Rules {
     }
   }
 
-  /** Such rules are in the ACL files of Redis 8 and Valkey 9, and here allow or deny nothing. */
+  /**
+   * Whether a rule names an unimplemented command. ACL files from Redis 8 and Valkey 9 contain such
+   * rules, which are ignored.
+   */
   private boolean isOfAbsentFeature(String name) {
     String command = name.replaceFirst("[|].*", "");
     return !commands.version().isRedis70()

@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One set of permissions: commands, keys and channels, all of which must allow a call. A user has
- * one, and may have more, any of which suffices.
+ * An ACL selector: command, key and channel permissions, all of which must allow a call. A user has
+ * one or more selectors, and a call is allowed if any selector allows it.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,10 +22,10 @@ final class Selector {
   boolean allKeys;
   boolean allChannels;
 
-  /** Where {@link #check} found what is denied: an argument of the call. */
+  /** Index of the argument that {@link #check} denied. */
   private int deniedArgument;
 
-  /** Allows nothing but, if so, all channels. */
+  /** Creates a selector that allows nothing, except all channels if requested. */
   Selector(boolean allChannels) {
     this.commands = new CommandSet();
     this.allChannels = allChannels;
@@ -48,9 +48,9 @@ final class Selector {
   }
 
   /**
-   * Judges a call.
+   * Checks whether this selector allows a call.
    *
-   * @param at which argument is the command's name
+   * @param at index of the command name in the request
    */
   Denial check(Command command, Request request, int at) {
     deniedArgument = 0;
@@ -79,8 +79,8 @@ final class Selector {
 
   private boolean allowsKeys(Command command, Request request, int at) {
     List<KeySpec> specs = command.keySpecs();
-    // One spec that says where keys are only with the arguments decides of the others as well: the
-    // key argument of MIGRATE is none when keys are named by KEYS.
+    // If one key spec depends on the arguments, all specs must be resolved together. For example,
+    // MIGRATE's key argument is not a key when KEYS is given.
     for (int i = 0; i < specs.size(); i++) {
       if (!isPlain(specs.get(i))) {
         return allowsFoundKeys(command, request, at);
@@ -113,13 +113,19 @@ final class Selector {
             && !flags.contains("variable_flags"));
   }
 
-  /** Whether it allows a call that reads keys named by no argument, whichever they are. */
+  /**
+   * Whether this selector allows the call and read access to all keys, including keys not named in
+   * the arguments.
+   */
   boolean allowsReadingAllKeys(Command command, Request request, int at) {
     return (allKeys || keys.stream().anyMatch(each -> each.isEverythingFor(Pattern.READ)))
         && check(command, request, at) == Denial.NONE;
   }
 
-  /** Whether it allows a call, and has a read pattern that is literally the given argument. */
+  /**
+   * Whether this selector allows the call and has a read pattern literally equal to the given
+   * argument.
+   */
   boolean allowsReadingByName(Command command, Request request, int key) {
     return keys.stream()
             .filter(each -> (each.permissions() & Pattern.READ) != 0)
@@ -127,13 +133,13 @@ final class Selector {
         && check(command, request, 0) == Denial.NONE;
   }
 
-  /** For commands whose keys stand in no fixed place. */
+  /** Checks the keys of a command whose key positions are not fixed. */
   private boolean allowsFoundKeys(Command command, Request request, int at) {
     List<KeyFinder.Key> found;
     try {
       found = KeyFinder.find(command, request, at);
     } catch (CommandError notFound) {
-      // The command will say itself what is wrong with its arguments.
+      // Let the command report its own argument error.
       return true;
     }
     for (KeyFinder.Key key : found) {
@@ -186,7 +192,10 @@ final class Selector {
     return true;
   }
 
-  /** Whether a channel is allowed, or a pattern of channels: that must be one of the user's. */
+  /**
+   * Whether a channel is allowed. A channel pattern must literally equal one of the selector's
+   * patterns.
+   */
   boolean allowsChannel(long address, int length, boolean isPattern) {
     if (allChannels) {
       return true;

@@ -23,10 +23,10 @@ final class UserLines {
   }
 
   /**
-   * The users of the configuration file.
+   * Parses the users of the configuration file.
    *
-   * @param lines their words, the first being {@code user}
-   * @throws AclException for the first error
+   * @param lines the tokenized lines, each starting with {@code user}
+   * @throws AclException on the first error
    */
   Collection<AclUser> ofConfiguration(List<List<String>> lines) throws AclException {
     Map<String, AclUser> users = new LinkedHashMap<>();
@@ -68,10 +68,10 @@ final class UserLines {
   }
 
   /**
-   * The users of an ACL file, by name.
+   * Parses the users of an ACL file, keyed by name.
    *
-   * @param file its name, for the error
-   * @throws AclException with all errors in the file
+   * @param file the file name, for error messages
+   * @throws AclException listing all errors in the file
    */
   Map<String, AclUser> ofFile(String content, String file) throws AclException {
     Map<String, AclUser> users = new TreeMap<>();

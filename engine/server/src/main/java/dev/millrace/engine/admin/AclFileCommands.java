@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * ACL LOAD and SAVE: another thread reads or writes the file while the caller waits. What LOAD
- * finds inside a transaction is taken over when that has run.
+ * ACL LOAD and ACL SAVE. A background thread does the file I/O while the client waits. Inside a
+ * transaction, LOAD takes effect after the transaction has run.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,9 +36,9 @@ public final class AclFileCommands {
   private final Supplier<Path> directory;
 
   /**
-   * The commands over the file of {@code aclfile}.
+   * Creates the handlers.
    *
-   * @param directory what its name is relative to
+   * @param directory base directory for a relative {@code aclfile}
    */
   public AclFileCommands(
       AccessControl access,

@@ -11,10 +11,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread for the rare work of commands that would wait for a disk. A bounded number of tasks
- * wait; it ends after a while without any.
+ * A single thread for the occasional blocking disk I/O of commands. Its queue is bounded, and the
+ * thread exits when idle.
  *
- * <p>Safe from any thread.
+ * <p>Thread-safe.
  */
 public final class BackgroundThread implements OffExecutor, AutoCloseable {
   private static final int TASKS_MAX = 64;
@@ -23,9 +23,9 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
   private final Executor back;
 
   /**
-   * A thread that starts with the first task.
+   * The thread starts lazily with the first task.
    *
-   * @param back runs what it is given on the executor thread
+   * @param back runs completion callbacks on the executor thread
    */
   public BackgroundThread(Environment environment, Executor back) {
 
@@ -37,7 +37,7 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
             task -> environment.newThread("background", task));
   }
 
-  /** With a thread of the operating system. */
+  /** Uses a real operating system thread. */
   public BackgroundThread(Executor back) {
     this(Environment.SYSTEM, back);
   }
@@ -63,7 +63,7 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
     back.execute(() -> then.accept(result, null));
   }
 
-  /** Lets the tasks that wait run, and takes no more. */
+  /** Rejects new tasks; queued tasks still run. */
   @Override
   public void close() {
     thread.shutdown();

@@ -20,8 +20,8 @@ import dev.millrace.engine.command.generic.SlotDeletion;
 import java.util.function.Function;
 
 /**
- * CLUSTER, READONLY, READWRITE and ASKING. A server that is no part of a cluster has them too, so
- * that a client that looks finds them as in Redis, and refuses them in Redis's words.
+ * CLUSTER, READONLY, READWRITE and ASKING. As in Redis, a standalone server also declares them, so
+ * that clients can discover them, and rejects them with Redis's error.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,7 +33,7 @@ public final class ClusterCommands implements CommandGroup {
 
   private final Function<String, CommandHandler> handlers;
 
-  /** Those of a server that is no part of a cluster. */
+  /** Creates the commands for a standalone server. */
   public ClusterCommands() {
     this(name ->
         switch (name) {
@@ -43,7 +43,7 @@ public final class ClusterCommands implements CommandGroup {
         });
   }
 
-  /** Those of a node, whose work is found by their full names. */
+  /** Creates the commands for a cluster node; {@code handlers} is keyed by full command name. */
   public ClusterCommands(Function<String, CommandHandler> handlers) {
     this.handlers = handlers;
   }
@@ -195,7 +195,9 @@ public final class ClusterCommands implements CommandGroup {
             .arguments(migration()));
   }
 
-  /** What a Redis 8 or Valkey 9 master sends to its replicas while it migrates slots. */
+  /**
+   * Declares the subcommands that a Redis 8 or Valkey 9 master replicates during slot migration.
+   */
   private void declareReplicated(Command.Builder to) {
     to.subcommand(
         Command.named("syncslots")
@@ -304,7 +306,10 @@ public final class ClusterCommands implements CommandGroup {
         .handledBy(handlers.apply(CLUSTER + "|" + name));
   }
 
-  /** A Valkey 8 master tells its replicas so whose a slot is, which changes no data. */
+  /**
+   * A Valkey 8 master replicates SETSLOT. It changes no data, so it is ignored when it comes from a
+   * master.
+   */
   private static void setSlot(Call call) {
     if (!call.client().isMasterOrInternal()) {
       refuse(call);

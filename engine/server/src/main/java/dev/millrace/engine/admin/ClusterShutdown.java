@@ -1,7 +1,7 @@
 package dev.millrace.engine.admin;
 
 /**
- * What SHUTDOWN SAFE and SHUTDOWN FAILOVER need of a cluster node. Called on the executor thread.
+ * Cluster operations used by SHUTDOWN SAFE and SHUTDOWN FAILOVER. Called on the executor thread.
  */
 public interface ClusterShutdown {
   /** Whether this node is a master. */

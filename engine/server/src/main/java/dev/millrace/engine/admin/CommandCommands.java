@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * COMMAND: what the declarations say, in Redis's shapes.
+ * COMMAND: returns command metadata in Redis's reply formats.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,13 +34,14 @@ public final class CommandCommands implements CommandGroup {
 
   private final CommandTable table;
 
-  /** A reply about one command, or about all if that is null. */
+  /**
+   * Cache key for the reply about one command, or about all commands if {@code command} is null.
+   */
   private record Details(int protocol, @Nullable Command command) {}
 
-  /** Client libraries ask for these when they connect, and they never change. */
+  /** Cached replies. Client libraries request them when they connect, and they never change. */
   private final Map<Details, byte[]> encoded = new HashMap<>();
 
-  /** The commands, about everything in {@code table}. */
   public CommandCommands(CommandTable table) {
     this.table = table;
   }
@@ -124,7 +125,7 @@ public final class CommandCommands implements CommandGroup {
     }
   }
 
-  /** Commands and subcommands alike. */
+  /** Lists both commands and subcommands. */
   private void list(Call call) {
     Filter filter = command -> true;
     if (call.argc() == 5 && call.text(2).equalsIgnoreCase("filterby")) {
@@ -201,7 +202,7 @@ public final class CommandCommands implements CommandGroup {
   }
 
   private static List<KeyFinder.Key> keysOf(Command command, Call call) {
-    // Only a script may be called with no key at all, or with a number that makes no sense.
+    // Only script commands tolerate zero keys or an invalid key count.
     boolean mayHaveNone = command.has(CommandFlag.NO_MANDATORY_KEYS);
     try {
       List<KeyFinder.Key> keys = KeyFinder.find(command, call.request(), 2);

@@ -7,7 +7,7 @@ import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
 
-/** What COMMAND says of itself and its subcommands. */
+/** Metadata for COMMAND and its subcommands. */
 final class CommandDeclarations {
   private CommandDeclarations() {}
 

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** Writes a command's declaration in the shapes of COMMAND INFO and COMMAND DOCS. */
+/** Writes a command's metadata in the reply formats of COMMAND INFO and COMMAND DOCS. */
 final class CommandReplies {
   private CommandReplies() {}
 
@@ -21,14 +21,17 @@ final class CommandReplies {
     commands.forEach(command -> details(reply, command));
   }
 
-  /** COMMAND INFO of one command: ten elements, the last its subcommands. */
+  /**
+   * Writes the ten-element COMMAND INFO reply for one command; the last element lists its
+   * subcommands.
+   */
   static void details(ReplyWriter reply, Command command) {
     reply.array(10);
     reply.bulk(command.fullName());
     reply.integer(command.arity());
     List<String> flags = new ArrayList<>();
     for (CommandFlag flag : CommandFlag.values()) {
-      // What may replicate without writing is known to the server only.
+      // MAY_REPLICATE is internal and not exposed to clients.
       if (command.has(flag) && flag != CommandFlag.MAY_REPLICATE) {
         flags.add(flag.word());
       }
@@ -49,7 +52,7 @@ final class CommandReplies {
     subcommands(reply, command.subcommands().values());
   }
 
-  // Where there is nothing to list, Redis says so with an empty set rather than an empty array.
+  // If there are no subcommands, Redis replies with an empty set instead of an empty array.
   private static void subcommands(ReplyWriter reply, Collection<Command> children) {
     if (children.isEmpty()) {
       reply.set(0);
@@ -162,7 +165,7 @@ final class CommandReplies {
     reply.endMap(entries);
   }
 
-  /** Whether the command is out of date or the system's own; returns how many entries that took. */
+  /** Writes the deprecated or syscmd doc flags; returns the number of map entries written. */
   private static int status(ReplyWriter reply, String fullName, RedisVersion version) {
     Deprecations.Deprecation deprecation = Deprecations.of(fullName, version);
     if (deprecation != null) {

@@ -35,10 +35,10 @@ public final class ConfigCommands implements CommandGroup {
   private final BooleanSupplier loading;
 
   /**
-   * The commands.
+   * Creates the commands.
    *
-   * @param userLines the lines of all users for the configuration file
-   * @param resets what CONFIG RESETSTAT sets back
+   * @param userLines supplies the {@code user} lines for the configuration file
+   * @param resets actions run by CONFIG RESETSTAT
    * @param loading whether a dataset is being loaded
    */
   public ConfigCommands(
@@ -115,7 +115,7 @@ public final class ConfigCommands implements CommandGroup {
     call.reply().ok();
   }
 
-  /** Whether it names one that must stay as it is while a dataset is being loaded. */
+  /** Whether any of the named directives cannot be changed while a dataset is loading. */
   private boolean namesFixed(List<String> namesAndValues) {
     for (int i = 0; i < namesAndValues.size(); i += 2) {
       Directive directive = config.find(namesAndValues.get(i));

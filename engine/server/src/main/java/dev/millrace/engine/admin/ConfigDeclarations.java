@@ -8,7 +8,7 @@ import static dev.millrace.engine.command.CommandFlag.STALE;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 
-/** What COMMAND says of CONFIG and its subcommands. */
+/** COMMAND metadata for CONFIG and its subcommands. */
 final class ConfigDeclarations {
   private ConfigDeclarations() {}
 

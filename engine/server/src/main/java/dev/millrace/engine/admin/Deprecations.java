@@ -5,13 +5,13 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Which commands COMMAND DOCS calls out of date, and which it calls the system's own. */
+/** The commands that COMMAND DOCS flags as deprecated or as system commands. */
 final class Deprecations {
   /**
-   * One command's end.
+   * A command's deprecation notice.
    *
-   * @param since the version that brought something better
-   * @param replacedBy what that is
+   * @param since the version that deprecated it
+   * @param replacedBy the recommended replacement
    */
   record Deprecation(String since, String replacedBy) {}
 

@@ -4,11 +4,11 @@ import dev.millrace.engine.command.KeySpec;
 import java.util.List;
 
 /**
- * The one range of keys that COMMAND INFO told before there were key specs, and still tells: that
- * of a single spec, or what neighbouring specs cover together. All zeros when there is none.
+ * The legacy first/last/step key range in COMMAND INFO, which predates key specs. It is derived
+ * from a single spec or by merging adjacent specs, and is all zeros if there is no such range.
  *
  * @param first index of the first key
- * @param last index of the last key; negative: from the end of the arguments
+ * @param last index of the last key; a negative value counts from the end
  * @param step distance from one key to the next
  */
 record KeyRange(int first, int last, int step) {

@@ -3,20 +3,20 @@ package dev.millrace.engine.admin;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The end of the server, as SHUTDOWN asks for it. Called on the executor thread. */
+/** Server shutdown, as requested by SHUTDOWN. Called on the executor thread. */
 public interface Lifecycle {
   /**
-   * How to end.
+   * Shutdown options.
    *
-   * @param save whether to save the RDB file; null: when there are save points
-   * @param now whether to go without waiting for replicas to catch up
-   * @param force whether to go even if something fails
+   * @param save whether to save the RDB file; null saves only if save points are configured
+   * @param now do not wait for replicas to catch up
+   * @param force exit even if a step fails
    */
   record Shutdown(@Nullable Boolean save, boolean now, boolean force) {
     /** No options. */
     public static final Shutdown DEFAULT = new Shutdown(null, false, false);
 
-    /** These options, and those of a later request, whose SAVE or NOSAVE wins. */
+    /** Merges in the options of a later request, whose SAVE or NOSAVE takes precedence. */
     public Shutdown and(Shutdown later) {
       return new Shutdown(
           later.save == null ? save : later.save, now || later.now, force || later.force);
@@ -24,19 +24,22 @@ public interface Lifecycle {
   }
 
   /**
-   * Ends the server in order, or adds options to the shutdown under way. Returns at once.
+   * Starts a graceful shutdown, or adds options to one in progress. Returns immediately.
    *
-   * @param failed told on the executor thread when the server goes on because something failed or
-   *     the shutdown was aborted
+   * @param failed called on the executor thread if the shutdown fails or is aborted, and the server
+   *     keeps running
    */
   void shutdown(Shutdown how, Consumer<String> failed);
 
   /** Whether a shutdown is under way. */
   boolean isShuttingDown();
 
-  /** Gives up a shutdown that waits; false when there is none. */
+  /** Aborts a pending shutdown; returns false if there is none. */
   boolean abortShutdown();
 
-  /** A shutdown with FORCE will follow, unless the executor hangs. Any thread. */
+  /**
+   * Signals that a forced shutdown will follow unless the executor hangs. May be called from any
+   * thread.
+   */
   default void forcing() {}
 }

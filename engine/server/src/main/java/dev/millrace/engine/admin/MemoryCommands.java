@@ -14,7 +14,7 @@ import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * MEMORY.
+ * The MEMORY command.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,7 +26,6 @@ public final class MemoryCommands implements CommandGroup {
   private final MemoryStatus memory;
   private final MemoryPeak peak;
 
-  /** The commands. */
   public MemoryCommands(MemoryStatus memory, MemoryPeak peak) {
     this.memory = memory;
     this.peak = peak;
@@ -144,7 +143,7 @@ public final class MemoryCommands implements CommandGroup {
     }
   }
 
-  /** How much more one is than the other, as a part of it and in bytes. */
+  /** Writes the ratio of {@code whole} to {@code part}, and their difference in bytes. */
   private static void excess(ReplyWriter reply, String ratio, String bytes, long whole, long part) {
     number(reply, ratio, part == 0 ? 1 : (double) whole / part);
     integer(reply, bytes, whole - part);

@@ -17,8 +17,8 @@ import dev.millrace.engine.command.RedisModuleName;
 import dev.millrace.engine.config.Config;
 
 /**
- * MODULE of a server that loads none: the list has only what is built in, and loading is refused in
- * the words of a Redis that does not allow it, or that finds nothing to load.
+ * The MODULE command. Millrace cannot load modules: LIST shows only the built-in ones, and loading
+ * fails with Redis's "not allowed" or load error.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,7 +36,7 @@ public final class ModuleCommands implements CommandGroup {
 
   private final Config config;
 
-  /** The commands, guarded by {@code enable-module-command}. */
+  /** Creates the commands, which are guarded by {@code enable-module-command}. */
   public ModuleCommands(Config config) {
     this.config = config;
   }

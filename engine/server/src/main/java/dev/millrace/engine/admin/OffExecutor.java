@@ -5,15 +5,17 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs work that may wait (a file) on another thread and comes back with the result. The number of
- * tasks that wait is the implementation's to bound: it refuses by calling back with an exception.
+ * Runs blocking work, such as file I/O, on another thread and passes the result back.
+ * Implementations must bound their queue, and reject a task by invoking its callback with an
+ * exception.
  */
 @FunctionalInterface
 public interface OffExecutor {
   /**
-   * Runs {@code work} elsewhere.
+   * Runs {@code work} on another thread.
    *
-   * @param then called on the executor thread with the result or what failed, one of them null
+   * @param then called on the executor thread with either the result or the failure; the other is
+   *     null
    */
   <T> void run(Callable<T> work, BiConsumer<@Nullable T, @Nullable Exception> then);
 }

@@ -5,11 +5,14 @@ import dev.millrace.engine.config.ChoiceDirective;
 import dev.millrace.engine.config.ServerSettings.Permission;
 import dev.millrace.engine.net.Connection;
 
-/** Who may use what {@code enable-debug-command} and its like guard. */
+/** Access checks for {@code enable-debug-command} and similar directives. */
 public final class Permissions {
   private Permissions() {}
 
-  /** True when the directive lets this client; {@code local} means from the same machine. */
+  /**
+   * Whether the directive permits this client; {@code local} requires a connection from the same
+   * machine.
+   */
   public static boolean allows(ChoiceDirective<Permission> directive, Client client) {
     return switch (directive.value()) {
       case YES -> true;

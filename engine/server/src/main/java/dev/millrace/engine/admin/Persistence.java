@@ -2,51 +2,51 @@ package dev.millrace.engine.admin;
 
 import java.util.function.Consumer;
 
-/**
- * Snapshots and bases, as SAVE, BGSAVE and BGREWRITEAOF ask for them. Called on the executor
- * thread.
- */
+/** The operations behind SAVE, BGSAVE and BGREWRITEAOF. Called on the executor thread. */
 public interface Persistence {
-  /** What became of a request. */
+  /** The outcome of a request. */
   enum Answer {
-    /** It runs now. */
+    /** The operation has started. */
     STARTED,
-    /** It will run once the snapshot under way has ended. */
+    /** The operation will start after the current snapshot ends. */
     SCHEDULED,
-    /** One of the same kind is under way. */
+    /** An operation of the same kind is in progress. */
     ALREADY,
-    /** Another kind is under way, and waiting was not asked for. */
+    /** An operation of another kind is in progress, and scheduling was not requested. */
     BUSY
   }
 
   /**
    * Saves the dataset to the RDB file.
    *
-   * @param mayWait whether it may be put off until a base under way is taken
-   * @param ended told on the executor thread whether the file is there; only after STARTED or
-   *     SCHEDULED
+   * @param mayWait whether to schedule the save if an AOF base is being written
+   * @param ended called on the executor thread with true if the file was written; only after
+   *     STARTED or SCHEDULED
    */
   Answer save(boolean mayWait, Consumer<Boolean> ended);
 
-  /** The same for SAVE, which may wait. As in Redis, its failure does not stop writes. */
+  /**
+   * Saves the dataset for SAVE, scheduling it if necessary. As in Redis, a failure does not block
+   * writes.
+   */
   Answer saveInForeground(Consumer<Boolean> ended);
 
   /**
-   * Takes a new base for the log; waits for a save under way. Where no log runs that a restart
-   * would read, one of that base alone is written.
+   * Writes a new AOF base, after any save in progress. If no AOF is kept for restarts, writes an
+   * AOF that consists of the base only.
    */
   Answer takeBase();
 
-  /** What BGSAVE CANCEL found. */
+  /** The state of the save that BGSAVE CANCEL cancelled. */
   enum Cancelled {
     RUNNING,
     SCHEDULED,
     NOTHING
   }
 
-  /** Cancels the save that was requested; its requester is told that the file was not written. */
+  /** Cancels the requested save, and notifies the requester that the file was not written. */
   Cancelled cancelSave();
 
-  /** When the dataset was last saved whole, in milliseconds since the epoch. */
+  /** Time of the last complete save, in Unix milliseconds. */
   long lastSaveMillis();
 }

@@ -14,8 +14,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SAVE, BGSAVE, BGREWRITEAOF, LASTSAVE and SHUTDOWN. SAVE holds up its caller alone: the dataset is
- * written as for BGSAVE, and the reply comes when that is done.
+ * SAVE, BGSAVE, BGREWRITEAOF, LASTSAVE and SHUTDOWN. SAVE blocks only the calling client: it works
+ * like BGSAVE, but replies when the save is complete.
  *
  * <p>Owned by: executor thread.
  */
@@ -98,7 +98,7 @@ public final class PersistenceCommands implements CommandGroup {
     reply.begin(clients, call);
   }
 
-  /** Answers SAVE when the snapshot has ended, which may be before or after the command has. */
+  /** Replies to SAVE when the snapshot ends, which may be before or after the handler returns. */
   private static final class SaveReply {
     private @Nullable Waiting waiting;
     private @Nullable Boolean saved;
@@ -164,7 +164,10 @@ public final class PersistenceCommands implements CommandGroup {
     }
   }
 
-  /** During a script, a save would hold half of its writes and a failover would wait for it. */
+  /**
+   * During a script, a save would capture only part of its writes, and a failover would wait for
+   * the script.
+   */
   private static boolean mayInterruptScript(Request shutdown) {
     return has(shutdown, ABORT) || (has(shutdown, NOSAVE) && !has(shutdown, FAILOVER));
   }

@@ -23,10 +23,10 @@ public final class ServerCommands implements CommandGroup {
   private final byte[] lolwut;
 
   /**
-   * The commands.
+   * Creates the commands.
    *
    * @param clockMicros microseconds since the epoch
-   * @param redisVersion the version whose commands these are, which LOLWUT tells
+   * @param redisVersion the emulated Redis version, printed by LOLWUT
    */
   public ServerCommands(LongSupplier clockMicros, String redisVersion) {
     this.clockMicros = clockMicros;
@@ -81,7 +81,8 @@ public final class ServerCommands implements CommandGroup {
   private void lolwut(Call call) {
     if (call.argc() >= 3 && call.text(1).equalsIgnoreCase("version")) {
       long version = call.longArgument(2);
-      // The drawings of versions 5 and 6 had sizes; here there is one drawing, of one size.
+      // Versions 5 and 6 take size arguments. Validate and ignore them, because our drawing is
+      // fixed.
       int sizes = version == 5 ? 3 : version == 6 ? 2 : 0;
       for (int i = 3; i < Math.min(call.argc(), 3 + sizes); i++) {
         call.longArgument(i);

@@ -16,7 +16,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.RedisVersion;
 
-/** What COMMAND says of the commands about the server as a whole. */
+/** COMMAND metadata for the server administration commands. */
 public final class ServerDeclarations {
   private ServerDeclarations() {}
 

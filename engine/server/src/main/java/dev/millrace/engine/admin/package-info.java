@@ -1,6 +1,6 @@
 /**
- * The commands about connections and about the server itself. What they need of the running server
- * beyond the command API stands in small interfaces here, which the server implements.
+ * Connection and server administration commands. For anything beyond the command API they use small
+ * interfaces that are declared here and implemented by the server.
  */
 @NullMarked
 package dev.millrace.engine.admin;

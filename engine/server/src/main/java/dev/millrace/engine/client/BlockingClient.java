@@ -5,10 +5,10 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 
 /**
- * A RESP connection to a server, for a thread that may wait; never for the executor (L6). Its
- * buffers are fixed and its replies are limited (L7).
+ * A blocking RESP client connection; must not be used on the executor (L6). Buffer sizes are fixed
+ * and reply sizes are limited (L7).
  *
- * <p>Threads: one may read while another writes, and any may close it.
+ * <p>Threads: one thread may read while another writes, and any thread may close it.
  */
 public final class BlockingClient implements AutoCloseable {
   private final Socket socket;
@@ -22,9 +22,9 @@ public final class BlockingClient implements AutoCloseable {
   }
 
   /**
-   * Connects, with the TLS handshake if the transport has one.
+   * Connects, including the TLS handshake if configured.
    *
-   * @param peer what error messages call the other side, such as "the master"
+   * @param peer name of the peer in error messages, such as "the master"
    */
   public static BlockingClient connect(
       Endpoint endpoint, Transport transport, String peer, ReplyLimits limits) throws IOException {
@@ -50,7 +50,6 @@ public final class BlockingClient implements AutoCloseable {
     return replies;
   }
 
-  /** The address of this side. */
   public InetSocketAddress localAddress() {
     return new InetSocketAddress(socket.getLocalAddress(), socket.getLocalPort());
   }

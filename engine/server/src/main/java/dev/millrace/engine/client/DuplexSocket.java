@@ -12,24 +12,24 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A socket whose owner never waits (L6): one virtual thread connects and reads, another writes.
+ * A socket that never blocks its owner (L6): one virtual thread connects and reads, another writes.
  *
- * <p>L7: {@link #send} never refuses, so the owner bounds what is queued, by {@link #unsentBytes}
- * or by counting its unanswered requests.
+ * <p>L7: {@link #send} never rejects data, so the owner must bound the queue, using {@link
+ * #unsentBytes} or a count of outstanding requests.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 public final class DuplexSocket {
   /** Handles the input, on the reading thread. */
   public interface Receiver {
     /**
-     * Called once the connection is established; reads for as long as it is of use.
+     * Called once connected; reads until the connection should be closed.
      *
-     * @return why the connection is to be closed
+     * @return the reason for closing
      */
     String receive(InputStream in) throws IOException, InterruptedException;
 
-    /** Called exactly once, after the socket was closed: also if it never connected. */
+    /** Called exactly once after the socket is closed, even if it never connected. */
     void lost(String why);
   }
 
@@ -65,7 +65,10 @@ public final class DuplexSocket {
     Thread.ofVirtual().name(threadName).start(() -> run(receiver));
   }
 
-  /** Queues bytes, which the caller no longer changes; allowed before it is connected. */
+  /**
+   * Queues bytes for sending, even before the socket connects. The caller must not modify the array
+   * afterwards.
+   */
   public void send(byte[] bytes) {
     CoreAffinity.releaseCurrentThread();
     unsentBytes.addAndGet(bytes.length);
@@ -77,17 +80,17 @@ public final class DuplexSocket {
     return unsentBytes.get();
   }
 
-  /** The IP address of the other side; empty until the connection is established. */
+  /** The peer's IP address; empty until connected. */
   public String peerIp() {
     return peerIp;
   }
 
-  /** The IP address of this side; empty until the connection is established. */
+  /** The local IP address; empty until connected. */
   public String localIp() {
     return localIp;
   }
 
-  /** Begins to close the socket; what is still queued is dropped. */
+  /** Closes the socket asynchronously and discards queued data. */
   public void close() {
     // With TLS, closing may wait for the other side.
     Thread.ofVirtual().name(threadName + " closer").start(this::closeSocket);

@@ -11,7 +11,7 @@ import java.net.Socket;
  * @param connectMillis how long connecting may take; 0 for no limit
  */
 public record Endpoint(InetSocketAddress address, String sourceAddress, int connectMillis) {
-  /** An endpoint that is connected to from any local address. */
+  /** Creates an endpoint without a fixed source address. */
   public Endpoint(InetSocketAddress address, int connectMillis) {
     this(address, "", connectMillis);
   }

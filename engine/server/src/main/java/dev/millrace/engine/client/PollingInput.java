@@ -8,10 +8,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Retries reads that hit a socket's short timeout, until the peer has been silent for as long as is
- * allowed by then. So a change of {@code repl-timeout} applies to a read that already waits.
+ * Retries reads after the socket's short timeout until the peer has been silent for the currently
+ * configured limit. This lets a change of {@code repl-timeout} apply to a read that is already
+ * blocked.
  *
- * <p>Owned by: the thread that reads.
+ * <p>Owned by: the reading thread.
  */
 final class PollingInput extends InputStream {
   private final Environment environment;

@@ -3,7 +3,9 @@ package dev.millrace.engine.client;
 import java.util.List;
 import java.util.Map;
 
-/** A RESP reply, received from a server or to be sent to a client. Texts hold one byte per char. */
+/**
+ * A RESP reply, received from a server or to be sent to a client. Strings hold one byte per char.
+ */
 public sealed interface Reply {
   /** A simple string, such as OK. */
   record Status(String text) implements Reply {}
@@ -21,10 +23,10 @@ public sealed interface Reply {
   /** An array. */
   record Items(List<Reply> all) implements Reply {}
 
-  /** Names with values, in their order: a map where the client's protocol knows maps. */
+  /** Ordered name/value pairs, sent as a map if the client's protocol supports maps. */
   record Fields(Map<String, Reply> all) implements Reply {}
 
-  /** No value. */
+  /** A null bulk string or null array. */
   enum Nothing implements Reply {
     TEXT,
     ITEMS

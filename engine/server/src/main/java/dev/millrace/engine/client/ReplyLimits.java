@@ -1,12 +1,12 @@
 package dev.millrace.engine.client;
 
 /**
- * The largest reply that a client accepts (L7). A larger one is an {@link java.io.IOException}.
+ * Size limits for replies (L7). Exceeding a limit causes an {@link java.io.IOException}.
  *
- * @param lineBytes of one line, with its CR
- * @param textBytes of one bulk string
- * @param items of one array
- * @param depth of nested arrays
+ * @param lineBytes maximum line length, including the CR
+ * @param textBytes maximum bulk string length
+ * @param items maximum array length
+ * @param depth maximum array nesting
  */
 public record ReplyLimits(int lineBytes, int textBytes, int items, int depth) {
   /** For a server's requests to another server, which have short replies. */
@@ -15,7 +15,7 @@ public record ReplyLimits(int lineBytes, int textBytes, int items, int depth) {
   /** For tools, which may read any value: 512 MB is the default {@code proto-max-bulk-len}. */
   public static final ReplyLimits LARGE = new ReplyLimits(1 << 20, 512 << 20, 1 << 24, 32);
 
-  /** The same with another limit for lines. */
+  /** Returns a copy with a different line limit. */
   public ReplyLimits withLineBytes(int bytes) {
     return new ReplyLimits(bytes, textBytes, items, depth);
   }

@@ -8,10 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads RESP2 replies within {@link ReplyLimits} (L7), and the lines and raw bytes that replication
- * mixes with them. Texts hold one byte per char. The end of the input is an {@link EOFException}.
+ * Reads RESP2 replies within {@link ReplyLimits} (L7), as well as the plain lines and raw bytes of
+ * the replication protocol. Strings hold one byte per char. Throws {@link EOFException} at end of
+ * input.
  *
- * <p>Owned by: the thread that reads.
+ * <p>Owned by: the reading thread.
  */
 public final class ReplyReader {
   private final InputStream in;
@@ -19,9 +20,9 @@ public final class ReplyReader {
   private final ReplyLimits limits;
 
   /**
-   * A reader of a buffered stream.
+   * Wraps a buffered stream.
    *
-   * @param peer what error messages call the other side, such as "the master"
+   * @param peer name of the peer in error messages, such as "the master"
    */
   public ReplyReader(InputStream in, String peer, ReplyLimits limits) {
     this.in = in;
@@ -50,7 +51,7 @@ public final class ReplyReader {
     };
   }
 
-  /** Reads what has arrived, at least one byte and at most {@code length}. Allocates nothing. */
+  /** Reads between 1 and {@code length} bytes, without allocating. */
   public int read(byte[] into, int offset, int length) throws IOException {
     int count = in.read(into, offset, length);
     if (count < 0) {
@@ -64,7 +65,7 @@ public final class ReplyReader {
     return upToLineFeed().replace("\r", "");
   }
 
-  /** Exactly so many bytes, as a text. */
+  /** Reads exactly {@code bytes} bytes as a string. */
   public String text(long bytes) throws IOException {
     if (bytes > limits.textBytes()) {
       throw tooLarge("a string of more than " + limits.textBytes() + " bytes");
@@ -76,7 +77,7 @@ public final class ReplyReader {
     return new String(text, StandardCharsets.ISO_8859_1);
   }
 
-  /** Discards exactly so many bytes. */
+  /** Discards exactly {@code bytes} bytes. */
   public void skip(long bytes) throws IOException {
     for (long left = bytes; left > 0; left--) {
       nextByte();

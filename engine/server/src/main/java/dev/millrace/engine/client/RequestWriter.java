@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Writes commands in RESP: whole, or piece by piece when an argument is too large for the heap.
- * Nothing needs to be sent before {@link #flush}.
+ * Writes RESP commands, either whole or in chunks if an argument is too large for the heap. Output
+ * may stay buffered until {@link #flush}.
  *
  * <p>Threads: one at a time.
  */
@@ -23,7 +23,7 @@ public final class RequestWriter {
     this.out = out;
   }
 
-  /** The bytes of one command. */
+  /** Encodes one command as RESP. */
   public static byte[] encode(Charset charset, List<String> arguments) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try {
@@ -34,7 +34,7 @@ public final class RequestWriter {
     return bytes.toByteArray();
   }
 
-  /** Writes one command whose arguments are texts. */
+  /** Writes one command with string arguments. */
   public void command(Charset charset, List<String> arguments) throws IOException {
     beginCommand(arguments.size());
     for (String argument : arguments) {
@@ -50,7 +50,7 @@ public final class RequestWriter {
     }
   }
 
-  /** Begins a command of so many arguments, its name included. */
+  /** Writes a command header. The argument count includes the command name. */
   public void beginCommand(int arguments) throws IOException {
     header('*', arguments);
   }
@@ -62,7 +62,7 @@ public final class RequestWriter {
     endArgument();
   }
 
-  /** Begins an argument whose bytes follow by {@link #raw}, and then {@link #endArgument}. */
+  /** Starts an argument. Write its bytes with {@link #raw}, then call {@link #endArgument}. */
   public void beginArgument(long bytes) throws IOException {
     header('$', bytes);
   }
@@ -72,12 +72,12 @@ public final class RequestWriter {
     out.write(LINE_END);
   }
 
-  /** Writes bytes as they are. */
+  /** Writes bytes without RESP framing. */
   public void raw(byte[] bytes, int offset, int length) throws IOException {
     out.write(bytes, offset, length);
   }
 
-  /** Sends what was written. */
+  /** Sends the buffered output. */
   public void flush() throws IOException {
     out.flush();
   }

@@ -11,7 +11,7 @@ import java.net.Socket;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** How a connected socket is used: TLS or not, buffers, timeouts. Immutable. */
+/** Socket options: TLS, buffer size and timeouts. Immutable. */
 public final class Transport {
   /** The buffered streams of one socket. */
   record Streams(InputStream in, OutputStream out) {}
@@ -48,21 +48,21 @@ public final class Transport {
     return new Transport(Machine.SYSTEM, layer, bufferBytes, false, 0, null);
   }
 
-  /** The same with TCP keepalive. */
+  /** Returns a copy with TCP keepalive enabled. */
   public Transport withKeepAlive() {
     return new Transport(machine, layer, bufferBytes, true, readMillis, silenceMillisMax);
   }
 
-  /** The same with a fixed timeout for each read. */
+  /** Returns a copy with a fixed read timeout. */
   public Transport withReadTimeout(int millis) {
     return new Transport(machine, layer, bufferBytes, keepAlive, millis, null);
   }
 
   /**
-   * The same with a read timeout that may change while a read waits.
+   * Returns a copy whose read timeout can change during a blocked read.
    *
-   * @param pollMillis how often a waiting read asks for the timeout; also the socket's own timeout,
-   *     which the layer's handshake sees
+   * @param pollMillis how often a blocked read rechecks the timeout; also the socket timeout, which
+   *     applies to the layer's handshake
    */
   public Transport withReadTimeout(LongSupplier millis, int pollMillis) {
     return new Transport(machine, layer, bufferBytes, keepAlive, pollMillis, millis);
@@ -82,7 +82,10 @@ public final class Transport {
         new BufferedOutputStream(layered.getOutputStream(), bufferBytes));
   }
 
-  /** Uses the sockets and the clock of another machine than {@link Machine#SYSTEM}. */
+  /**
+   * Returns a copy that uses the given machine's sockets and clock instead of {@link
+   * Machine#SYSTEM}.
+   */
   public Transport on(Machine other) {
     return new Transport(other, layer, bufferBytes, keepAlive, readMillis, silenceMillisMax);
   }

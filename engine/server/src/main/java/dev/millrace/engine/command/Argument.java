@@ -5,13 +5,13 @@ import java.util.List;
 /**
  * One argument in a command's documentation (COMMAND DOCS).
  *
- * @param name the name shown to a reader
+ * @param name the display name
  * @param type string, integer, double, key, pattern, unix-time, pure-token, oneof or block
- * @param token the word that introduces it, or empty
- * @param keySpecIndex for a key: which of the command's key specs finds it, else -1
- * @param since version that brought it, or empty
+ * @param token the keyword that precedes the argument, or empty
+ * @param keySpecIndex index of the key spec for a key argument, otherwise -1
+ * @param since the version that added the argument, or empty
  * @param flags any of optional, multiple, multiple_token
- * @param parts for oneof and block: what it consists of
+ * @param parts the nested arguments of a oneof or block
  */
 public record Argument(
     String name,
@@ -30,12 +30,12 @@ public record Argument(
     return new Argument(name, "key", "", 0, "", List.of(), List.of());
   }
 
-  /** A key found by another than the first of the command's key specs. */
+  /** A key argument described by the given key spec instead of the first. */
   public static Argument key(String name, int keySpecIndex) {
     return new Argument(name, "key", "", keySpecIndex, "", List.of(), List.of());
   }
 
-  /** A bare word, such as NX. */
+  /** A keyword without a value, such as NX. */
   public static Argument token(String name, String token) {
     return new Argument(name, "pure-token", token, -1, "", List.of(), List.of());
   }
@@ -64,7 +64,7 @@ public record Argument(
     return with("multiple");
   }
 
-  /** Its token comes again before each of its repetitions. */
+  /** Marks the token as repeated before each occurrence of the argument. */
   public Argument multipleToken() {
     return with("multiple_token");
   }

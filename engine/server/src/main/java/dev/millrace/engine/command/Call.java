@@ -12,8 +12,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One running command: its arguments, its client, its reply, and what it does to the dataset. One
- * instance serves every command in turn.
+ * The context of the running command: its arguments, client, reply and changes to the dataset. One
+ * instance is reused for all commands.
  *
  * <p>Owned by: executor thread.
  */
@@ -40,9 +40,9 @@ public final class Call {
   private boolean isOnReplica;
 
   /**
-   * Binds the parts that do not change from command to command.
+   * Binds the state shared by all commands.
    *
-   * @param internal the client that stands in until the first real one runs
+   * @param internal placeholder client until the first command runs
    */
   public Call(
       Keyspace keyspace,
@@ -62,7 +62,7 @@ public final class Call {
     this.command = none;
   }
 
-  /** Turns to the next command. Only the dispatcher calls it. */
+  /** Resets the context for the next command. Called only by the dispatcher. */
   public void begin(Client who, Request what, Command which, long millis) {
     this.client = who;
     this.request = what;
@@ -72,7 +72,7 @@ public final class Call {
     this.replaced = false;
   }
 
-  /** What {@link #begin} and the command since then have set, to be put back later. */
+  /** Saved per-command state: the fields set by {@link #begin} and by the handler. */
   public record Moment(
       Client client,
       Request request,
@@ -81,12 +81,12 @@ public final class Call {
       long changes,
       boolean replaced) {}
 
-  /** The present command's state, for when another is to run in its midst. */
+  /** Saves the current command's state so that a nested command can run. */
   public Moment moment() {
     return new Moment(client, request, command, nowMillis, changes, replaced);
   }
 
-  /** Goes on with a command where {@link #moment} was called. */
+  /** Restores the state saved by {@link #moment}. */
   public void resume(Moment moment) {
     this.client = moment.client;
     this.request = moment.request;
@@ -96,7 +96,10 @@ public final class Call {
     this.replaced = moment.replaced;
   }
 
-  /** Ends the command: what it changed goes to the unit's effects. Only the dispatcher calls it. */
+  /**
+   * Finishes the command and, if it changed data, adds it to the effects to propagate. Called only
+   * by the dispatcher.
+   */
   public void end() {
     if (changes > 0) {
       changesTotal += changes;
@@ -116,7 +119,7 @@ public final class Call {
     return client.isMasterOrInternal() && !effects.isMigration();
   }
 
-  /** Sets whether the server is a replica, where the writes of clients enter no stream. */
+  /** Sets whether the server is a replica, where client writes are not propagated. */
   public void isOnReplica(boolean is) {
     isOnReplica = is;
   }
@@ -132,7 +135,8 @@ public final class Call {
   }
 
   /**
-   * Whether options that Redis 7.0 refuses are accepted. From a master or an AOF they always are.
+   * Whether options added after Redis 7.0 are accepted. Always true for commands from a master or
+   * the AOF.
    */
   public boolean acceptsLaterOptions() {
     return !version.isRedis70() || client.isMasterOrInternal();
@@ -146,7 +150,7 @@ public final class Call {
     return request;
   }
 
-  /** The command that runs; for a subcommand that one, not its container. */
+  /** The running command. For a subcommand, this is the subcommand and not its container. */
   public Command command() {
     return command;
   }
@@ -169,7 +173,10 @@ public final class Call {
     return nowMillis - keyspace().clock().lagMillis();
   }
 
-  /** The server's time during this command: for timeouts. It differs only with voters. */
+  /**
+   * The server's time during this command, for timeouts. Differs from the dataset's time only with
+   * voters.
+   */
   public long serverMillis() {
     return nowMillis;
   }
@@ -187,8 +194,8 @@ public final class Call {
   }
 
   /**
-   * Case-insensitive comparison of an argument with a keyword given in lower case. Redis reads a
-   * keyword only up to a NUL byte and propagates it whole, so a master's keywords end there too.
+   * Compares an argument with a lower-case keyword, ignoring case. Redis stops comparing at a NUL
+   * byte but propagates the whole argument, so keywords from a master also end at the first NUL.
    */
   public boolean is(int argument, byte[] lowerCaseWord) {
     int length = request.length(argument);
@@ -201,7 +208,7 @@ public final class Call {
         && Memory.equalIgnoreCase(address, wordLength, lowerCaseWord);
   }
 
-  /** An argument as the keyword that {@link #is} takes it for, in lower case. Allocates. */
+  /** Returns an argument as a lower-case keyword, by the same rules as {@link #is}. Allocates. */
   public String keyword(int argument) {
     String text = request.text(argument).toLowerCase(Locale.ROOT);
     int end = client.isMasterOrInternal() ? text.indexOf(0) : -1;
@@ -212,7 +219,7 @@ public final class Call {
     return request.text(argument);
   }
 
-  /** The hash of a key argument; the first key's was computed on the I/O thread already. */
+  /** The hash of a key argument. The I/O thread has precomputed it for the first key. */
   public long keyHash(int argument) {
     if (argument == command.firstKey() && request.command() == command) {
       return request.keyHash();
@@ -229,7 +236,7 @@ public final class Call {
     return longArgument(argument, CommandError.NOT_AN_INTEGER);
   }
 
-  /** An argument as a signed 64-bit integer, or the given error. */
+  /** Parses an argument as a signed 64-bit integer, or throws the given error. */
   public long longArgument(int argument, CommandError otherwise) {
     long at = request.address(argument);
     int bytes = request.length(argument);
@@ -240,14 +247,14 @@ public final class Call {
   }
 
   /**
-   * Says that the command changed the dataset {@code count} times. Unless the handler gives other
-   * effects through {@link #effect}, the command goes to the replication stream as it arrived.
+   * Records {@code count} changes to the dataset. The command is propagated verbatim unless the
+   * handler replaces it through {@link #effect}.
    */
   public void changed(long count) {
     changes += count;
   }
 
-  /** Says that the command changed the dataset once. */
+  /** Records one change to the dataset. */
   public void changed() {
     changes++;
   }
@@ -262,15 +269,16 @@ public final class Call {
   }
 
   /**
-   * Nothing is propagated although the dataset changed (the change speaks for itself elsewhere).
+   * Suppresses propagation of this command although it changed the dataset; the change is covered
+   * elsewhere.
    */
   public void withoutPropagation() {
     replaced = true;
   }
 
   /**
-   * Says that what expired under the command is propagated key by key, not as one transaction. A
-   * transaction or a script around the command stays one.
+   * Propagates the expirations triggered by this command individually instead of in MULTI/EXEC. An
+   * enclosing transaction or script stays atomic.
    */
   public void expiredApart() {
     if (effects.count() > 1 && !client.mayNotBlock()) {
@@ -278,7 +286,7 @@ public final class Call {
     }
   }
 
-  /** Propagates the command as it arrived even though it changed no key. */
+  /** Propagates the command verbatim even though it changed no key. */
   public void propagateAnyway() {
     if (changes == 0 && !replaced) {
       replaced = true;
@@ -287,8 +295,8 @@ public final class Call {
   }
 
   /**
-   * Says that the value of a key argument changed, after it has: whoever watches it will fail its
-   * EXEC, and whoever waits for it is looked at when the unit is over.
+   * Call after modifying a key argument. Clients that WATCH the key will fail their EXEC, and
+   * clients blocked on it are rechecked after the current command or transaction.
    */
   public void keyChanged(int argument) {
     if ((watches.watchedKeys() | waiters.waitedKeys() | tracked.interest()) != 0) {
@@ -297,7 +305,7 @@ public final class Call {
     }
   }
 
-  /** Says that the value of a key in some database changed, after it has. */
+  /** Call after modifying a key in the given database. */
   public void keyChanged(Database database, long keyAddress, int keyLength, long hash) {
     if ((watches.watchedKeys() | waiters.waitedKeys() | tracked.interest()) != 0) {
       watches.touched(database, keyAddress, keyLength, hash);
@@ -307,8 +315,8 @@ public final class Call {
   }
 
   /**
-   * As {@link #keyChanged(int)}, for a change that cannot be what anybody waits for: entries were
-   * taken out of a stream.
+   * Like {@link #keyChanged(int)}, for a change that cannot unblock any client, such as removing
+   * stream entries.
    */
   public void keyReduced(int argument) {
     if ((watches.watchedKeys() | tracked.interest()) != 0) {
@@ -318,22 +326,25 @@ public final class Call {
     }
   }
 
-  /** Says that a whole database, or all of them, went (FLUSHDB, FLUSHALL). */
+  /** Signals that one or all databases were flushed (FLUSHDB, FLUSHALL). */
   public void databaseFlushed() {
     tracked.flushed();
   }
 
-  /** Sets who is told of changed keys for those that keep copies of them. */
+  /** Sets the listener that invalidates client-side caches when keys change. */
   public void onKeyChange(TrackedKeys listener) {
     this.tracked = listener;
   }
 
-  /** The client whose command runs now, or whose transaction or script; null between units. */
+  /** The client whose command, transaction or script is running; otherwise null. */
   public @Nullable Client current() {
     return current;
   }
 
-  /** Says whose unit begins, or with null that it has ended. Only the dispatcher calls it. */
+  /**
+   * Sets the running client, or null when its command or transaction ends. Called only by the
+   * dispatcher.
+   */
   public void current(@Nullable Client client) {
     this.current = client;
     boolean leaves = client != null && client.isNoTouch();
@@ -343,23 +354,23 @@ public final class Call {
     }
   }
 
-  /** Sets who is told of {@link #notify}; there is one, or none. */
+  /** Sets the single listener for {@link #notify}; null removes it. */
   public void onKeyEvent(@Nullable KeyEventListener listener) {
     this.keyEvents = listener;
   }
 
   /**
-   * Tells of an event for keyspace notifications.
+   * Emits a keyspace notification.
    *
    * @param eventClass one bit of {@link dev.millrace.engine.config.KeyspaceEvents}
-   * @param event its name, such as {@code lpush}
-   * @param argument index of the key it happened to, in the client's database
+   * @param event the event name, such as {@code lpush}
+   * @param argument index of the affected key, which is in the client's database
    */
   public void notify(int eventClass, String event, int argument) {
     notify(eventClass, event, database(), request.address(argument), request.length(argument));
   }
 
-  /** As {@link #notify(int, String, int)}, for a key anywhere. */
+  /** Like {@link #notify(int, String, int)}, for any key in any database. */
   public void notify(
       int eventClass, String event, Database database, long keyAddress, int keyLength) {
     KeyEventListener listener = keyEvents;
@@ -374,12 +385,12 @@ public final class Call {
     }
   }
 
-  /** The size of the reply of the command that ended last. */
+  /** The reply size of the last completed command. */
   public long replyBytes() {
     return replyBytes;
   }
 
-  /** Sets it; only the dispatcher does. */
+  /** Called only by the dispatcher. */
   public void replyBytes(long bytes) {
     replyBytes = bytes;
   }
@@ -398,7 +409,7 @@ public final class Call {
     return watches;
   }
 
-  /** Who waits for keys; a command that must wait says so there. */
+  /** The registry of clients blocked on keys, used by blocking commands. */
   public KeyWaiters waiters() {
     return waiters;
   }

@@ -8,11 +8,10 @@ import dev.millrace.engine.protocol.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the executor knows of one connection: selected database, protocol, transaction, replies.
+ * The executor's state for one connection: selected database, protocol, transaction and replies.
  *
- * <p>A client has at most one batch of requests with the executor. When a command cannot be
- * answered yet (WAIT, CLIENT PAUSE, output nobody reads), the batch stays here with the index of
- * the command to go on with.
+ * <p>The executor holds at most one request batch per client. If a command cannot complete yet
+ * (WAIT, CLIENT PAUSE, unread output), the batch is kept here with the index at which to resume.
  *
  * <p>Owned by: executor thread.
  */
@@ -23,7 +22,7 @@ public final class Client {
     OFF,
     SKIP_NEXT,
     SKIP,
-    /** The connection carries the replication stream, and no reply ever again. */
+    /** The connection carries the replication stream; replies are permanently disabled. */
     STREAM
   }
 
@@ -35,39 +34,42 @@ public final class Client {
 
   private enum Stage {
     OPEN,
-    /** No further command runs; it is closed when its replies are sent. */
+    /** No further commands run; the connection closes once its replies are sent. */
     CLOSING,
     KILLED
   }
 
-  /** What a client waits for, with the executor told when its time is over. */
+  /** Callbacks of the operation that a client is blocked on. */
   public interface Blocker {
-    /** The deadline passed: write the reply a timeout gives. */
+    /** Called when the deadline passes; writes the timeout reply. */
     void timedOut(Client client);
 
-    /** The wait is ended with an error (CLIENT UNBLOCK, a change of role): write it. */
+    /** Writes the error that ends the wait (CLIENT UNBLOCK or a role change). */
     default void refused(Client client, String error) {
       client.reply().error(error);
     }
 
-    /** The client is gone or unblocked by another: forget it. */
+    /**
+     * Called when the client disconnects or is unblocked externally; must unregister the client.
+     */
     void abandoned(Client client);
 
     /**
-     * The transaction in which the wait began has run; its reply is not sent yet.
+     * Called after the transaction that started the wait has run, before its reply is sent.
      *
-     * @param replyStart where that begins in what is written for the client
+     * @param replyStart offset of the EXEC reply in the client's pending output
      */
     default void executed(long replyStart) {}
 
-    /** Whether a change of role, and CLIENT UNBLOCK, may end the wait. */
+    /** Whether a role change or CLIENT UNBLOCK may end the wait. */
     default boolean isInterruptible() {
       return true;
     }
 
     /**
-     * Whether it waits for something that may never happen. Such a wait ends with the client's
-     * input. Any other is work of the server, and a half-closed client gets its reply.
+     * Whether the awaited event may never happen. If so, the wait is cancelled when the client's
+     * input closes. Otherwise the client is waiting for server work, and gets its reply even after
+     * a half-close.
      */
     default boolean isOpenEnded() {
       return true;
@@ -128,12 +130,12 @@ public final class Client {
     this.lastInteractionMillis = nowMillis;
   }
 
-  /** Its number, never used again by another client of this process. */
+  /** The client ID, never reused within this process. */
   public long id() {
     return id;
   }
 
-  /** The I/O side; null for the server's own client, which replays the log. */
+  /** The network connection; null for the internal client that replays the AOF. */
   public @Nullable Connection connection() {
     return connection;
   }
@@ -146,7 +148,7 @@ public final class Client {
     return transaction;
   }
 
-  /** The keys it watches. */
+  /** The client's WATCH state. */
   public Watcher watcher() {
     return watcher;
   }
@@ -189,7 +191,7 @@ public final class Client {
     return lastInteractionMillis;
   }
 
-  /** Notes a command for CLIENT LIST's idle and cmd. */
+  /** Updates the {@code idle} and {@code cmd} fields of CLIENT LIST. */
   public void interacted(long nowMillis, @Nullable Command command) {
     this.lastInteractionMillis = nowMillis;
     if (command != null) {
@@ -220,8 +222,8 @@ public final class Client {
   }
 
   /**
-   * Ends a command: a CLIENT REPLY SKIP that it was does nothing yet, the command after it is the
-   * one whose reply is dropped.
+   * Advances the CLIENT REPLY SKIP state after a command. SKIP drops the reply of the command that
+   * follows it.
    */
   public void afterCommand() {
     if (replyMode == ReplyMode.SKIP_NEXT) {
@@ -238,19 +240,19 @@ public final class Client {
         || replyMode == ReplyMode.STREAM;
   }
 
-  /** True when the connection is to be closed after what has been replied so far. */
+  /** Whether the connection will close after its pending replies. */
   public boolean isClosing() {
     return stage != Stage.OPEN;
   }
 
-  /** Closes the connection once what has been replied so far is sent; no further command runs. */
+  /** Closes the connection after its pending replies are sent. No further commands run. */
   public void closeAfterReply() {
     if (stage == Stage.OPEN) {
       stage = Stage.CLOSING;
     }
   }
 
-  /** Closes the connection at once; what is under way is dropped and nothing more is run. */
+  /** Closes the connection immediately, discarding pending requests and replies. */
   public void kill() {
     stage = Stage.KILLED;
     if (connection != null) {
@@ -258,12 +260,12 @@ public final class Client {
     }
   }
 
-  /** True once {@link #kill} was called: to others the client is gone. */
+  /** True after {@link #kill}; the client is then no longer visible to other clients. */
   public boolean isKilled() {
     return stage == Stage.KILLED;
   }
 
-  /** Whether its wait is over and what it sent after the command that waited has not run yet. */
+  /** Whether the client has been unblocked but has not yet resumed its remaining commands. */
   public boolean isUnblocked() {
     return hold == Hold.RELEASED;
   }
@@ -277,12 +279,12 @@ public final class Client {
     this.masterOrInternal = value;
   }
 
-  /** The address of the master this client stands for; null for every other client. */
+  /** The master's address if this client represents the master link; otherwise null. */
   public @Nullable String master() {
     return master;
   }
 
-  /** Stands for the master at this address. */
+  /** Marks this client as the link to the master at the given address. */
   public void master(String address) {
     this.master = address;
   }
@@ -291,7 +293,7 @@ public final class Client {
     return options;
   }
 
-  /** Whether its commands leave alone when a key was used last, and how often (CLIENT NO-TOUCH). */
+  /** Whether this client's commands leave LRU/LFU data unchanged (CLIENT NO-TOUCH). */
   public boolean isNoTouch() {
     return noTouch;
   }
@@ -300,7 +302,7 @@ public final class Client {
     this.noTouch = value;
   }
 
-  /** Whether it was sent here for its next command, though the slot is another's yet (ASKING). */
+  /** Whether the client sent ASKING, which allows its next command on a slot being imported. */
   public boolean isAsking() {
     return asking;
   }
@@ -309,12 +311,12 @@ public final class Client {
     this.asking = value;
   }
 
-  /** The batch with the executor, or null. */
+  /** The request batch that the executor is processing, or null. */
   public @Nullable RequestBatch batch() {
     return batch;
   }
 
-  /** Takes a batch (its first command is next) or, with null, is done with it. */
+  /** Starts a new batch at its first command; null clears the batch. */
   public void batch(@Nullable RequestBatch value) {
     this.batch = value;
     this.nextCommand = 0;
@@ -337,14 +339,14 @@ public final class Client {
     return blocker;
   }
 
-  /** When its wait is over, by the executor's clock; 0 for never. */
+  /** The blocking deadline on the executor's clock; 0 means no timeout. */
   public long blockedUntilMillis() {
     return blockedUntilMillis;
   }
 
   /**
-   * Moves {@code into} to the command it waits in, whose bytes stay where they are meanwhile. Only
-   * while it {@link #isBlocked}.
+   * Points {@code into} at the blocked command, whose bytes stay in place during the wait. Valid
+   * only while {@link #isBlocked}.
    */
   public void selectBlocked(Request into) {
     RequestBatch held = batch;
@@ -352,7 +354,9 @@ public final class Client {
     held.select(nextCommand - 1, into);
   }
 
-  /** Sets what the client waits for; {@code untilMillis} 0 means for ever. Use {@link Clients}. */
+  /**
+   * Sets the blocker and its deadline (0 for no timeout). Call this only through {@link Clients}.
+   */
   void block(@Nullable Blocker value, long untilMillis) {
     this.blocker = value;
     this.blockedUntilMillis = untilMillis;
@@ -372,7 +376,7 @@ public final class Client {
     this.hold = value;
   }
 
-  /** True when it is on the list of clients whose replies go out at the end of this round. */
+  /** Whether the client is queued to have its replies flushed at the end of this round. */
   public boolean isOutputPending() {
     return outputPending;
   }
@@ -381,7 +385,7 @@ public final class Client {
     this.outputPending = value;
   }
 
-  /** True when what waits to be sent to it may tell of the dataset. */
+  /** Whether the client's unsent output may depend on the dataset. */
   public boolean sawData() {
     return seen != Seen.NOTHING;
   }
@@ -390,17 +394,23 @@ public final class Client {
     seen = value ? Seen.KEYS : Seen.NOTHING;
   }
 
-  /** It has published a message, which joins the stream like a write but shows no key. */
+  /**
+   * Records that the client published a message, which is replicated like a write but exposes no
+   * keys.
+   */
   public void published() {
     seen = seen == Seen.NOTHING ? Seen.CHANNELS : seen;
   }
 
-  /** Whether {@link #sawData} is true for more than {@link #published}. */
+  /**
+   * Whether the unsent output may depend on keys. Unlike {@link #sawData}, ignores {@link
+   * #published}.
+   */
   public boolean sawKeys() {
     return seen == Seen.KEYS;
   }
 
-  /** Whether its unsent output contains a message that it did not request. */
+  /** Whether the unsent output contains an unsolicited message. */
   public boolean gotMessage() {
     return gotMessage;
   }
@@ -409,7 +419,9 @@ public final class Client {
     this.gotMessage = value;
   }
 
-  /** How many of its replies are held back until the stream is safe up to where they stand. */
+  /**
+   * Number of this client's replies held in the reply gate until their replication offset is safe.
+   */
   public int repliesHeld() {
     return repliesHeld;
   }
@@ -423,17 +435,17 @@ public final class Client {
     return writtenOffset;
   }
 
-  /** Notes where the stream stood after a command of this client had added to it. */
+  /** Records the replication offset after a write by this client. */
   public void wroteUpTo(long offset) {
     this.writtenOffset = offset;
   }
 
-  /** True when a command that would wait must answer at once: inside EXEC. */
+  /** Whether blocking commands must return immediately, as inside EXEC. */
   public boolean mayNotBlock() {
     return executing || connection == null;
   }
 
-  /** True while a script that it called runs, in whose midst other clients may be served. */
+  /** True while this client's script is running. Other clients may be served during the script. */
   public boolean runsScript() {
     return runsScript;
   }
@@ -447,15 +459,15 @@ public final class Client {
     return executing;
   }
 
-  /** EXEC begins to run its queue. */
+  /** Marks the start of EXEC. */
   public void executing() {
     executing = true;
   }
 
   /**
-   * EXEC has run the queue; whoever waits for a command in it is told.
+   * Marks the end of EXEC, and notifies the blocker if a queued command is waiting.
    *
-   * @param replyStart where EXEC's reply begins in what is written
+   * @param replyStart offset of the EXEC reply in the pending output
    */
   public void executed(long replyStart) {
     executing = false;
@@ -465,16 +477,16 @@ public final class Client {
   }
 
   /**
-   * Whether it is sent the replication stream or a dataset. Until it asks for that it is a client
-   * like any other, whatever it said of itself by REPLCONF.
+   * Whether the client receives the replication stream or a full sync. Until it requests a sync it
+   * is a normal client, regardless of any REPLCONF it has sent.
    */
   public boolean isReplica() {
     return replyMode == ReplyMode.STREAM;
   }
 
   /**
-   * What it said of itself as a replica, or null: set by the replication commands, opaque to
-   * others.
+   * The replica's handshake state, or null. Set by the replication commands and opaque to other
+   * code.
    */
   public @Nullable Object replica() {
     return replica;
@@ -484,7 +496,7 @@ public final class Client {
     this.replica = value;
   }
 
-  /** What it listens to, or null when it never did: set by publish/subscribe. */
+  /** The client's Pub/Sub subscriptions, or null if it has never subscribed. */
   public @Nullable Subscriptions subscriptions() {
     return subscriptions;
   }
@@ -493,12 +505,12 @@ public final class Client {
     this.subscriptions = value;
   }
 
-  /** True while it listens to a channel or a pattern. */
+  /** Whether the client is subscribed to any channel or pattern. */
   public boolean isSubscriber() {
     return subscriptions != null && subscriptions.any();
   }
 
-  /** True while it is shown every command (MONITOR). */
+  /** Whether the client is in MONITOR mode. */
   public boolean isMonitor() {
     return monitor;
   }
@@ -507,7 +519,7 @@ public final class Client {
     this.monitor = value;
   }
 
-  /** In whose name it speaks. */
+  /** The client's ACL user. */
   public User user() {
     return user;
   }
@@ -516,7 +528,7 @@ public final class Client {
     this.user = value;
   }
 
-  /** How it tracks keys, or null: set by key tracking, opaque to others. */
+  /** The CLIENT TRACKING state, or null. Set by key tracking and opaque to other code. */
   public @Nullable Object tracking() {
     return tracking;
   }
@@ -525,7 +537,7 @@ public final class Client {
     this.tracking = value;
   }
 
-  /** Keeps message bytes back while replies are dropped; see {@link #releaseAside}. */
+  /** Defers a message while replies are being dropped; see {@link #releaseAside}. */
   public void putAside(long address, long bytes) {
     if (aside == null) {
       aside = new DeferredMessages();
@@ -533,7 +545,7 @@ public final class Client {
     aside.add(address, bytes);
   }
 
-  /** Writes what was put aside: no reply that is to be dropped is under way. */
+  /** Writes the deferred messages. Call it only when no reply is about to be dropped. */
   public void releaseAside() {
     if (aside != null) {
       aside.writeTo(reply);
@@ -541,7 +553,7 @@ public final class Client {
     }
   }
 
-  /** Bytes written for it that its socket has not taken. */
+  /** Output bytes not yet written to the client's socket. */
   public long waitingBytes() {
     return reply.bytesPending()
         + (aside == null ? 0 : aside.length())
@@ -552,7 +564,10 @@ public final class Client {
     return counted;
   }
 
-  /** Since when it is over the soft limit of its output, in milliseconds; 0 when it is not. */
+  /**
+   * The time in milliseconds at which the client exceeded its soft output limit; 0 if it is below
+   * the limit.
+   */
   public long overSoftLimitSince() {
     return overSoftLimitSince;
   }

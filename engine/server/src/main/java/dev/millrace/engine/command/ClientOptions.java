@@ -1,8 +1,8 @@
 package dev.millrace.engine.command;
 
 /**
- * What a client has said about itself and how it wants to be served. The options that every command
- * reads are in {@link Client}.
+ * Options and metadata set by the client. The options that every command reads are in {@link
+ * Client}.
  *
  * <p>Owned by: executor thread.
  */
@@ -14,7 +14,7 @@ public final class ClientOptions {
   private String libraryName = "";
   private String libraryVersion = "";
 
-  /** RESET, which keeps what describes the client library. */
+  /** Handles RESET, which preserves the client library information. */
   public void reset() {
     noEvict = false;
     debugsScripts = false;

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every connected client, the ones whose replies must go out, the ones that wait, and the ones that
- * can go on.
+ * The registry of connected clients. Also tracks which clients have pending output, are blocked, or
+ * are ready to resume.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,28 +32,28 @@ public final class Clients {
 
   private Supplier<@Nullable MasterPeer> master = () -> null;
 
-  // Not by Comparator's own combinators, whose code is made anew at each start.
+  // Written by hand, because Comparator's combinators generate code at every startup.
   private static int byDeadline(Client one, Client other) {
     int earlier = Long.compare(one.blockedUntilMillis(), other.blockedUntilMillis());
     return earlier != 0 ? earlier : Long.compare(one.id(), other.id());
   }
 
-  /** Sets who counts the errors that end waits. Only while the server starts. */
+  /** Sets the listener that counts errors sent to unblocked clients. Call only during startup. */
   public void onError(Consumer<String> listener) {
     this.errors = listener;
   }
 
-  /** Sets who knows the link to the master. Only while the server starts. */
+  /** Sets the supplier of the master link. Call only during startup. */
   public void master(Supplier<@Nullable MasterPeer> link) {
     this.master = link;
   }
 
-  /** The link to this server's master while it is up; it is none of {@link #all}. */
+  /** The link to this server's master, if it is up. It is not included in {@link #all}. */
   public @Nullable MasterPeer master() {
     return master.get();
   }
 
-  /** A number for a new client. */
+  /** Allocates a client ID. */
   public long nextId() {
     return nextId++;
   }
@@ -62,7 +62,7 @@ public final class Clients {
     byId.put(client.id(), client);
   }
 
-  /** Forgets a client whose connection is gone; whatever it waited for is told. */
+  /** Removes a disconnected client and notifies its blocker, if any. */
   public void remove(Client client) {
     byId.remove(client.id());
     pauses.forget(client);
@@ -86,14 +86,12 @@ public final class Clients {
     return byId.size();
   }
 
-  /** Clients that wait, be it for a key or for a pause to end. */
+  /** Number of clients that are blocked or waiting for a pause to end. */
   public int blockedCount() {
     return blockedCount + pauses.waitingCount();
   }
 
-  /**
-   * Notes that replies were written for a client; they leave at the end of the executor's round.
-   */
+  /** Schedules the client's replies to be flushed at the end of the executor's round. */
   public void wrote(Client client) {
     if (!client.isOutputPending()) {
       client.outputPending(true);
@@ -101,15 +99,15 @@ public final class Clients {
     }
   }
 
-  /** The clients whose output leaves now; the caller clears the list. */
+  /** The clients with output to flush. The caller clears the list. */
   public List<Client> withOutput() {
     return withOutput;
   }
 
   /**
-   * Makes a client wait.
+   * Blocks a client.
    *
-   * @param untilMillis when {@code blocker} is to be told of a timeout; 0 for never
+   * @param untilMillis deadline at which {@code blocker} times out; 0 for no timeout
    */
   public void block(Client client, Client.Blocker blocker, long untilMillis) {
     client.block(blocker, untilMillis);
@@ -120,10 +118,10 @@ public final class Clients {
   }
 
   /**
-   * Ends a client's wait, its reply written: the rest of its batch runs in this round.
+   * Unblocks a client whose reply has been written. The rest of its batch runs in this round.
    *
-   * @param replyMark the reply's {@link dev.millrace.engine.protocol.ReplyWriter#bytesPending}
-   *     before that reply, which is dropped if the client wants none (CLIENT REPLY)
+   * @param replyMark {@link dev.millrace.engine.protocol.ReplyWriter#bytesPending} before the reply
+   *     was written, used to drop it if CLIENT REPLY has disabled replies
    */
   public void unblock(Client client, long replyMark) {
     assert client.isBlocked();
@@ -142,7 +140,7 @@ public final class Clients {
     blockedCount--;
   }
 
-  /** Tells the blockers whose time is over. */
+  /** Times out the blocked clients whose deadline has passed. */
   public void expireBlocked(long nowMillis) {
     while (!deadlines.isEmpty() && deadlines.first().blockedUntilMillis() <= nowMillis) {
       Client client = deadlines.first();
@@ -155,15 +153,15 @@ public final class Clients {
     }
   }
 
-  /** When the first of the waits with a deadline is over; {@link Long#MAX_VALUE} without any. */
+  /** The earliest blocking deadline, or {@link Long#MAX_VALUE} if there is none. */
   public long firstDeadlineMillis() {
     return deadlines.isEmpty() ? Long.MAX_VALUE : deadlines.first().blockedUntilMillis();
   }
 
   /**
-   * Ends a wait before its time (CLIENT UNBLOCK).
+   * Unblocks a client early (CLIENT UNBLOCK).
    *
-   * @param error the reply, without its dash; null to answer as a timeout does
+   * @param error the error reply without the leading dash, or null to send the timeout reply
    */
   public void endWait(Client client, @Nullable String error) {
     Client.Blocker blocker = client.blocker();
@@ -180,8 +178,8 @@ public final class Clients {
   }
 
   /**
-   * Ends every wait for keys or replicas with Redis's words for a change of role, and closes those
-   * connections: what was waited for may never come to a replica.
+   * Unblocks all clients waiting for keys or replicas with Redis's role change error, and
+   * disconnects them. On a replica, the awaited event might never happen.
    */
   public void roleChanged() {
     demotions++;
@@ -197,12 +195,12 @@ public final class Clients {
     }
   }
 
-  /** Puts a client aside until {@link #resume}; its batch stays with it. */
+  /** Suspends a client until {@link #resume}. The client keeps its batch. */
   public void suspend(Client client, Hold why) {
     client.hold(why);
   }
 
-  /** Lets a suspended client go on in this round. */
+  /** Resumes a suspended client in this round. */
   public void resume(Client client) {
     if (client.isSuspended()) {
       letGoOn(client);
@@ -219,7 +217,7 @@ public final class Clients {
         && (connection == null || connection.isClosing() || !connection.isOpen());
   }
 
-  /** The next client that can go on, or null. */
+  /** The next client that is ready to resume, or null. */
   public @Nullable Client pollRunnable() {
     Client next = runnable.poll();
     if (next != null && next.isUnblocked()) {
@@ -233,17 +231,17 @@ public final class Clients {
     runnable.add(client);
   }
 
-  /** True when a client waits to go on. */
+  /** Whether any client is ready to resume. */
   public boolean hasRunnable() {
     return !runnable.isEmpty();
   }
 
-  /** Why commands wait before they run. */
+  /** The pauses that can delay commands. */
   public Pauses pauses() {
     return pauses;
   }
 
-  /** How often {@link #roleChanged} was called. */
+  /** Number of calls to {@link #roleChanged}. */
   public long demotions() {
     return demotions;
   }

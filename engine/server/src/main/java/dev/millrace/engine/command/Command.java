@@ -14,13 +14,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One command as one declared unit: name, arity, flags, key positions, documentation, handler.
+ * The declaration of a command: name, arity, flags, key positions, documentation and handler.
  * Dispatch, {@code COMMAND}, {@code COMMAND DOCS}, key extraction and ACL categories all read it,
- * so that adding a command touches one place.
+ * so a new command is added in one place.
  *
- * <p>A container such as CONFIG has subcommands and as a rule no handler of its own.
+ * <p>A container such as CONFIG has subcommands and usually no handler of its own.
  *
- * <p>Immutable once its table has numbered it, but for {@link #statistics()}, which the executor
+ * <p>Immutable once its table has numbered it, except for {@link #statistics()}, which the executor
  * thread owns.
  */
 public final class Command implements KnownCommand {
@@ -48,13 +48,13 @@ public final class Command implements KnownCommand {
   private final Predicate<Request> amidstScript;
   private final CommandStatistics statistics = new CommandStatistics();
 
-  // The flags every dispatch asks for, spread out so that each costs one field read.
+  // Flags checked on every dispatch, cached so that each costs one field read.
   private final boolean write;
   private final boolean touchesData;
   private final boolean denyOom;
   private final boolean showsItself;
 
-  /** Whether it, or one of its subcommands, waits for a preparation. */
+  /** Whether this command or any of its subcommands has a preparation step. */
   private final boolean isPrepared;
 
   private final int firstKey;
@@ -65,16 +65,16 @@ public final class Command implements KnownCommand {
   private int number = -1;
 
   /**
-   * Tells what a request is to the server's state where its command does not say: a script's own
-   * flags may.
+   * Supplies a request's effective flags when they depend on its arguments, as with a script that
+   * declares its own flags.
    */
   @FunctionalInterface
   public interface Judgement {
-    /** A command that is refused like the request, or null for the request's own. */
+    /** Returns a command with the request's effective flags, or null to use the declared flags. */
     @Nullable Command of(Request request);
   }
 
-  /** Finds the keys of a command that is about another one. */
+  /** Finds the keys of a command that wraps another command. */
   @FunctionalInterface
   public interface Keys {
     /** As {@link KeyFinder#find}. */
@@ -154,17 +154,17 @@ public final class Command implements KnownCommand {
     return java.util.Collections.unmodifiableSet(all);
   }
 
-  /** Begins the declaration of a command; the name is in lower case, without its container's. */
+  /** Starts a command declaration. The name is in lower case and excludes the container's name. */
   public static Builder named(String name) {
     return new Builder(name);
   }
 
-  /** Its name in lower case; for a subcommand only its own word. */
+  /** The lower-case name; for a subcommand, without the container's name. */
   public String name() {
     return name;
   }
 
-  /** The name with its container's before a bar, as in {@code config|get}. */
+  /** The name qualified by the container's name, as in {@code config|get}. */
   public String fullName() {
     return parent == null ? name : parent.name + "|" + name;
   }
@@ -173,12 +173,12 @@ public final class Command implements KnownCommand {
     return nameBytes;
   }
 
-  /** Its number in its table, from 0, each subcommand having one too. */
+  /** The zero-based ID within the command table. Each subcommand has its own. */
   public int number() {
     return number;
   }
 
-  /** Numbers it and its subcommands; returns the next free number. */
+  /** Assigns IDs to this command and its subcommands; returns the next free ID. */
   int number(int first) {
     number = first;
     int next = first + 1;
@@ -188,12 +188,15 @@ public final class Command implements KnownCommand {
     return next;
   }
 
-  /** Number of arguments, name (and container's name) included; negative: at least that many. */
+  /**
+   * The argument count, including the command and container names. A negative value -n means at
+   * least n.
+   */
   public int arity() {
     return arity;
   }
 
-  /** True when a call with {@code argc} arguments has the right number of them. */
+  /** Whether {@code argc} satisfies the arity. */
   public boolean accepts(int argc) {
     return arity >= 0 ? argc == arity : argc >= -arity;
   }
@@ -224,7 +227,7 @@ public final class Command implements KnownCommand {
     return 1L << mark.ordinal();
   }
 
-  /** Whether others may have {@code request}, one of this command, run in the midst of a script. */
+  /** Whether another client may run this request while a script is busy. */
   public boolean runsAmidstScript(Request request) {
     return has(CommandFlag.ALLOW_BUSY) && amidstScript.test(request);
   }
@@ -234,7 +237,7 @@ public final class Command implements KnownCommand {
     return write;
   }
 
-  /** True for a command that reads the keyspace or may change it, by itself or by a script. */
+  /** Whether the command reads or may modify the keyspace, directly or through a script. */
   public boolean touchesData() {
     return touchesData;
   }
@@ -245,8 +248,8 @@ public final class Command implements KnownCommand {
   }
 
   /**
-   * True when whatever the state of the server is, it refuses both commands or neither: they do not
-   * differ in anything that it is refused by.
+   * Whether both commands have the same admission flags, so that every server state rejects either
+   * both or neither.
    */
   public boolean isRefusedLike(Command other) {
     return write == other.write
@@ -259,8 +262,8 @@ public final class Command implements KnownCommand {
   }
 
   /**
-   * What the server's state is asked about when {@code request}, one of this command, wants to run:
-   * whether it writes, needs memory, reads what may be out of date.
+   * Returns the command whose flags apply to this request in admission checks: whether it writes,
+   * needs memory or may read stale data.
    */
   public Command judged(Request request) {
     if (judgement == null || !accepts(request.argc())) {
@@ -270,7 +273,7 @@ public final class Command implements KnownCommand {
     return other == null ? this : other;
   }
 
-  /** The subcommand that {@code request} names, one of this command; this where it names none. */
+  /** Returns the subcommand named by the request, or this command if there is none. */
   public Command called(Request request) {
     Command child = request.argc() < 2 ? null : subcommand(request);
     return child == null ? this : child;
@@ -286,12 +289,15 @@ public final class Command implements KnownCommand {
     return null;
   }
 
-  /** What must be over before {@code request}, one of this command, runs; null for most. */
+  /** The preparation that must finish before the request runs; null for most commands. */
   public @Nullable Preparation preparation(Request request) {
     return isPrepared ? called(request).preparation : null;
   }
 
-  /** True for a command that MONITOR shows before what it runs, not after (scripts). */
+  /**
+   * Whether MONITOR shows this command before the commands it invokes instead of after them, as for
+   * scripts.
+   */
   public boolean showsItself() {
     return showsItself;
   }
@@ -305,7 +311,7 @@ public final class Command implements KnownCommand {
     return keySpecs;
   }
 
-  /** Who finds its keys where its specs cannot tell; null for most. */
+  /** The custom key finder, used if the key specs are insufficient; null for most commands. */
   @Nullable Keys keysOf() {
     return keysOf;
   }
@@ -334,7 +340,7 @@ public final class Command implements KnownCommand {
     return arguments;
   }
 
-  /** Subcommands by their word, in order of declaration; empty when this is no container. */
+  /** Subcommands by name, in declaration order; empty unless this is a container. */
   public Map<String, Command> subcommands() {
     return subcommands;
   }
@@ -343,7 +349,7 @@ public final class Command implements KnownCommand {
     return !subcommands.isEmpty();
   }
 
-  /** The work; for a container what it does without a subcommand (COMMAND), or null. */
+  /** The handler. For a container, it handles calls without a subcommand (COMMAND) or is null. */
   public @Nullable CommandHandler handler() {
     return handler;
   }
@@ -368,7 +374,7 @@ public final class Command implements KnownCommand {
     return step;
   }
 
-  /** Counters of its calls. Owned by: executor thread. */
+  /** Call statistics. Owned by: executor thread. */
   public CommandStatistics statistics() {
     return statistics;
   }
@@ -378,7 +384,7 @@ public final class Command implements KnownCommand {
     return fullName();
   }
 
-  /** Declares one command, part by part. */
+  /** Builds a command declaration. */
   public static final class Builder {
     private final String name;
     private int arity;
@@ -439,7 +445,7 @@ public final class Command implements KnownCommand {
       return this;
     }
 
-    /** Narrows down {@link CommandFlag#ALLOW_BUSY} to some of its requests. */
+    /** Restricts {@link CommandFlag#ALLOW_BUSY} to the requests that match the predicate. */
     public Builder amidstScript(Predicate<Request> allowed) {
       this.amidstScript = allowed;
       return this;
@@ -462,7 +468,9 @@ public final class Command implements KnownCommand {
       return this;
     }
 
-    /** Where the (first) field or member stands that is looked up under the key. */
+    /**
+     * Sets the argument index of the first field or member that is looked up in the key's value.
+     */
     public Builder member(int position) {
       this.member = position;
       return this;
@@ -508,30 +516,30 @@ public final class Command implements KnownCommand {
       return this;
     }
 
-    /** Sets who finds its keys, which its specs call unknown. */
+    /** Sets a custom key finder, for a command whose key specs are "unknown". */
     public Builder keysOf(Keys finder) {
       this.keysOf = finder;
       return this;
     }
 
-    /** Sets who tells what its requests are to the server's state, see {@link Command#judged}. */
+    /** Sets the source of per-request flags; see {@link Command#judged}. */
     public Builder judgedBy(Judgement judge) {
       this.judgement = judge;
       return this;
     }
 
-    /** Sets what its clients wait for before it runs. */
+    /** Sets a preparation step that must finish before the command runs. */
     public Builder preparedBy(Preparation what) {
       this.preparation = what;
       return this;
     }
 
-    /** The command as declared; subcommands included. */
+    /** Builds the command and its subcommands. */
     public Command build() {
       return build(Interception.NONE);
     }
 
-    /** The same, with somebody who may do its work. */
+    /** Builds the command with its handlers wrapped by the interception. */
     Command build(Interception interception) {
       if (subcommands.isEmpty() && handler == null) {
         throw new IllegalStateException(name + " needs a handler or subcommands");

@@ -1,20 +1,21 @@
 package dev.millrace.engine.command;
 
 /**
- * A command's refusal, in Redis's words: thrown by a handler before it has replied or changed
- * anything, answered by the dispatcher. Carries no stack trace, since it is an ordinary outcome;
- * the constants make the common ones free of allocation.
+ * An error reply with Redis's text. A handler throws it before replying or changing anything, and
+ * the dispatcher sends it to the client. It has no stack trace because it is a normal outcome, and
+ * common errors are preallocated.
  */
 public final class CommandError extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /**
-   * What caused an error, which decides whether a replica may go on after a write that failed (L5).
+   * The cause of an error, which determines whether a replica may continue after a failed write
+   * (L5).
    */
   public enum Kind {
-    /** The arguments, or anything that is not known to be the data: a replica stops. */
+    /** Invalid arguments, or any cause not known to be the data. A replica stops. */
     ARGUMENTS,
-    /** The dataset: a key is missing, or has another type or value. A replica goes on. */
+    /** The dataset: a key is missing or has an unexpected type or value. A replica continues. */
     DATA,
     /** A setting of this server. A replica stops, but another server may accept the command. */
     CONFIGURATION

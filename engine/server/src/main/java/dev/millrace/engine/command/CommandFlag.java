@@ -2,7 +2,7 @@ package dev.millrace.engine.command;
 
 import java.util.Locale;
 
-/** What a command is and where it may run; the words {@code COMMAND INFO} lists, in its order. */
+/** Command flags, in the order in which {@code COMMAND INFO} lists them. */
 public enum CommandFlag {
   WRITE,
   READONLY,
@@ -27,7 +27,7 @@ public enum CommandFlag {
 
   private final String word = name().toLowerCase(Locale.ROOT);
 
-  /** The flag as Redis writes it. */
+  /** The flag's name in Redis. */
   public String word() {
     return word;
   }

@@ -1,14 +1,12 @@
 package dev.millrace.engine.command;
 
-/** The work of one command. Runs on the executor thread and never waits. */
+/** The implementation of a command. Runs on the executor thread and must not block. */
 @FunctionalInterface
 public interface CommandHandler {
   /**
-   * Runs the command: reads {@code call}'s arguments, changes the keyspace, writes exactly one
-   * reply.
+   * Runs the command: reads the arguments, updates the keyspace and writes exactly one reply.
    *
-   * @throws CommandError to answer an error instead; nothing may have been changed or replied
-   *     before
+   * @throws CommandError to reply with an error; must be thrown before any change or reply
    */
   void run(Call call);
 }

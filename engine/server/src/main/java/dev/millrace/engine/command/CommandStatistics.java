@@ -1,7 +1,7 @@
 package dev.millrace.engine.command;
 
 /**
- * What INFO COMMANDSTATS tells of one command.
+ * The INFO COMMANDSTATS counters of one command.
  *
  * <p>Owned by: executor thread.
  */

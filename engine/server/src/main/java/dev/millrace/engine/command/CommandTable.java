@@ -15,10 +15,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every command the server knows, found by the bytes of its name in any case without allocation.
+ * The registry of all commands, with case-insensitive, allocation-free lookup by name.
  *
- * <p>An open-addressed table of power-of-two size, keyed by a multiplicative hash over the
- * case-folded name; filled at start, read by any thread afterwards.
+ * <p>An open-addressed table of power-of-two size, using a multiplicative hash of the case-folded
+ * name. It is filled at startup and may then be read by any thread.
  */
 public final class CommandTable implements CommandLookup {
   private static final int NAME_BYTES_MAX = 64;
@@ -34,13 +34,12 @@ public final class CommandTable implements CommandLookup {
   private int nextNumber;
   private @Nullable Command[] slots = new Command[1024];
 
-  /** Says what the server is there for, before anything is declared. */
+  /** Sets the server mode. Call before declaring any command. */
   public CommandTable of(Mode mode) {
     this.mode = mode;
     return this;
   }
 
-  /** What the server is there for. */
   public Mode mode() {
     return mode;
   }
@@ -56,13 +55,13 @@ public final class CommandTable implements CommandLookup {
     return version;
   }
 
-  /** Says how the keyspace hashes keys, before anybody looks a command up. */
+  /** Sets the keyspace's hash function. Call before any command lookup. */
   public CommandTable on(KeyHashing keys) {
     hashing = keys;
     return this;
   }
 
-  /** Sets who may do the commands' work, before any is declared. */
+  /** Sets the interception that wraps command handlers. Call before declaring any command. */
   public CommandTable around(Interception somebody) {
     interception = somebody;
     return this;
@@ -73,7 +72,9 @@ public final class CommandTable implements CommandLookup {
     return hashing;
   }
 
-  /** Declares a command, unless a server of this mode has none like it. Only at the start. */
+  /**
+   * Registers a command, unless it is unavailable in this server mode. Call only during startup.
+   */
   public void add(Command.Builder declaration) {
     if (!version.isRedis70()) {
       LaterDeclarations.update(declaration);
@@ -98,8 +99,8 @@ public final class CommandTable implements CommandLookup {
   }
 
   /**
-   * Declares a command that Redis 7.0 lacks. With {@code redis-version 7.0} clients and scripts do
-   * not see it, but it is still applied when a master or an AOF has it.
+   * Registers a command added after Redis 7.0. With {@code redis-version 7.0} it is hidden from
+   * clients and scripts, but is still applied from a master or the AOF.
    */
   public void addLater(Command.Builder declaration) {
     add(declaration);
@@ -110,7 +111,7 @@ public final class CommandTable implements CommandLookup {
     }
   }
 
-  /** Notes that a Redis module's commands are declared by {@link #addLater}. */
+  /** Registers an emulated Redis module, whose commands are declared with {@link #addLater}. */
   public void standsInFor(RedisModuleName module) {
     if (!version.isRedis70()) {
       modules.add(module);
@@ -122,12 +123,12 @@ public final class CommandTable implements CommandLookup {
     return Collections.unmodifiableList(modules);
   }
 
-  /** These arguments for a declaration; none with {@code redis-version 7.0}. */
+  /** Returns the given argument declarations, or none with {@code redis-version 7.0}. */
   public Argument[] laterArguments(Argument... arguments) {
     return version.isRedis70() ? new Argument[0] : arguments;
   }
 
-  /** Declares all commands of some groups. Only while the server starts. */
+  /** Registers all commands of the given groups. Call only during startup. */
   public CommandTable addAll(CommandGroup... groups) {
     for (CommandGroup group : groups) {
       group.declare(this);
@@ -178,7 +179,7 @@ public final class CommandTable implements CommandLookup {
     return b >= 'A' && b <= 'Z' ? b + 32 : b;
   }
 
-  /** Finds a command by name in any case; {@code config|get} finds a subcommand. */
+  /** Finds a command by name, ignoring case; {@code config|get} finds a subcommand. */
   public @Nullable Command find(String name) {
     String folded = name.toLowerCase(Locale.ROOT);
     int bar = folded.indexOf('|');
@@ -194,7 +195,7 @@ public final class CommandTable implements CommandLookup {
     return typed;
   }
 
-  /** Those that COMMAND tells of. */
+  /** The commands listed by COMMAND. */
   public Collection<Command> shown() {
     return Collections.unmodifiableList(shown);
   }

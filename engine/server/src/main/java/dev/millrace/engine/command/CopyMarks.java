@@ -7,15 +7,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 
 /**
- * The keys by which a cluster master records that the keys of some slots are only copies of another
- * shard's. A mark is in the first slot of a range, and its value is the last slot. MSET creates
- * marks, DEL removes them when the shard has become the owner, and UNLINK after it has deleted the
- * copies. Backups and AOFs hold these commands, so their meaning cannot change.
+ * Marker keys with which a cluster master records that its keys in a slot range are only copies of
+ * another shard's keys. A mark hashes to the first slot of the range, and its value is the last
+ * slot. MSET creates marks. DEL removes them once the shard owns the slots, and UNLINK removes them
+ * once it has deleted the copies. Backups and AOFs contain these commands, so their meaning must
+ * not change.
  *
- * <p>Threads: any.
+ * <p>Thread-safe.
  */
 public final class CopyMarks {
-  /** What the name of every mark begins with. */
+  /** The key prefix of every mark. */
   public static final String PREFIX = "millrace:copied-up-to:{";
 
   /** The length of every name: two bytes of hash tag and a brace follow the prefix. */
@@ -24,7 +25,7 @@ public final class CopyMarks {
   private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
   private static final int TAG = PREFIX.length();
 
-  /** Of the CRC16 that gives keys their slots. */
+  /** The polynomial of the CRC16 that maps keys to slots. */
   private static final int POLYNOMIAL = 0x11021;
 
   private CopyMarks() {}
@@ -32,7 +33,8 @@ public final class CopyMarks {
   /** The name of the mark in a slot. */
   public static byte[] name(int slot) {
     byte[] name = (PREFIX + "  }").getBytes(StandardCharsets.US_ASCII);
-    // Four checksums belong to a slot, each to one pair of bytes. A brace would end the tag.
+    // Four checksums map to each slot, each produced by one byte pair. Skip pairs with a closing
+    // brace, which would end the hash tag.
     for (int checksum = slot; ; checksum += SlotHashing.SLOTS) {
       int pair = withChecksum(checksum);
       name[TAG] = (byte) (pair >>> Byte.SIZE);
@@ -57,7 +59,7 @@ public final class CopyMarks {
     return length == NAME_BYTES && Memory.equalAscii(address, TAG, PREFIX_BYTES);
   }
 
-  /** Whether a command sets or deletes marks, which may be those of several slots. */
+  /** Whether a command sets or deletes marks. Such a command may span several slots. */
   public static boolean areChangedBy(Request request) {
     return request.argc() > 1 && isMark(request.address(1), request.length(1));
   }

@@ -1,7 +1,7 @@
 package dev.millrace.engine.command;
 
 /**
- * The memory of one client, or the sum of all, at the last count.
+ * The last measured memory usage of one client, or the total for all clients.
  *
  * <p>Owned by: executor thread.
  */
@@ -10,12 +10,12 @@ public final class CountedMemory {
   private long bufferedBytes;
   private boolean retired;
 
-  /** The part that counts for {@code maxmemory}. */
+  /** Memory that counts toward {@code maxmemory}. */
   public long maxmemoryBytes() {
     return maxmemoryBytes;
   }
 
-  /** The rest: unread replies and waiting requests. */
+  /** The remaining memory: unread replies and queued requests. */
   public long bufferedBytes() {
     return bufferedBytes;
   }
@@ -24,7 +24,7 @@ public final class CountedMemory {
     return maxmemoryBytes + bufferedBytes;
   }
 
-  /** Replaces a client's figures, and corrects the sum that they are a part of. */
+  /** Updates a client's usage and applies the difference to the total. */
   public void update(long maxmemory, long buffered, CountedMemory sum) {
     if (retired) {
       return;
@@ -35,7 +35,10 @@ public final class CountedMemory {
     bufferedBytes = buffered;
   }
 
-  /** Takes a client out of the sum for good: a reply may still be written after it is gone. */
+  /**
+   * Permanently removes a client from the total. Later updates are ignored, because a reply may
+   * still be written after a disconnect.
+   */
   public void retire(CountedMemory sum) {
     update(0, 0, sum);
     retired = true;

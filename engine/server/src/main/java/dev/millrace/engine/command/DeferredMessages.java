@@ -5,8 +5,8 @@ import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.Arrays;
 
 /**
- * Messages for a client whose replies are dropped (CLIENT REPLY). Written at once, they would be
- * cut off together with the reply of the running command.
+ * Buffers messages for a client whose replies are being dropped (CLIENT REPLY). If written
+ * immediately, they would be discarded along with the running command's reply.
  *
  * <p>Owned by: executor thread.
  */

@@ -7,9 +7,9 @@ import dev.millrace.engine.value.hash.FieldExpiredListener;
 import dev.millrace.engine.value.hash.HashType;
 
 /**
- * Keys and fields that go without a command of anybody's, because their time is over or memory is
- * short. The stream is told by a DEL or HDEL, before whatever the command that found it adds; who
- * watches or listens hears of it as of any other change.
+ * Propagates expired and evicted keys and expired fields as DEL or HDEL, ahead of the effects of
+ * the command that triggered the deletion. Watchers and subscribers are notified as for any other
+ * change.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,7 +22,7 @@ public final class DeletionPropagation implements FieldExpiredListener {
     this.call = call;
   }
 
-  /** From now on all that goes from {@code keyspace} so is told. */
+  /** Registers the listeners that propagate expiry and eviction in {@code keyspace}. */
   public static void tell(Keyspace keyspace, HashType hashes, Effects effects, Call call) {
     DeletionPropagation to = new DeletionPropagation(effects, call);
     keyspace.onExpired((database, key, length) ->

@@ -10,14 +10,13 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one unit of work (a command, or a whole transaction) does to the dataset, as the commands
- * that the replication stream must carry: collected while it runs, written to the stream once when
- * it ends.
+ * Collects the effects of one unit of work (a command or a transaction), that is, the commands to
+ * propagate for it. They are appended to the replication stream when the unit ends.
  *
- * <p>An effect that is the command itself is remembered as the address of its bytes as they
- * arrived, to be copied once into the stream; any other is encoded here. More than one effect in a
- * unit is wrapped in MULTI and EXEC, for a replica must never see half of it; keys that SCAN or
- * RANDOMKEY found expired are no such whole, and go each for itself.
+ * <p>A command propagated verbatim is stored as the address of its request bytes, so it is copied
+ * only once; other effects are encoded here. Multiple effects are wrapped in MULTI/EXEC so that a
+ * replica never applies part of a unit. Expirations triggered by SCAN or RANDOMKEY need not be
+ * atomic and are propagated individually.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,7 +25,7 @@ public final class Effects implements AutoCloseable {
   private static final int SCRATCH_BYTES = 64 * 1024;
   private static final int SCRATCH_BYTES_KEPT = 1024 * 1024;
 
-  /** Where finished effects go. */
+  /** Receives the effects of a finished unit. */
   public interface Sink {
     /** Appends one command's bytes, which act on database {@code database}. */
     void append(int database, long address, long bytes);
@@ -43,11 +42,11 @@ public final class Effects implements AutoCloseable {
   private boolean sealed;
   private @Nullable LabeledUnits labeled;
 
-  // A script or a transaction may have millions.
+  // A script or a transaction may have millions of effects.
   private final Longs database = new Longs();
 
-  // An absolute address for a command as it arrived; a position in the scratch buffer, stored as
-  // its complement, for an encoded one.
+  // The absolute address of a verbatim command, or the bitwise complement of an encoded command's
+  // offset in the scratch buffer.
   private final Longs place = new Longs();
   private final Longs length = new Longs();
 
@@ -61,7 +60,7 @@ public final class Effects implements AutoCloseable {
     return (int) place.size();
   }
 
-  /** Forgets the effects that came after the first {@code mark} ones. */
+  /** Discards all effects after the first {@code mark}. */
   public void truncate(int mark) {
     assert mark <= count();
     if (mark == 0) {
@@ -73,7 +72,7 @@ public final class Effects implements AutoCloseable {
     }
   }
 
-  /** The request itself is the effect, byte for byte when it came as a RESP array. */
+  /** Propagates the request itself, byte for byte if it arrived as a RESP array. */
   public void verbatim(int databaseIndex, Request request) {
     if (renames && request.command() instanceof Command command) {
       underOwnName(databaseIndex, request, command);
@@ -89,12 +88,12 @@ public final class Effects implements AutoCloseable {
     }
   }
 
-  /** Says that clients may know commands by names that are not theirs. */
+  /** Sets whether any commands have been renamed. */
   public void renames(boolean some) {
     renames = some;
   }
 
-  /** The log must be readable, and replicas follow, without knowing of other names. */
+  /** Uses the original command name, so that AOF loading and replicas do not depend on renames. */
   private void underOwnName(int databaseIndex, Request request, Command command) {
     command(databaseIndex, request.argc());
     argument(command.nameBytes());
@@ -104,8 +103,8 @@ public final class Effects implements AutoCloseable {
   }
 
   /**
-   * Begins an effect of {@code argc} arguments, name included; exactly so many calls of {@code
-   * argument} follow.
+   * Starts an effect with {@code argc} arguments, including the name. Exactly {@code argc} calls to
+   * {@code argument} must follow.
    */
   public Effects command(int databaseIndex, int argc) {
     add(databaseIndex, ~scratchUsed, 0);
@@ -143,13 +142,13 @@ public final class Effects implements AutoCloseable {
     return this;
   }
 
-  /** A double, as text that reads back as the same double. */
+  /** Adds a double, as text that round-trips exactly. */
   public Effects argumentScore(double value) {
     long text = constants.address() + SCORE_TEXT_AT;
     return argument(text, ShortRealText.write(value, text));
   }
 
-  /** The ID of a stream's entry: two unsigned numbers with a hyphen between. */
+  /** Adds a stream entry ID as two unsigned numbers separated by a hyphen. */
   public Effects argumentId(long millis, long sequence) {
     header((byte) '$', Decimal.unsignedLength(millis) + 1L + Decimal.unsignedLength(sequence));
     reserve(2 * Decimal.MAX_LENGTH + 3);
@@ -161,15 +160,19 @@ public final class Effects implements AutoCloseable {
     return this;
   }
 
-  /** Says that this unit's effects, of which there are some, need not be seen together. */
+  /**
+   * Marks this unit's effects as non-atomic, so they are not wrapped in MULTI/EXEC. There must be
+   * at least one.
+   */
   public void apart() {
     assert count() > 0;
     apart = true;
   }
 
   /**
-   * Ends the stream before this unit, which will never be complete. The dataset holds a part of it,
-   * so from now on nothing may be propagated, saved or acknowledged.
+   * Ends the replication stream before the current unit, which will never complete. The unit is
+   * partially applied to the dataset, so nothing may be propagated, saved or acknowledged
+   * afterwards.
    */
   public void seal() {
     sealed = true;
@@ -180,7 +183,7 @@ public final class Effects implements AutoCloseable {
     return sealed;
   }
 
-  /** Writes the unit's effects to {@code sink}, in order, and forgets them. */
+  /** Writes the unit's effects to {@code sink} in order, and clears them. */
   public void flushTo(Sink sink) {
     if (count() == 0) {
       return;
@@ -211,9 +214,10 @@ public final class Effects implements AutoCloseable {
     return labeled != null;
   }
 
-  /** Runs work whose units go to {@code sink} as those of a slot migration. */
+  /** Runs {@code work} and labels its effects in {@code sink} as part of a slot migration. */
   public void withLabel(MigrationLabel label, Sink sink, Runnable work) {
-    // The work may be part of a client's transaction, whose earlier writes are not the migration's.
+    // Flush first: inside a client's transaction, the earlier writes must not get the migration
+    // label.
     flushTo(sink);
     try (LabeledUnits units = new LabeledUnits(label, sink)) {
       labeled = units;
@@ -223,7 +227,7 @@ public final class Effects implements AutoCloseable {
     }
   }
 
-  /** Writes effects that are no unit (keys that expired) to {@code sink}, each for itself. */
+  /** Writes independent effects, such as key expirations, to {@code sink} without MULTI/EXEC. */
   public void flushEachTo(Sink sink) {
     if (count() == 0) {
       return;
@@ -248,7 +252,8 @@ public final class Effects implements AutoCloseable {
   }
 
   private void add(int databaseIndex, long where, long bytes) {
-    // All or none, for a refusal between them would leave each effect with another's length.
+    // Reserve space in all three arrays first, so that a failed allocation cannot leave them
+    // misaligned.
     database.makeRoom();
     place.makeRoom();
     length.makeRoom();

@@ -3,11 +3,11 @@ package dev.millrace.engine.command;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.struct.Element;
 
-/** Elements of collections on their way out. Stateless; executor thread. */
+/** Writes collection elements to replies and effects. Stateless; executor thread only. */
 public final class Elements {
   private Elements() {}
 
-  /** Replies an element's text as a bulk string. */
+  /** Writes an element as a bulk string reply. */
   public static void reply(ReplyWriter reply, Element element) {
     if (element.isInteger()) {
       reply.bulkInteger(element.integer());

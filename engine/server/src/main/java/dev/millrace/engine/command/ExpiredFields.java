@@ -4,8 +4,8 @@ import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 
 /**
- * The keyspace events for expired hash fields: one {@code hexpired} for the fields of a hash that
- * are deleted together, then {@code del} if they were its last.
+ * Publishes keyspace events for expired hash fields: one {@code hexpired} for all fields of a hash
+ * that are deleted together, then {@code del} if the hash became empty.
  *
  * <p>Owned by: executor thread.
  */

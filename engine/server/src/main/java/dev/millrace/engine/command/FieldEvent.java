@@ -5,8 +5,8 @@ import dev.millrace.engine.keyspace.Database;
 import java.util.Arrays;
 
 /**
- * A keyspace event of a hash, with the fields that it concerns (Redis 8.8's subkey notifications).
- * The fields are collected only while such notifications are on. One object serves many events.
+ * A reusable keyspace event for a hash, with the affected fields (Redis 8.8's subkey
+ * notifications). Fields are collected only if those notifications are enabled.
  *
  * <p>Owned by: executor thread.
  */
@@ -24,7 +24,7 @@ public final class FieldEvent {
     return this;
   }
 
-  /** Adds the field in an argument. */
+  /** Adds a command argument as a field. */
   public FieldEvent add(Call call, int argument) {
     return wanted ? add(call.address(argument), call.length(argument)) : this;
   }

@@ -3,13 +3,13 @@ package dev.millrace.engine.command;
 import dev.millrace.engine.protocol.Request;
 
 /**
- * Writes that wait for a moment though others run; {@link Pauses#retryWaiting} lets them look
- * again.
+ * Selects writes that must be delayed briefly while other writes proceed. {@link
+ * Pauses#retryWaiting} retries them.
  *
  * <p>Runs on: executor thread.
  */
 public interface HeldWrites {
-  /** All run. */
+  /** Delays no writes. */
   HeldWrites NONE =
       new HeldWrites() {
         @Override
@@ -23,9 +23,9 @@ public interface HeldWrites {
         }
       };
 
-  /** Whether there may be any; asked before every command. */
+  /** Whether any write might be delayed. Called before every command. */
   boolean any();
 
-  /** Whether this request, which may write, is one of them. */
+  /** Whether this potential write must be delayed. */
   boolean has(Client client, Request request, Command command);
 }

@@ -2,11 +2,13 @@ package dev.millrace.engine.command;
 
 import java.util.List;
 
-/** Answers HELP: an array of lines, the first and the last the same for every container. */
+/**
+ * Builds HELP replies: an array of lines with a header and footer common to all container commands.
+ */
 public final class HelpText {
   private HelpText() {}
 
-  /** A handler that answers {@code lines} for a container. */
+  /** Creates the HELP handler of a container command. */
   public static CommandHandler of(String container, String... lines) {
     List<String> body = List.of(lines);
     return call -> {

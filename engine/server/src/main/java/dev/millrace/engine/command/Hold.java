@@ -1,15 +1,15 @@
 package dev.millrace.engine.command;
 
 /**
- * Why the next command of a client's batch does not run. A command that has begun and waits has a
- * {@link Client.Blocker} instead.
+ * The reason why a client's next command cannot start. A command that has already started and is
+ * blocked uses a {@link Client.Blocker} instead.
  */
 public enum Hold {
   NONE,
-  /** Any {@link Pauses.Reason}. */
+  /** Paused for any {@link Pauses.Reason}. */
   PAUSE,
   UNREAD_REPLIES,
-  /** The command's {@link Preparation}. */
+  /** Waiting for the command's {@link Preparation}. */
   PREPARATION,
   /** The hold or the block is over, and the client runs again in this round. */
   RELEASED

@@ -1,17 +1,17 @@
 package dev.millrace.engine.command;
 
-/** May do a command's work in the stead of its handler, or see it first. */
+/** Wraps or replaces command handlers. */
 @FunctionalInterface
 public interface Interception {
-  /** Leaves every command to its handler. */
+  /** Leaves every handler unchanged. */
   Interception NONE = (command, handler) -> handler;
 
   /**
-   * Asked once for each command while the server starts.
+   * Called once per command during startup.
    *
-   * @param command its name in lower case, as {@code xgroup|create}
-   * @param handler who does the work
-   * @return who does it from then on, be it the same
+   * @param command the full lower-case name, such as {@code xgroup|create}
+   * @param handler the original handler
+   * @return the handler to use, which may be the original
    */
   CommandHandler around(String command, CommandHandler handler);
 }

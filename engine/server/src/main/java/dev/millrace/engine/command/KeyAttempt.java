@@ -1,26 +1,25 @@
 package dev.millrace.engine.command;
 
 /**
- * What a command that may wait does with one of its keys: take from it, and reply. The command's
- * handler makes the attempt with each key in turn; when none succeeds and the client may wait, it
- * calls {@link KeyWaiters#await}, and the same attempt is made again with the key that became
- * ready.
+ * One attempt by a blocking command to consume from a key and reply. The handler tries each key in
+ * turn. If none succeeds and the client may block, it calls {@link KeyWaiters#await}, which repeats
+ * the attempt when a key becomes ready.
  *
- * <p>A method reference that keeps nothing suits most commands; one that must remember something
- * from the time it began to wait (XREAD's {@code $}) makes an object of its own.
+ * <p>Most commands can use a stateless method reference. A command that needs state from the time
+ * it blocked (XREAD's {@code $}) creates its own object.
  *
  * <p>Runs on: executor thread.
  */
 @FunctionalInterface
 public interface KeyAttempt {
   /**
-   * Tries to do the command's work with one key. The call's client, request and command are those
-   * of the waiting client; what it changes is a unit of its own in the replication stream.
+   * Tries to run the command on one key. The call carries the blocked client's request, and its
+   * changes are propagated as a separate unit.
    *
-   * @param argument index of the key among the request's arguments
-   * @return false when there is nothing to be had from the key: then nothing was replied and
-   *     nothing changed, and the client keeps its place
-   * @throws CommandError answered to the client, whose wait is over
+   * @param argument index of the key in the request
+   * @return false if the key has no data; nothing is then replied or changed, and the client keeps
+   *     its place in the queue
+   * @throws CommandError to unblock the client with that error
    */
   boolean attempt(Call call, int argument);
 
@@ -29,7 +28,7 @@ public interface KeyAttempt {
     return false;
   }
 
-  /** For a timed attempt: whether it should be made again now, with all of its keys. */
+  /** Whether a timed attempt should be retried now on all of its keys. */
   default boolean becomesDue(long nowMillis) {
     return false;
   }

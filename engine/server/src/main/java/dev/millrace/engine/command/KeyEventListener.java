@@ -2,22 +2,28 @@ package dev.millrace.engine.command;
 
 import dev.millrace.engine.keyspace.Database;
 
-/** Is told what happened to keys: the source of keyspace notifications. */
+/** Receives the key events from which keyspace notifications are published. */
 @FunctionalInterface
 public interface KeyEventListener {
   /**
-   * Something happened to a key. Called by the command that did it; must change no key.
+   * Called by the command that caused the event. Must not modify any key.
    *
    * @param eventClass one bit of {@link dev.millrace.engine.config.KeyspaceEvents}
-   * @param event the event's name, such as {@code lpush}
+   * @param event the event name, such as {@code lpush}
    */
   void happened(int eventClass, String event, Database database, long keyAddress, int keyLength);
 
-  /** Follows {@link #happened} for a hash, if it wants {@code KeyspaceEvents.SUBKEYS}. */
+  /**
+   * Called after {@link #happened} for a hash, if the listener wants {@code
+   * KeyspaceEvents.SUBKEYS}.
+   */
   default void happenedToFields(
       FieldEvent fields, String event, Database database, long keyAddress, int keyLength) {}
 
-  /** Whether it wants any of these classes; asked only for events that cost work to detect. */
+  /**
+   * Whether any of these event classes is enabled. Called only for events that are costly to
+   * detect.
+   */
   default boolean wants(int eventClasses) {
     return false;
   }

@@ -13,10 +13,10 @@ import java.util.regex.Pattern;
 /** Finds the keys of a command line by the key specs that its command declares. */
 public final class KeyFinder {
   /**
-   * One key.
+   * A key in a request.
    *
-   * @param argument which argument of the call it is
-   * @param flags what the command does with it
+   * @param argument the key's argument index
+   * @param flags the key's access flags
    */
   public record Key(int argument, List<String> flags) {}
 
@@ -32,10 +32,10 @@ public final class KeyFinder {
   private KeyFinder() {}
 
   /**
-   * The keys.
+   * Returns the keys of a command line.
    *
-   * @param request holds the command line among its arguments
-   * @param at which argument is the command's name
+   * @param request contains the command line
+   * @param at index of the command name in the request
    */
   public static List<Key> find(Command command, Request request, int at) {
     if (command.fullName().equals("migrate")) {
@@ -81,7 +81,7 @@ public final class KeyFinder {
   }
 
   /**
-   * Passes the index of each key, skipping those behind an invalid count. Allocates only for
+   * Visits the index of each key, skipping keys whose count argument is invalid. Allocates only for
    * commands whose key specs do not locate their keys: SORT, MIGRATE and MILLRACE ONCE.
    */
   public static void forEach(Command command, Request request, ObjIntConsumer<Request> visitor) {
@@ -126,7 +126,10 @@ public final class KeyFinder {
     }
   }
 
-  /** The keys; none if their count is invalid, for which the command itself fails. */
+  /**
+   * Returns the keys, or an empty list if the key count is invalid (the command will then fail
+   * anyway).
+   */
   public static List<Key> findIfValid(Command command, Request request) {
     try {
       return find(command, request, 0);
@@ -135,7 +138,10 @@ public final class KeyFinder {
     }
   }
 
-  /** The one key, or those after the word KEYS, which a password may be too. */
+  /**
+   * Returns the single key or the keys after KEYS. Skips credentials, because a password could be
+   * "KEYS".
+   */
   private static List<Key> keysOfMigrate(Request request, int at) {
     int first = at + 3;
     int last = first;
@@ -178,9 +184,8 @@ public final class KeyFinder {
   }
 
   /**
-   * What Redis tells where a number of keys is none by its key specs: it asks an older function,
-   * which reads the number as C's {@code atoi} does, names the key to store to last, and knows no
-   * flags.
+   * Emulates the legacy function that Redis falls back to if the key specs reject the key count. It
+   * parses the count like C's {@code atoi}, lists the destination key last, and reports no flags.
    */
   private static List<Key> countedLoosely(Request request, int argument, List<Key> before) {
     Matcher number = LEADING_NUMBER.matcher(request.text(argument));
@@ -220,7 +225,7 @@ public final class KeyFinder {
     if (spec.lastKey() >= 0) {
       return first + spec.lastKey();
     }
-    // With a limit the keys are only so great a part of what follows (XREAD: half).
+    // With a limit, only 1/limit of the remaining arguments are keys (half for XREAD).
     return first + (request.argc() - first) / Math.max(1, spec.limit()) + spec.lastKey();
   }
 
@@ -234,7 +239,7 @@ public final class KeyFinder {
     return same;
   }
 
-  /** The last key that SORT is told to store to, or 0; patterns of BY and GET are no keys. */
+  /** Index of SORT's last STORE destination, or 0. BY and GET patterns are not keys. */
   private static int storeOfSort(KeySpec spec, Request request, int at) {
     int found = 0;
     for (int i = at + 2; spec.flags().contains("update") && i < request.argc(); i++) {
@@ -248,7 +253,7 @@ public final class KeyFinder {
     return found;
   }
 
-  /** The arguments of SET and BITFIELD change what they do with their key. */
+  /** Resolves key flags that depend on the arguments, as for SET and BITFIELD. */
   private static List<String> flags(Command command, KeySpec spec, Request request, int at) {
     if (!spec.flags().contains("variable_flags")) {
       return spec.flags();

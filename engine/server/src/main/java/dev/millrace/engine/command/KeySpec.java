@@ -3,19 +3,18 @@ package dev.millrace.engine.command;
 import java.util.List;
 
 /**
- * Where a command's keys stand among its arguments, counting the command's name as 0.
+ * The positions of a command's keys among its arguments; the command name has index 0.
  *
- * @param beginIndex index of the first key, when it is fixed; -1 when {@code keyword} says where,
- *     or nobody can
- * @param keyword word that stands before the first key, or empty
- * @param keywordFrom argument where the search for the keyword starts (negative: from the end)
- * @param find how the further keys are found
- * @param lastKey for RANGE: last key relative to the first (negative: from the end of the
+ * @param beginIndex fixed index of the first key; -1 if it is located by {@code keyword} or unknown
+ * @param keyword the keyword that precedes the first key, or empty
+ * @param keywordFrom index at which the keyword search starts (negative: from the end)
+ * @param find how the remaining keys are found
+ * @param lastKey for RANGE: the last key relative to the first (negative: from the end of the
  *     arguments)
  * @param step for RANGE and KEYNUM: distance from one key to the next
- * @param limit for RANGE: with a negative last key, 2 means "the first half only", 0 no limit
- * @param flags what is done with the key, as Redis names it: RO, RW, OW, RM, access, update,
- *     insert, delete, not_key, incomplete, variable_flags
+ * @param limit for RANGE with a negative last key: 2 means "the first half only", 0 no limit
+ * @param flags Redis's key flags: RO, RW, OW, RM, access, update, insert, delete, not_key,
+ *     incomplete, variable_flags
  * @param notes a remark shown by COMMAND INFO, or empty
  */
 public record KeySpec(
@@ -42,7 +41,7 @@ public record KeySpec(
     return new KeySpec(first, "", 0, Find.RANGE, relativeLast, step, 0, List.of(flags), "");
   }
 
-  /** Keys behind an argument that counts them. */
+  /** Keys that follow a numkeys argument. */
   public static KeySpec counted(int countIndex, String notes, String... flags) {
     return new KeySpec(countIndex, "", 0, Find.KEYNUM, 0, 1, 0, List.of(flags), notes);
   }

@@ -4,20 +4,20 @@ import dev.millrace.engine.keyspace.KeyTable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's wait for keys, from {@link KeyWaiters#await} until it is served, its time is over,
- * another client unblocks it, or it is gone.
+ * The state of a client blocked on keys, from {@link KeyWaiters#await} until it is served, times
+ * out, is unblocked by another client, or disconnects.
  *
  * <p>Owned by: executor thread.
  */
 public final class KeyWait implements Client.Blocker {
-  /** The reply of a wait whose time is over. */
+  /** The reply sent on timeout. */
   @FunctionalInterface
   public interface TimeoutReply {
     /** Writes the reply. */
     void write(Client client);
   }
 
-  /** What BLPOP, BLMOVE, BZPOPMIN and XREAD answer when their time is over. */
+  /** The timeout reply of BLPOP, BLMOVE, BZPOPMIN and XREAD. */
   public static final TimeoutReply NULL_ARRAY = client -> client.reply().nullArray();
 
   final Client client;
@@ -31,7 +31,7 @@ public final class KeyWait implements Client.Blocker {
   private long spentNanos;
   private boolean counted;
 
-  /** Its places in the keys' queues. */
+  /** Head of the list of this wait's nodes in the keys' queues. */
   @Nullable Place first;
 
   KeyWait(
@@ -52,7 +52,7 @@ public final class KeyWait implements Client.Blocker {
     this.timeoutReply = timeoutReply;
   }
 
-  /** The command that waits. */
+  /** The blocked command. */
   public Command command() {
     return command;
   }
@@ -81,7 +81,7 @@ public final class KeyWait implements Client.Blocker {
     }
   }
 
-  /** Time its attempts took so far. */
+  /** Total time spent in attempts so far. */
   public long spentNanos() {
     return spentNanos;
   }
@@ -104,7 +104,9 @@ public final class KeyWait implements Client.Blocker {
     waiters.forget(this);
   }
 
-  /** One client's place in the queue of one key: a link in the key's chain and in the client's. */
+  /**
+   * A client's node in one key's wait queue, linked into both the key's list and the client's list.
+   */
   static final class Place {
     final KeyWait wait;
     final WaitedKey key;
@@ -124,12 +126,14 @@ public final class KeyWait implements Client.Blocker {
     }
   }
 
-  /** A key that clients wait for, and the queue of them. */
+  /** A key and the queue of clients blocked on it. */
   static final class WaitedKey extends KeyTable.Key<WaitedKey> {
-    /** What makes it ready for somebody in the queue, see {@link KeyWaiters#holding}. */
+    /**
+     * Bit mask of the value types that the queued clients wait for; see {@link KeyWaiters#holding}.
+     */
     int wanted;
 
-    /** Waits among the ready keys to be looked at. */
+    /** Whether the key is in the ready queue. */
     boolean ready;
 
     @Nullable Place first;

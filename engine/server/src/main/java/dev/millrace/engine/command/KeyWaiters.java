@@ -13,11 +13,10 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Which clients wait for which keys, in the order in which they began to; and which of those keys
- * may have something for them now.
+ * Tracks the clients blocked on each key, in FIFO order, and the keys that may be ready to serve
+ * them.
  *
- * <p>A command that may wait makes its {@link KeyAttempt} with each of its keys; when none
- * succeeds:
+ * <p>A blocking command tries its {@link KeyAttempt} on each of its keys. If none succeeds:
  *
  * <pre>
  *   if (call.client().mayNotBlock()) {         // inside MULTI or a script
@@ -28,36 +27,34 @@ import java.util.Set;
  *   }
  * </pre>
  *
- * <p>Commands report changes by {@link Call#keyChanged} as they do for WATCH, which comes here;
- * while nobody waits, that is one comparison. A key is ready when it holds a value of a type that
- * somebody in its queue wants. After each unit (a command, an EXEC, a script) the executor has the
- * ready keys served in the order in which they became ready, and each key's clients in the order in
- * which they began to wait; one whose attempt fails keeps its place. A value that has expired
- * before its turn came is deleted then. What an attempt changes may make other keys ready, which
- * come after those that already were. Every attempt is a unit of its own in the replication stream,
- * behind the unit that made the key ready.
+ * <p>Commands report changes through {@link Call#keyChanged}, as for WATCH; this costs one
+ * comparison if no client is blocked. A key is ready when it holds a type that one of its clients
+ * wants. After each unit (a command, an EXEC or a script) the executor serves the keys in the order
+ * in which they became ready, and each key's clients in the order in which they blocked. A client
+ * whose attempt fails keeps its place. A key that has expired by its turn is deleted. Keys made
+ * ready by an attempt join the end of the queue. Each attempt is propagated as a separate unit,
+ * after the unit that made the key ready.
  *
- * <p>The end of a wait without an attempt (timeout, CLIENT UNBLOCK, the client is gone) comes
- * through {@link Clients}.
+ * <p>Timeouts, CLIENT UNBLOCK and disconnects are handled by {@link Clients}.
  *
  * <p>Owned by: executor thread.
  */
 public final class KeyWaiters implements AutoCloseable {
   /**
-   * Wanted by whoever must learn of every change, the key's end included (XREADGROUP, which answers
-   * an error when the stream is gone).
+   * Wakes the waiter on every change, including deletion. XREADGROUP uses it to return an error
+   * when the stream is deleted.
    */
   public static final int ANYTHING = -1;
 
   private static final int ABSENT = 1 << 31;
 
-  /** Makes one attempt as a unit of its own. */
+  /** Runs one attempt as a separate unit. */
   @FunctionalInterface
   public interface Server {
     /**
-     * Makes the attempt of a waiting client with its key {@code argument}.
+     * Runs a blocked client's attempt on the key at index {@code argument}.
      *
-     * @return whether it replied, and the wait is over
+     * @return whether a reply was written, which ends the wait
      */
     boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument);
   }
@@ -68,33 +65,33 @@ public final class KeyWaiters implements AutoCloseable {
   private final KeyTable<WaitedKey> keys;
   private final Set<KeyWait> timed = new LinkedHashSet<>();
 
-  /** A registry in which nobody waits. */
+  
   public KeyWaiters(Keyspace keyspace, SlabAllocator memory, Clients clients) {
     this.keyspace = keyspace;
     this.keys = new KeyTable<>(memory, WaitedKey::new);
     this.clients = clients;
   }
 
-  /** What a waiter wants whose command takes from values of one type, {@link Entry#LIST} etc. */
+  /** The mask for waiting on values of one type, such as {@link Entry#LIST}. */
   public static int holding(int type) {
     return 1 << type;
   }
 
-  /** How many keys somebody waits for. */
+  /** Number of keys with blocked clients. */
   public int waitedKeys() {
     return keys.size();
   }
 
   /**
-   * Makes the client of a call wait for keys of its database. The handler returns afterwards
-   * without having replied. Only when {@link Client#mayNotBlock} is false.
+   * Blocks the calling client on keys in its database. The handler must then return without
+   * replying. Requires that {@link Client#mayNotBlock} is false.
    *
-   * @param firstKey index of the first key among the arguments
-   * @param count how many keys, one after the other; the same key twice is one
-   * @param wanted {@link #holding} a type, several of them, or {@link #ANYTHING}
-   * @param untilMillis when the wait ends, by the executor's clock; 0 for never
-   * @param attempt what to do when one of the keys is ready
-   * @param timeoutReply what to answer when the time is over
+   * @param firstKey argument index of the first key
+   * @param count number of consecutive keys; duplicates are ignored
+   * @param wanted one or more {@link #holding} masks, or {@link #ANYTHING}
+   * @param untilMillis deadline on the executor's clock; 0 for no timeout
+   * @param attempt run when one of the keys is ready
+   * @param timeoutReply writes the reply on timeout
    */
   public void await(
       Call call,
@@ -122,7 +119,7 @@ public final class KeyWaiters implements AutoCloseable {
   private static void queue(KeyWait wait, WaitedKey key, int argument) {
     Place last = key.last;
     if (last != null && last.wait == wait) {
-      return; // named twice
+      return; // duplicate key
     }
     Place place = new Place(wait, key, argument);
     wait.first = place;
@@ -136,7 +133,7 @@ public final class KeyWaiters implements AutoCloseable {
     key.last = place;
   }
 
-  /** A key has been written, deleted, expired or evicted; after the change. */
+  /** Called after a key is written, deleted, expired or evicted. */
   public void touched(Database database, long keyAddress, int keyLength, long hash) {
     if (keys.size() == 0) {
       return;
@@ -147,7 +144,7 @@ public final class KeyWaiters implements AutoCloseable {
     }
   }
 
-  /** A database has been flushed, swapped or loaded; after the change. */
+  /** Called after a database is flushed, swapped or loaded. */
   public void replaced(Database database) {
     keys.forEach(key -> {
       if (key.database == database.index()) {
@@ -156,7 +153,7 @@ public final class KeyWaiters implements AutoCloseable {
     });
   }
 
-  /** All databases have been flushed; after the change. */
+  /** Called after all databases are flushed. */
   public void replacedAll() {
     for (int i = 0; i < keyspace.databases() && keys.size() > 0; i++) {
       replaced(keyspace.database(i));
@@ -174,13 +171,13 @@ public final class KeyWaiters implements AutoCloseable {
     return keyspace.database(key.database).isExpired(key.address, key.length, key.hash);
   }
 
-  /** What a key holds now, as one bit. */
+  /** The key's current value type as a one-bit mask. */
   private int held(WaitedKey key) {
     long entry = keyspace.database(key.database).glance(key.address, key.length, key.hash);
     return entry == 0 ? ABSENT : holding(Entry.type(entry));
   }
 
-  /** How many keys have a waiter that must also learn of their deletion. */
+  /** Number of keys with a waiter that must also be woken on deletion. */
   public int keysWaitedForAnything() {
     int[] count = {0};
     keys.forEach(key -> count[0] += hasWaiterForAnything(key) ? 1 : 0);
@@ -196,7 +193,7 @@ public final class KeyWaiters implements AutoCloseable {
     return place != null;
   }
 
-  /** Makes the keys of the timed waits that are due ready. */
+  /** Marks keys as ready if a timed wait on them is due. */
   public void tick(long nowMillis) {
     if (timed.isEmpty()) {
       return;
@@ -210,12 +207,12 @@ public final class KeyWaiters implements AutoCloseable {
     }
   }
 
-  /** Whether a key waits to be served. */
+  /** Whether any key is ready to be served. */
   public boolean hasReady() {
     return !ready.isEmpty();
   }
 
-  /** Serves whoever waits for the ready keys, and for those that become ready thereby. */
+  /** Serves the clients blocked on ready keys, including keys that become ready in the process. */
   public void serveReady(Server server) {
     for (WaitedKey key = ready.poll(); key != null; key = ready.poll()) {
       if (key.first != null && isExpired(key)) {
@@ -223,14 +220,15 @@ public final class KeyWaiters implements AutoCloseable {
       }
       Place place = key.first;
       while (place != null) {
-        // Read now: whoever is served leaves the queue, and the last one takes the key along.
+        // Read the link first: serving a client unlinks it, and serving the last client removes the
+        // key.
         Place next = place.nextOfKey;
         if ((place.wait.wanted & held(key)) != 0) {
           serve(server, place);
         }
         place = next;
       }
-      // Only now: what its clients took does not make it ready once more.
+      // Clear the flag last, so that changes by the served clients do not requeue the key.
       key.ready = false;
     }
   }
@@ -244,7 +242,7 @@ public final class KeyWaiters implements AutoCloseable {
     }
   }
 
-  /** Takes a wait out of all queues. */
+  /** Removes a wait from all queues. */
   void forget(KeyWait wait) {
     if (wait.attempt.isTimed()) {
       timed.remove(wait);
@@ -268,7 +266,7 @@ public final class KeyWaiters implements AutoCloseable {
     wait.first = null;
   }
 
-  /** Forgets everybody; their clients are not told. */
+  /** Discards all waits without notifying their clients. */
   @Override
   public void close() {
     keys.close();

@@ -23,7 +23,7 @@ final class LabeledUnits implements AutoCloseable {
     this.sink = sink;
   }
 
-  /** Writes what precedes the effects of a unit. */
+  /** Opens a labelled frame for the unit's effects, if needed. */
   void beginUnit(boolean isTransaction) {
     if (isTransaction) {
       endFrame();
@@ -36,7 +36,7 @@ final class LabeledUnits implements AutoCloseable {
     }
   }
 
-  /** Writes what follows them. */
+  /** Closes the frame if the unit was a transaction. */
   void endUnit(boolean isTransaction) {
     if (isTransaction) {
       endFrame();

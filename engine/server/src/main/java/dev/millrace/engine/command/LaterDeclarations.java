@@ -1,10 +1,10 @@
 package dev.millrace.engine.command;
 
 /**
- * What Redis changed after 7.0 in the declarations of its old commands. Cluster clients route by
- * the tips.
+ * Applies the changes that Redis made after 7.0 to the metadata of existing commands. Cluster
+ * clients use the tips for routing.
  *
- * <p>Two changes are left out, because they would refuse calls that 7.0 accepts: WAIT in the ACL
+ * <p>Two changes are omitted because they would reject calls that 7.0 accepts: WAIT in the ACL
  * category {@code blocking}, and {@code denyoom} on SUBSCRIBE.
  *
  * <p>Stateless.

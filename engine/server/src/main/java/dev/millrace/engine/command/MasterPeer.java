@@ -6,7 +6,7 @@ package dev.millrace.engine.command;
  * <p>Owned by: executor thread.
  */
 public interface MasterPeer {
-  /** The client that stands for the master. */
+  /** The client that represents the master. */
   Client client();
 
   /** The master's {@code ip:port}. */
@@ -18,9 +18,9 @@ public interface MasterPeer {
   /** When the link came up, in milliseconds since the epoch. */
   long connectedMillis();
 
-  /** Seconds since the master was last heard of. */
+  /** Seconds since data was last received from the master. */
   long silentSeconds();
 
-  /** Breaks the connection; it is made again. */
+  /** Closes the connection; the replica then reconnects. */
   void disconnect();
 }

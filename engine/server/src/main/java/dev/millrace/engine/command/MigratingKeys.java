@@ -25,7 +25,7 @@ public final class MigratingKeys {
     return keyspace != null;
   }
 
-  /** Locks the keys with these hashes, and takes the array over. */
+  /** Locks the keys with these hashes. Takes ownership of the array. */
   public void lock(Keyspace of, long[] keyHashes) {
     Arrays.sort(keyHashes);
     keyspace = of;
@@ -43,7 +43,7 @@ public final class MigratingKeys {
     }
   }
 
-  /** Whether a request has to wait; for EXEC, whether any command of its transaction has to. */
+  /** Whether a request must wait. For EXEC, checks every queued command. */
   public boolean delays(Client client, Request request, Command command) {
     if (!command.has(Trait.RUNS_QUEUE)) {
       return delays(request, command);

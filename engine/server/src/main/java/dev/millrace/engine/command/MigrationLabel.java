@@ -6,17 +6,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the writes of a slot migration from those of clients in the replication stream:
+ * Labels the writes of a slot migration in the replication stream, to distinguish them from client
+ * writes:
  *
  * <pre>
  *   MULTI
- *   PING "millrace:migration in"      or "out"; then " transaction" if the writes were one
+ *   PING "millrace:migration in"      or "out"; " transaction" is appended for a transaction
  *   the writes
  *   EXEC
  * </pre>
  *
- * <p>Every replica ignores the PING. Because of the MULTI, no crash, failover or end of a segment
- * separates a label from its writes, or leaves it open for the writes of clients.
+ * <p>Every replica ignores the PING. The MULTI ensures that a crash, failover or segment boundary
+ * cannot separate a label from its writes or extend it to client writes.
  */
 public enum MigrationLabel {
   /** The writes copy keys from another shard. */
@@ -61,7 +62,7 @@ public enum MigrationLabel {
     return null;
   }
 
-  /** Whether a PING with this label precedes writes that are a transaction in their own right. */
+  /** Whether the PING marks the labelled writes as an actual transaction. */
   public boolean isOfTransaction(Request ping) {
     return ping.is(1, transaction);
   }

@@ -20,7 +20,7 @@ public final class Overwrites {
     return isWanted(call) ? typeOf(call, call.database(), key) : NOTHING;
   }
 
-  /** The same for a key in another database. */
+  /** Like {@link #before(Call, int)}, for a key in the given database. */
   public static int before(Call call, Database database, int key) {
     return isWanted(call) ? typeOf(call, database, key) : NOTHING;
   }
@@ -32,10 +32,10 @@ public final class Overwrites {
     }
   }
 
-  /** The same for a key in another database. */
+  /** Like {@link #after(Call, int, int)}, for a key in the given database. */
   public static void after(Call call, Database database, int key, int before) {
     long address = call.address(key);
-    // The new value may have expired already; it has replaced the old one all the same.
+    // The new value counts as an overwrite even if it has already expired.
     long entry =
         before == NOTHING ? 0 : database.present(address, call.length(key), call.keyHash(key));
     if (entry == 0) {

@@ -10,11 +10,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows why a command has to wait before it runs, and keeps the clients that do.
+ * Decides whether a command must wait before it runs, and tracks the waiting clients.
  *
- * <p>{@code CLIENT PAUSE} and the {@link Holder}s <em>pause the server</em>: the dataset stays as
- * it is, so expiry, eviction and a master's stream stop too. The disk, a slot handoff and {@code
- * MIGRATE} only delay some commands, for a time that the server bounds.
+ * <p>{@code CLIENT PAUSE} and the {@link Holder}s <em>pause the server</em>: the dataset must not
+ * change, so expiry, eviction and replication from a master stop too. Disk backpressure, a slot
+ * handoff and {@code MIGRATE} only delay some commands, for a bounded time.
  *
  * <p>Owned by: executor thread.
  */
@@ -30,19 +30,24 @@ public final class Pauses {
     MIGRATE
   }
 
-  /** What pauses all writes until it releases them, whatever CLIENT UNPAUSE says. */
+  /**
+   * A subsystem that pauses all writes until it releases them. CLIENT UNPAUSE does not override it.
+   */
   public enum Holder {
     FAILOVER,
     CLUSTER,
     SHUTDOWN
   }
 
-  /** Which commands wait for the disk; each value includes those before it. */
+  /** The commands delayed by disk backpressure. Each level includes the previous ones. */
   public enum Held {
     NOTHING,
-    /** Those that may change the dataset: a crash must not lose more of them. */
+    /** Commands that may modify the dataset, to limit how much a crash can lose. */
     DATA_WRITES,
-    /** All that may append to the stream, PUBLISH included: there is no room for more. */
+    /**
+     * All commands that may append to the replication stream, including PUBLISH, because there is
+     * no space left.
+     */
     ALL_WRITES;
 
     private boolean includes(Command write) {
@@ -60,7 +65,7 @@ public final class Pauses {
   private final MigratingKeys migratingKeys = new MigratingKeys();
   private HeldWrites handoffs = HeldWrites.NONE;
   private Held forDisk = Held.NOTHING;
-  // CLIENT PAUSE; 0 once its end has been noticed.
+  // The CLIENT PAUSE deadline; reset to 0 when the pause is found to have expired.
   private long untilMillis;
   private boolean writesOnly;
   private Consumer<Boolean> onPause = _ -> {};
@@ -69,12 +74,12 @@ public final class Pauses {
     this.clients = clients;
   }
 
-  /** Sets what is notified when the server is paused or unpaused. Only while the server starts. */
+  /** Sets the listener for pausing and unpausing. Call only during startup. */
   public void onPause(Consumer<Boolean> listener) {
     onPause = listener;
   }
 
-  /** Sets what knows the writes that a slot handoff delays. Only while the server starts. */
+  /** Sets the filter for writes delayed by a slot handoff. Call only during startup. */
   public void handoffs(HeldWrites writes) {
     handoffs = writes;
   }
@@ -86,7 +91,8 @@ public final class Pauses {
 
   /** Why this request has to wait now; called before every command. */
   public Reason of(Client client, Request request, @Nullable Command command, long nowMillis) {
-    // No write may run while expired keys are still only hidden: replicas would miss their DEL.
+    // End an elapsed pause first. A pause only hides expired keys, so a write would reach replicas
+    // without the preceding DEL.
     expire(nowMillis);
     boolean mayWait = migratingKeys.any() || isSet() || forDisk != Held.NOTHING || handoffs.any();
     return mayWait && command != null ? examine(client, request, command, nowMillis) : Reason.NONE;
@@ -122,7 +128,7 @@ public final class Pauses {
         : Reason.NONE;
   }
 
-  /** Why the server is paused, so that every write waits. */
+  /** The reason why all writes are paused, or NONE. */
   public Reason ofWrites(long nowMillis) {
     if (holdsWrites()) {
       return holders.contains(Holder.SHUTDOWN) ? Reason.SHUTDOWN : Reason.FAILOVER;
@@ -130,7 +136,7 @@ public final class Pauses {
     return untilMillis > nowMillis ? Reason.CLIENT_PAUSE : Reason.NONE;
   }
 
-  /** Why every read waits too. */
+  /** The reason why reads are paused as well, or NONE. */
   public Reason ofReads(long nowMillis) {
     return untilMillis > nowMillis && !writesOnly ? Reason.CLIENT_PAUSE : Reason.NONE;
   }
@@ -145,7 +151,7 @@ public final class Pauses {
     return !holders.isEmpty();
   }
 
-  /** How long CLIENT PAUSE still lasts. */
+  /** The remaining duration of CLIENT PAUSE. */
   public long remainingMillis(long nowMillis) {
     return Math.max(0, untilMillis - nowMillis);
   }
@@ -155,7 +161,7 @@ public final class Pauses {
     return forDisk;
   }
 
-  /** Sets {@link #forDisk}; if fewer commands wait than before, their clients try again. */
+  /** Sets the {@link #forDisk} level. Lowering it retries the waiting clients. */
   public void forDisk(Held next) {
     boolean isLess = next.compareTo(forDisk) < 0;
     forDisk = next;
@@ -179,7 +185,7 @@ public final class Pauses {
     retryWaiting();
   }
 
-  /** Ends a CLIENT PAUSE whose time is over. */
+  /** Ends CLIENT PAUSE if its deadline has passed. */
   public void expire(long nowMillis) {
     if (untilMillis != 0 && untilMillis <= nowMillis) {
       unpause();

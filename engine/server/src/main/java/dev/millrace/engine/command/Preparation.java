@@ -1,20 +1,20 @@
 package dev.millrace.engine.command;
 
 /**
- * Something that a command needs and that takes long to make ready, once: who sends that command
- * waits for it, and nobody else does.
+ * A slow, one-time initialization that a command depends on. Only clients that send the command
+ * wait for it.
  */
 public interface Preparation {
   /**
-   * Whether the command may run, be it only to say that what it needs cannot be had. Executor
-   * thread, for each such command.
+   * Whether the initialization has succeeded or failed, so that the command can run. Called on the
+   * executor thread before each such command.
    */
   boolean isOver();
 
   /**
-   * Begins unless it has begun.
+   * Starts the initialization if it has not started yet.
    *
-   * @param next what to do when it is over, on any thread
+   * @param next run on completion, on any thread
    */
   void whenOver(Runnable next);
 }

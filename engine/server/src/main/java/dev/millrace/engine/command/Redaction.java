@@ -3,9 +3,12 @@ package dev.millrace.engine.command;
 import dev.millrace.engine.protocol.Request;
 import java.nio.charset.StandardCharsets;
 
-/** Which arguments are secrets that no log and no MONITOR may show. Stateless; any thread. */
+/**
+ * Identifies the secret arguments that must not appear in logs or MONITOR output. Stateless and
+ * thread-safe.
+ */
 public final class Redaction {
-  /** What is shown instead. */
+  /** The placeholder shown instead of a secret. */
   public static final String SHOWN = "(redacted)";
 
   private static final byte[] AUTH = "auth".getBytes(StandardCharsets.US_ASCII);
@@ -13,7 +16,7 @@ public final class Redaction {
 
   private Redaction() {}
 
-  /** Whether a command has secrets at all. */
+  /** Whether a command can have secret arguments. */
   public static boolean concerns(Command command) {
     return switch (command.fullName()) {
       case "auth", "hello", "migrate", "acl|setuser" -> true;
@@ -21,7 +24,7 @@ public final class Redaction {
     };
   }
 
-  /** Whether an argument is a password, or something as good as one. */
+  /** Whether an argument is a password or an equivalent secret. */
   public static boolean isSecret(Request request, Command command, int argument) {
     return switch (command.fullName()) {
       case "auth" -> argument > 0;
@@ -33,7 +36,7 @@ public final class Redaction {
     };
   }
 
-  /** Whether a word stands at most so far before an argument. */
+  /** Whether the keyword occurs within {@code reach} positions before the argument. */
   private static boolean follows(Request request, int argument, int from, int reach, byte[] word) {
     for (int before = 1; before <= reach; before++) {
       if (argument - before >= from - 1 && request.is(argument - before, word)) {

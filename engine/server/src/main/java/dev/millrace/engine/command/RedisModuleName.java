@@ -11,7 +11,7 @@ import java.util.List;
  * @param group the group of its commands, and their ACL category
  */
 public record RedisModuleName(String name, int version, String group) {
-  /** Writes the list of {@code HELLO} and {@code MODULE LIST}. */
+  /** Writes the module list for {@code HELLO} and {@code MODULE LIST}. */
   public static void replyWithAll(List<RedisModuleName> modules, ReplyWriter reply) {
     reply.array(modules.size());
     for (RedisModuleName module : modules) {

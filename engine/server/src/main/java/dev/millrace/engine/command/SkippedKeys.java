@@ -4,9 +4,9 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.SkippedData;
 
 /**
- * Keeps a dataset equal to its master's without the keys that were skipped ({@link SkippedData}). A
- * master propagates only commands that succeeded, so a key that such a command needs and does not
- * find is a skipped one. That holds after a restart too, without a list of the keys.
+ * Keeps the dataset equal to the master's, except for skipped keys ({@link SkippedData}). A master
+ * propagates only successful commands, so if a key that such a command requires is missing, it must
+ * have been skipped. This needs no list of skipped keys, and so also works after a restart.
  */
 public final class SkippedKeys {
   private static final CommandError MIXED =
@@ -20,7 +20,10 @@ public final class SkippedKeys {
     return call.keyspace().skipped().isAllowed() && call.client().isMasterOrInternal();
   }
 
-  /** A skipped value goes to the key at this argument: fails if it would replace a kept one. */
+  /**
+   * Called when a skipped value is written to a key argument. Fails if that would overwrite an
+   * existing key.
+   */
   public static void refuseOverwrite(Call call, Database target, int key) {
     if (mayBeNamedBy(call)
         && target.exists(call.address(key), call.length(key), call.keyHash(key))) {
@@ -28,7 +31,7 @@ public final class SkippedKeys {
     }
   }
 
-  /** The key of a write with XX is missing: fails if it may be a skipped one. */
+  /** Called when a write with XX does not find its key. Fails if the key may have been skipped. */
   public static void refuseMissing(Call call) {
     if (mayBeNamedBy(call)) {
       throw MIXED;

@@ -1,6 +1,6 @@
 package dev.millrace.engine.command;
 
-/** How many channels and patterns a client listens to. Owned by: executor thread. */
+/** A client's channel and pattern subscription counts. Owned by: executor thread. */
 public interface Subscriptions {
   int channels();
 
@@ -8,10 +8,10 @@ public interface Subscriptions {
 
   int shardChannels();
 
-  /** About the memory they take. */
+  /** Approximate memory used by the subscriptions. */
   long memoryBytes();
 
-  /** True while the client listens to anything: in RESP2 it may do little else then. */
+  /** Whether the client has any subscription. In RESP2 this restricts the commands it may run. */
   default boolean any() {
     return channels() + patterns() + shardChannels() > 0;
   }

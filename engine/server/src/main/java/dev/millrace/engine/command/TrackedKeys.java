@@ -2,12 +2,9 @@ package dev.millrace.engine.command;
 
 import dev.millrace.engine.keyspace.Database;
 
-/**
- * Is told which keys change, on behalf of clients that keep copies of them. Owned by: executor
- * thread.
- */
+/** Receives key changes in order to invalidate client-side caches. Owned by: executor thread. */
 public interface TrackedKeys {
-  /** Nobody keeps copies of anything. */
+  /** Tracks no keys. */
   TrackedKeys NONE =
       new TrackedKeys() {
         @Override
@@ -22,12 +19,15 @@ public interface TrackedKeys {
         public void flushed() {}
       };
 
-  /** 0 while nobody has to be told of any change. */
+  /** Returns 0 if no client needs invalidations. */
   int interest();
 
-  /** A key changed, expired, or went. Copies are by key alone, whatever the database. */
+  /**
+   * Called when a key is modified, expired or deleted. Tracking is by key name, regardless of
+   * database.
+   */
   void changed(Database database, long keyAddress, int keyLength, long hash);
 
-  /** A whole database, or all of them, went. */
+  /** Called when one or all databases are flushed. */
   void flushed();
 }

@@ -1,40 +1,43 @@
 package dev.millrace.engine.command;
 
-/** What sets a command apart for whoever runs it, beside the flags that Redis shows. */
+/** Internal command properties, in addition to the flags that Redis exposes. */
 public enum Trait {
   /**
-   * It ends a full sync that has left the old dataset untouched, and so runs during one. Otherwise
-   * a master that hangs would keep its replica from being promoted.
+   * May run during a full sync that has not yet touched the old dataset, and aborts that sync.
+   * Otherwise a hung master would prevent its replica's promotion.
    */
   CHANGES_ROLE,
-  /** Runs what a transaction has queued. */
+  /** Runs the commands queued by MULTI. */
   RUNS_QUEUE,
 
-  /** Ends an open transaction; so it is not held to what the server refuses meanwhile. */
+  /** Ends an open transaction, and is therefore exempt from rejections based on server state. */
   ENDS_TRANSACTION,
 
-  /** Is run at once inside MULTI, and never queued. */
+  /** Runs immediately inside MULTI instead of being queued. */
   NEVER_QUEUED,
 
-  /** A client that listens to channels may send it in RESP2, for its reply is no message. */
+  /**
+   * Allowed for a RESP2 client in subscriber mode, because its reply cannot be mistaken for a
+   * message.
+   */
   SERVES_LISTENERS,
 
-  /** A Sentinel has it too, which keeps no data. */
+  /** Also available in Sentinel mode, which has no dataset. */
   FOR_SENTINEL,
 
-  /** A Sentinel has it, and its COMMAND does not say so. */
+  /** Available in Sentinel mode, but not listed by COMMAND there. */
   UNSHOWN_BY_SENTINEL,
 
-  /** Is for those who listen at that moment: a log that is loaded later passes over it. */
+  /** Relevant only to current subscribers, so it is skipped when the AOF is loaded. */
   HEARD_ONCE,
 
-  /** Its answer tells those who look after the server whether it is well. */
+  /** Used as a health check, so its reply reflects the server's health. */
   TELLS_HEALTH,
   /**
-   * A plain argument, such as an operation or a payload, may ask for something that this server
-   * lacks.
+   * A non-keyword argument, such as an operation name or a payload, may require an unsupported
+   * feature.
    */
   OPTION_IN_ARGUMENT,
-  /** Even on an empty dataset, it allocates as much as a number among its arguments says. */
+  /** Allocates memory according to a numeric argument, even on an empty dataset. */
   ALLOCATES_BY_ARGUMENT
 }

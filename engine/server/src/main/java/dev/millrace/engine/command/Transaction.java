@@ -8,9 +8,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's MULTI: the commands queued so far, and whether EXEC may still run them.
+ * A client's MULTI state: the queued commands, and whether EXEC may still run them.
  *
- * <p>Queued commands are copied, for the buffer they arrived in goes back to its I/O thread.
+ * <p>Queued commands are copied, because their input buffer is returned to the I/O thread.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,7 +34,7 @@ public final class Transaction {
     this.queuesWrite = false;
   }
 
-  /** A command could not be queued: EXEC answers EXECABORT. */
+  /** Marks the transaction as failed after a queuing error, so that EXEC returns EXECABORT. */
   public void abort() {
     this.aborted = true;
   }
@@ -43,7 +43,7 @@ public final class Transaction {
     return aborted;
   }
 
-  /** Whether the queue can take the command; it holds between 1 and 2 GB. */
+  /** Whether the command fits in the queue, whose capacity is between 1 and 2 GB. */
   public boolean hasRoomFor(Request request) {
     return queue == null || queue.hasRoomFor(request);
   }
@@ -72,8 +72,8 @@ public final class Transaction {
   }
 
   /**
-   * One queued command of each kind that the server's state may refuse: what was allowed when it
-   * was queued need not be when EXEC comes.
+   * One queued command for each distinct set of admission flags. EXEC rechecks them, because the
+   * server state may have changed since they were queued.
    */
   public List<Command> kinds() {
     return kinds;
@@ -89,19 +89,19 @@ public final class Transaction {
     return queue == null ? 0 : TransactionQueues.chargeFor(queue);
   }
 
-  /** True when a queued command may add to the stream. */
+  /** Whether any queued command may append to the replication stream. */
   public boolean queuesWrite() {
     return queuesWrite;
   }
 
-  /** Moves {@code into} to the queued command {@code index}. */
+  /** Points {@code into} at the queued command {@code index}. */
   public void select(int index, Request into) {
     RequestBuffer source = queue;
     assert source != null;
     source.select(index, into);
   }
 
-  /** Ends the transaction and returns its queue. */
+  /** Ends the transaction and returns its queue buffer to the pool. */
   public void close() {
     open = false;
     aborted = false;

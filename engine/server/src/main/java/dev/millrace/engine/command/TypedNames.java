@@ -12,10 +12,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names under which clients and scripts find commands: those of the table, but for what {@code
- * rename-command} says. The log, replicas, users' rights and COMMAND keep to the table's own names.
+ * Command lookup for clients and scripts, with {@code rename-command} applied. The AOF,
+ * replication, ACLs and COMMAND use the original names.
  *
- * <p>Filled at start, read by any thread afterwards.
+ * <p>Filled at startup; may then be read by any thread.
  */
 public final class TypedNames implements CommandLookup {
   private record Renamed(byte[] name, Command command) {}
@@ -29,11 +29,11 @@ public final class TypedNames implements CommandLookup {
   }
 
   /**
-   * Renames a command, or takes its name away. Only while the server starts.
+   * Renames or disables a command. Call only during startup.
    *
-   * @param from the name it is found under until now
-   * @param to its new name; empty for none
-   * @throws IllegalArgumentException when there is no such command, or the name is taken
+   * @param from the current name
+   * @param to the new name, or empty to disable the command
+   * @throws IllegalArgumentException if the command does not exist or the new name is taken
    */
   public void rename(String from, String to) {
     Command command = find(from);
@@ -51,7 +51,7 @@ public final class TypedNames implements CommandLookup {
     }
   }
 
-  /** True when some command is found under another name than its own. */
+  /** Whether any command has been renamed. */
   public boolean any() {
     return !renamed.isEmpty();
   }

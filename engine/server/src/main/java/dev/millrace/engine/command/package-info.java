@@ -1,12 +1,11 @@
 /**
- * Commands: how one is declared ({@link dev.millrace.engine.command.Command}), what it sees while
- * it runs ({@link dev.millrace.engine.command.Call}), and the groups of them, one class per data
- * type.
+ * Command declarations ({@link dev.millrace.engine.command.Command}), their execution context
+ * ({@link dev.millrace.engine.command.Call}), and the command groups, one class per data type.
  *
- * <p>An effect is the request's own bytes where that is what the command did, and otherwise a
- * command encoded for it: an expiry enters the stream as an absolute time, so that every copy has
- * the same. Clients that wait for a key (BLPOP, XREAD BLOCK) are in {@code KeyWaiters}, and are
- * served after each unit.
+ * <p>A command is propagated verbatim if replaying it has the same effect, and is rewritten
+ * otherwise. For example, a TTL is propagated as an absolute time, so that it is the same on every
+ * replica. {@code KeyWaiters} tracks clients blocked on keys (BLPOP, XREAD BLOCK) and serves them
+ * after each command or transaction.
  */
 @NullMarked
 package dev.millrace.engine.command;

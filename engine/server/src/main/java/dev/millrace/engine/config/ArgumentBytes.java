@@ -7,18 +7,18 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The words of a command line as the bytes that somebody typed, one char a byte. The JVM reads them
- * by the locale, and where that is {@code C}, as in many containers, a password's {@code ä} is lost
- * in what {@code main} gets. The kernel still has it.
+ * Recovers the raw bytes of the command-line arguments, one char per byte. The JVM decodes
+ * arguments by locale, so in the {@code C} locale, which is common in containers, {@code main}
+ * loses a character such as {@code ä} in a password. The kernel still has the original bytes.
  *
- * <p>Owned by: the thread that starts the server.
+ * <p>Owned by: the startup thread.
  */
 final class ArgumentBytes {
   private static final Path COMMAND_LINE = Path.of("/proc/self/cmdline");
 
   private ArgumentBytes() {}
 
-  /** The words that this process was started with, which {@code main} got as {@code arguments}. */
+  /** Returns the raw form of the {@code arguments} that were passed to {@code main}. */
   static List<String> ofThisProcess(List<String> arguments) {
     if (arguments.stream().allMatch(ArgumentBytes::isAscii)) {
       return arguments;
@@ -31,9 +31,9 @@ final class ArgumentBytes {
   }
 
   /**
-   * The last words of a command line, for the JVM's own come before them.
+   * Takes the application's arguments from the end of the command line, after the JVM options.
    *
-   * @param commandLine each word with a zero byte behind it
+   * @param commandLine NUL-terminated arguments
    */
   static List<String> from(String commandLine, List<String> arguments) {
     List<String> words = List.of(commandLine.split("\0", -1));
@@ -45,13 +45,13 @@ final class ArgumentBytes {
     List<String> last = words.subList(start, end);
     for (int i = 0; i < last.size(); i++) {
       if (isAscii(arguments.get(i)) && !last.get(i).equals(arguments.get(i))) {
-        return encoded(arguments); // Whatever these are, they are not what main got.
+        return encoded(arguments); // the command line does not match main's arguments
       }
     }
     return last;
   }
 
-  /** The words in UTF-8. */
+  /** Encodes the arguments as UTF-8, one char per byte. */
   static List<String> encoded(List<String> arguments) {
     return arguments.stream()
         .map(word -> new String(word.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1))

@@ -3,7 +3,7 @@ package dev.millrace.engine.config;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A directive that is yes or no. */
+/** A yes/no directive. */
 public final class BooleanDirective extends Directive {
   private final boolean initial;
   private volatile boolean value;
@@ -14,12 +14,12 @@ public final class BooleanDirective extends Directive {
     this.value = initial;
   }
 
-  /** The present value. */
+  /** The current value. */
   public boolean value() {
     return value;
   }
 
-  /** Sets it from within the server. */
+  /** Sets the value programmatically. */
   public void value(boolean on) {
     this.value = on;
   }

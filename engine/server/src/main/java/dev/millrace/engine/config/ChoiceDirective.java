@@ -7,16 +7,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directive that is one of a few words. The words are the names of an enum's constants in lower
- * case, underscores written as hyphens, unless the enum says otherwise by implementing {@link
- * Worded}.
+ * A directive whose value is an enum constant. A constant is written in lower case with hyphens
+ * instead of underscores, unless the enum implements {@link Worded}.
  *
  * @param <E> the enum
  */
 public final class ChoiceDirective<E extends Enum<E>> extends Directive {
-  /** An enum whose words are not simply its names. */
+  /** An enum that defines its own spelling in the configuration. */
   public interface Worded {
-    /** The word that stands in the file. */
+    /** The constant's spelling in the configuration file. */
     String word();
   }
 
@@ -31,12 +30,12 @@ public final class ChoiceDirective<E extends Enum<E>> extends Directive {
     this.value = initial;
   }
 
-  /** The present value. */
+  /** The current value. */
   public E value() {
     return value;
   }
 
-  /** Sets it from within the server. */
+  /** Sets the value programmatically. */
   public void value(E choice) {
     this.value = choice;
   }

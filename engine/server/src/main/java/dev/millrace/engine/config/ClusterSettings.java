@@ -7,11 +7,11 @@ import static dev.millrace.engine.config.Declarations.Trait.IMMUTABLE;
 import io.netty.util.NetUtil;
 import java.util.List;
 
-/** Directives about a cluster and this server's place in it. */
+/** Redis Cluster directives. */
 public final class ClusterSettings {
   private static final int HOSTNAME_CHARS_MAX = 256;
 
-  /** What a redirected client is told. */
+  /** The kind of address sent to clients in redirects. */
   public enum EndpointType {
     IP,
     HOSTNAME,
@@ -49,7 +49,7 @@ public final class ClusterSettings {
     port = declare.integer("cluster-port", 0, 0, 65535, IMMUTABLE);
     nodeTimeout = declare.integer("cluster-node-timeout", 15000, 0, LONG_MAX);
     blacklistTtl = declare.integer("cluster-blacklist-ttl", 60, 0, INT_MAX);
-    // valkey-cli reads it before it migrates keys.
+    // valkey-cli reads this directive before it migrates keys.
     NumberDirective _ = declare.integer("cluster-databases", 1, 1, 1);
     migrationBarrier = declare.integer("cluster-migration-barrier", 1, 0, INT_MAX);
     replicaValidityFactor =
@@ -78,7 +78,7 @@ public final class ClusterSettings {
     preferredEndpointType = declare.choice("cluster-preferred-endpoint-type", EndpointType.IP);
   }
 
-  /** What the node tells the others of itself. */
+  /** The directives whose values are announced to other nodes. */
   public List<Directive> announced() {
     return List.of(
         announceIp,

@@ -18,20 +18,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every directive the server knows: those of Redis 7.0 with its names, defaults, ranges and error
- * texts, and our own ({@code aof-segment-size}, {@code aof-retention-size}, {@code
- * aof-retention-time}, {@code repl-log-max-gap-percent}, {@code io-transport}). One default
+ * All configuration directives: those of Redis 7.0, with the same names, defaults, ranges and error
+ * messages, and our own, such as {@code aof-segment-size}, {@code aof-retention-size}, {@code
+ * aof-retention-time}, {@code repl-log-max-gap-percent} and {@code io-transport}. One default
  * differs: {@code appendonly} is yes.
  *
- * <p>Any redis.conf of a single node is accepted. A directive whose meaning does not exist here
- * (for instance {@code aof-use-rdb-preamble}, {@code repl-backlog-ttl}, {@code jemalloc-bg-thread},
- * the CPU lists, {@code proc-title-template}) is checked, stored, shown by CONFIG GET and written
- * back, and has no other effect. Modules are refused. Lines of other versions are read as {@link
- * OtherVersions} says. {@code user} and {@code rename-command} lines are kept for the server.
+ * <p>Any single-node redis.conf is accepted. A directive that does not apply to Millrace (for
+ * example {@code aof-use-rdb-preamble}, {@code repl-backlog-ttl}, {@code jemalloc-bg-thread}, the
+ * CPU lists, {@code proc-title-template}) is validated, stored, shown by CONFIG GET and rewritten,
+ * but has no effect. Modules are rejected. {@link OtherVersions} handles directives from other
+ * versions. {@code user} and {@code rename-command} lines are stored for the server to apply.
  *
- * <p>Texts are ISO-8859-1, one char a byte.
+ * <p>Strings are ISO-8859-1, one char per byte.
  *
- * <p>Written by: the starting thread, then the executor thread. Directives are read by any thread.
+ * <p>Written by: the startup thread, then the executor thread. Any thread may read directives.
  */
 public final class Config {
   private static final int SENTINEL_PORT = 26379;
@@ -56,22 +56,22 @@ public final class Config {
   private final Set<String> remarks = new LinkedHashSet<>();
   private @Nullable String file;
 
-  /** Every directive of the server at its default. */
+  /** Creates the default configuration of a standalone server. */
   public Config() {
     this(Mode.STANDALONE, declare -> {});
   }
 
   /**
-   * Every directive at its default.
+   * Creates a configuration with default values.
    *
-   * @param mode what the server is there for
-   * @param others declares those that are not the server's own
+   * @param mode the server mode
+   * @param others declares additional directives, such as those of plugins
    */
   public Config(Mode mode, Consumer<Declarations> others) {
     this(mode, others, FileSystems.getDefault());
   }
 
-  /** The same for a server whose {@code dir} is on the given file system. */
+  /** Creates a default configuration whose {@code dir} is on the given file system. */
   public Config(Mode mode, Consumer<Declarations> others, FileSystem files) {
     this.mode = mode;
     Declarations declare = new Declarations();
@@ -89,7 +89,7 @@ public final class Config {
       network.port.value(SENTINEL_PORT);
     }
     if (mode == Mode.SENTINEL) {
-      // All of its peers and clients are to reach it.
+      // A Sentinel must be reachable by all of its peers and clients.
       network.protectedMode.value(false);
     }
     all = Collections.unmodifiableList(declare.all());
@@ -102,7 +102,7 @@ public final class Config {
     }
   }
 
-  /** What no line of the file changes for a server that keeps no data. */
+  /** Disables persistence and replication in modes without a dataset, overriding the file. */
   void forgetData() {
     if (!mode.keepsData()) {
       persistence.appendonly.value(false);
@@ -114,9 +114,9 @@ public final class Config {
   }
 
   /**
-   * Where a cluster or voters say who is a master, the file does not.
+   * Disables {@code replicaof} if the cluster or the voters assign the role.
    *
-   * @return what in the file contradicts that, or null
+   * @return an error message if the configuration conflicts with that, or null
    */
   @Nullable String leaveRoleToOthers() {
     boolean isLed = mode.keepsData() && consensus.isOn();
@@ -138,7 +138,7 @@ public final class Config {
     }
   }
 
-  /** What the server is there for. */
+  /** The effective server mode. */
   public Mode mode() {
     return mode == Mode.STANDALONE && cluster.enabled.value() ? Mode.CLUSTER : mode;
   }
@@ -148,17 +148,17 @@ public final class Config {
     return all;
   }
 
-  /** The directive of that name or alias, in any case; or null. */
+  /** Finds a directive by name or alias, ignoring case; returns null if there is none. */
   public @Nullable Directive find(String name) {
     return byName.get(OtherVersions.nameHere(name.toLowerCase(Locale.ROOT)));
   }
 
-  /** The {@code user} lines, as words, for whoever keeps the users. */
+  /** The tokenized {@code user} lines, for the ACL subsystem. */
   public List<List<String>> userLines() {
     return Collections.unmodifiableList(userLines);
   }
 
-  /** The {@code rename-command} lines, as words, for whoever keeps the commands. */
+  /** The tokenized {@code rename-command} lines, for the command table. */
   public List<List<String>> renameLines() {
     return Collections.unmodifiableList(renameLines);
   }
@@ -171,7 +171,7 @@ public final class Config {
     userLines.add(List.copyOf(words));
   }
 
-  /** What the log has to say of the lines that were read, where something is not as they ask. */
+  /** Server log messages about directives that were ignored or reinterpreted. */
   public List<String> remarks() {
     List<String> all = new ArrayList<>(remarks);
     if (!withoutEffect.isEmpty()) {
@@ -196,7 +196,7 @@ public final class Config {
     remarks.add(remark);
   }
 
-  /** Absolute path of the file it was read from, or null. */
+  /** Absolute path of the configuration file, or null. */
   public @Nullable String file() {
     return file;
   }
@@ -208,8 +208,8 @@ public final class Config {
   /**
    * CONFIG GET.
    *
-   * @param patterns names, or globs over names and aliases; in any case
-   * @return value by name as it is to be answered; a plain name keeps the case it was asked in
+   * @param patterns case-insensitive names, or globs that match names and aliases
+   * @return the values by name; an exact name keeps the case used in the request
    */
   public Map<String, String> get(List<String> patterns) {
     Map<String, String> found = new LinkedHashMap<>();
@@ -242,11 +242,11 @@ public final class Config {
   }
 
   /**
-   * CONFIG SET: sets all or none, and puts the new values into effect.
+   * CONFIG SET: sets and applies the values atomically.
    *
-   * @param namesAndValues alternating; an even number
+   * @param namesAndValues alternating names and values
    * @param allowProtected whether the caller may set protected directives
-   * @throws ConfigException with the whole error text, without its code
+   * @throws ConfigException with the full error message, without the error code
    */
   public void set(List<String> namesAndValues, boolean allowProtected) throws ConfigException {
     List<Directive> directives = new ArrayList<>();
@@ -325,7 +325,8 @@ public final class Config {
       try {
         applier.apply();
       } catch (ConfigException refusedOldValue) {
-        // It was in effect a moment ago, so this is the system's doing, and the setting stands.
+        // The old value was valid a moment ago, so the cause is external. Keep the restored
+        // setting.
         org.slf4j.LoggerFactory.getLogger(Config.class)
             .warn("Cannot restore the previous value of a setting: {}", refusedOldValue.text());
       }

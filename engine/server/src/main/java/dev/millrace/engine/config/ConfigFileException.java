@@ -8,18 +8,18 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigFileException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** The text to print as it is, line ends included. */
+  /** Creates the exception. The message is printed verbatim, and must include its line endings. */
   public ConfigFileException(String message) {
     super(message, null, false, false);
   }
 
   /**
-   * An error at a line.
+   * Formats an error with its location.
    *
-   * @param product name and version as they stand in the heading
-   * @param included a space and the name of the file, when it is one that another includes
-   * @param line number of the line counted from 1 over the file and the command line's options, or
-   *     0 when the error is in no single line
+   * @param product name and version for the heading
+   * @param included for an included file, a space followed by its name
+   * @param line 1-based line number, counting command-line options as lines after the file; 0 if
+   *     the error is not specific to a line
    */
   static ConfigFileException at(
       String product, String included, int line, @Nullable String content, String error) {

@@ -12,20 +12,20 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Reads a configuration file, and the options of the command line as lines after it, into a {@link
- * Config}. The format is redis.conf's: one directive a line, words as {@link Words} says, {@code #}
- * begins a comment line, {@code include} reads another file (or those that fit a glob) in its
- * place.
+ * Loads a configuration file into a {@link Config}, followed by the command-line options as extra
+ * lines. The format is that of redis.conf: one directive per line, tokenized by {@link Words};
+ * {@code #} starts a comment line; {@code include} inserts another file, or all files that match a
+ * glob.
  *
- * <p>Owned by: the thread that starts the server.
+ * <p>Owned by: the startup thread.
  */
 public final class ConfigLoader {
   private static final int INCLUDE_DEPTH_MAX = 16;
 
-  /** By its bytes in UTF-8. */
+  /** U+00A0 as UTF-8 bytes. */
   private static final String NO_BREAK_SPACE = "\u00c2\u00a0";
 
-  /** Where a line stands. */
+  /** The source location of a line. */
   private record Place(String included, int number, String line) {}
 
   private final Map<LinesDirective, List<Place>> places = new HashMap<>();
@@ -33,16 +33,19 @@ public final class ConfigLoader {
   private final String product;
 
   /**
-   * A loader.
+   * Creates a loader.
    *
-   * @param product name and version for the heading of an error, as in {@code Millrace 0.1.0}
+   * @param product name and version for error headings, such as {@code Millrace 0.1.0}
    */
   public ConfigLoader(Config config, String product) {
     this.config = config;
     this.product = product;
   }
 
-  /** Reads all that a command line names. {@code standardInput} is read only if it says so. */
+  /**
+   * Loads the file and options given on the command line. Reads {@code standardInput} only if
+   * requested.
+   */
   public void load(ServerArguments arguments, java.io.InputStream standardInput)
       throws ConfigFileException {
     StringBuilder content = new StringBuilder();
@@ -67,7 +70,7 @@ public final class ConfigLoader {
     load(content.toString());
   }
 
-  /** Reads lines. */
+  /** Loads configuration text. */
   public void load(String content) throws ConfigFileException {
     config.all().forEach(directive -> directive.loading(true));
     try {
@@ -126,7 +129,9 @@ public final class ConfigLoader {
     }
   }
 
-  /** A space that was copied from a web page looks like one, and is none. */
+  /**
+   * Adds a hint for no-break spaces, which look like spaces and are often pasted from web pages.
+   */
   private static String hint(String line) {
     return line.contains(NO_BREAK_SPACE)
         ? ". This line contains a no-break space, probably pasted from a web page: retype it"

@@ -6,23 +6,23 @@ import static dev.millrace.engine.config.Declarations.Trait.MANY_ARGUMENTS;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Directives about voters, and about the nodes whose leader they name. */
+/** Directives for voters, and for the data nodes whose leader they elect. */
 public final class ConsensusSettings {
   private static final int TIMEOUT_MIN = 100;
   private static final int TIMEOUT_MAX = 600_000;
   private static final int VOTERS_MAX = 9;
   private static final int PORT_MAX = 65535;
 
-  /** The voters there are; none: whether this server is a master is for others to say. */
+  /** The voters' addresses. An empty list disables consensus. */
   public final ValueDirective<List<ReplicaOf>> voters;
 
-  /** The name of the group of nodes that this one belongs to. */
+  /** The name of this node's consensus group. */
   public final TextDirective group;
 
-  /** How long nobody takes the place of a leader that is silent, in milliseconds. */
+  /** Milliseconds for which a leader must be silent before it can be replaced. */
   public final NumberDirective timeout;
 
-  /** Whether a node that does not lead answers reads. */
+  /** Whether a non-leader serves possibly stale reads. */
   public final BooleanDirective staleReads;
 
   /** Whether a follower serves linearizable reads; on a voter, whether it lists the followers. */
@@ -37,15 +37,15 @@ public final class ConsensusSettings {
     followerReads = declare.bool("consensus-follower-reads", false);
   }
 
-  /** Whether voters say who leads. */
+  /** Whether voters elect the leader. */
   public boolean isOn() {
     return !voters.value().isEmpty();
   }
 
   /**
-   * Makes the others what a node needs whose leader is named by voters.
+   * Adjusts and locks the other settings as consensus requires.
    *
-   * @return what in the file contradicts that, or null
+   * @return an error message if the configuration conflicts with consensus, or null
    */
   @Nullable String lead(
       ReplicationSettings replication, PersistenceSettings persistence, ClusterSettings cluster) {
@@ -70,7 +70,7 @@ public final class ConsensusSettings {
     replication.replSyncLess.markImmutable();
     persistence.appendonly.markImmutable();
     persistence.appendfsync.markImmutable();
-    // Neither does a cluster make a master of a replica, nor send it to another shard.
+    // Disable the cluster's own failover and replica migration.
     cluster.replicaNoFailover.value(true);
     cluster.replicaNoFailover.markImmutable();
     cluster.allowReplicaMigration.value(false);
@@ -90,7 +90,9 @@ public final class ConsensusSettings {
     return text;
   }
 
-  /** Words such as {@code 10.0.0.1:26379}; IPv6 addresses stand in brackets. */
+  /**
+   * A list of addresses such as {@code 10.0.0.1:26379}. IPv6 addresses are enclosed in brackets.
+   */
   static final class Addresses implements ValueDirective.Format<List<ReplicaOf>> {
     @Override
     public List<ReplicaOf> parse(

@@ -4,14 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Collects directives as they are declared. A name may be followed by a bar and an older alias. */
+/**
+ * Collects directive declarations. A name may have a legacy alias, written as {@code name|alias}.
+ */
 public final class Declarations {
   static final long INT_MAX = Integer.MAX_VALUE;
   static final long INT_MIN = Integer.MIN_VALUE;
   static final long LONG_MAX = Long.MAX_VALUE;
   static final long MEGA = 1024L * 1024;
 
-  /** What else is to be said of a directive. */
+  /** Optional properties of a directive. */
   public enum Trait {
     IMMUTABLE,
     HIDDEN,
@@ -28,44 +30,44 @@ public final class Declarations {
     return all;
   }
 
-  /** One that is yes or no. */
+  /** Declares a yes/no directive. */
   public BooleanDirective bool(String names, boolean initial, Trait... traits) {
     return add(new BooleanDirective(name(names), alias(names), initial), traits);
   }
 
-  /** One that is a whole number. */
+  /** Declares an integer directive. */
   public NumberDirective integer(String names, long initial, long min, long max, Trait... traits) {
     return number(names, NumberDirective.Form.INTEGER, initial, min, max, traits);
   }
 
-  /** One that is an amount of memory, with or without its unit. */
+  /** Declares a memory size directive, which accepts an optional unit. */
   public NumberDirective memory(String names, long initial, long min, long max, Trait... traits) {
     return number(names, NumberDirective.Form.MEMORY, initial, min, max, traits);
   }
 
-  /** One that is a number, written in that form. */
+  /** Declares a numeric directive with the given format. */
   public NumberDirective number(
       String names, NumberDirective.Form form, long initial, long min, long max, Trait... traits) {
     return add(new NumberDirective(name(names), alias(names), form, initial, min, max), traits);
   }
 
-  /** One that names a constant. */
+  /** Declares an enum directive. */
   public <E extends Enum<E>> ChoiceDirective<E> choice(String names, E initial, Trait... traits) {
     return add(new ChoiceDirective<>(name(names), alias(names), initial), traits);
   }
 
-  /** One that is any text. */
+  /** Declares a free-form string directive. */
   public TextDirective text(String names, String initial, Trait... traits) {
     return add(new TextDirective(name(names), alias(names), initial, null), traits);
   }
 
-  /** One that is a text with a rule. */
+  /** Declares a validated string directive. */
   public TextDirective text(
       String names, String initial, TextDirective.Validator validator, Trait... traits) {
     return add(new TextDirective(name(names), alias(names), initial, validator), traits);
   }
 
-  /** One that stands in many lines, which its part reads and writes. */
+  /** Declares a multi-line directive that a plugin reads and writes. */
   public LinesDirective lines(String name, LinesDirective.Reader reader) {
     return add(
         new LinesDirective(name, reader), Trait.IMMUTABLE, Trait.HIDDEN, Trait.MANY_ARGUMENTS);

@@ -5,22 +5,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One configuration directive: its names, how its value is read and written, who is told when it
- * changes. Subclasses hold the value in a volatile field of its own type, so that reading it costs
- * one load and no lookup.
+ * A configuration directive: its names, parsing, formatting and change listener. Subclasses hold
+ * the value in a typed volatile field, so a read costs one load and no lookup.
  *
- * <p>Texts hold one byte per char (ISO-8859-1), for a password may be any bytes.
+ * <p>Strings hold one byte per char (ISO-8859-1), because a password may contain any bytes.
  *
- * <p>Set by: the thread that starts the server, then the executor thread. Read by: any thread.
+ * <p>Set by: the startup thread, then the executor thread. Read by: any thread.
  */
 public abstract class Directive {
   /** Puts a new value into effect. */
   @FunctionalInterface
   public interface Applier {
     /**
-     * Called after the value was set by CONFIG SET, and again after it was set back.
+     * Called after CONFIG SET changes the value, and again after a rollback.
      *
-     * @throws ConfigException when it cannot be put into effect: the old value is restored
+     * @throws ConfigException if the value cannot be applied; the old value is then restored
      */
     void apply() throws ConfigException;
   }
@@ -43,12 +42,12 @@ public abstract class Directive {
     this.alias = alias;
   }
 
-  /** The name under which it is written to the file. */
+  /** The canonical name, used when rewriting the file. */
   public final String name() {
     return name;
   }
 
-  /** An older name that is understood too, or null. */
+  /** A legacy name that is also accepted, or null. */
   public final @Nullable String alias() {
     return alias;
   }
@@ -58,7 +57,7 @@ public abstract class Directive {
     return immutable;
   }
 
-  /** True when CONFIG GET shows it only if asked by its exact name. */
+  /** Whether CONFIG GET shows the directive only when it is requested by its exact name. */
   public final boolean isHidden() {
     return hidden;
   }
@@ -68,30 +67,30 @@ public abstract class Directive {
     return guarded;
   }
 
-  /** True when CONFIG SET has to wait until the dataset is loaded. */
+  /** Whether CONFIG SET is rejected while a dataset is loading. */
   public final boolean isFixedWhileLoading() {
     return fixedWhileLoading;
   }
 
-  /** True when its value is a secret that no log may show. */
+  /** Whether the value is a secret that must not be logged. */
   public final boolean isSensitive() {
     return sensitive;
   }
 
   /**
-   * True when it names what is read when it is set: the same name may stand for something new, so
-   * that setting it again puts it into effect again.
+   * Whether the value names a file. Setting the same value reapplies it, because the file may have
+   * changed.
    */
   public final boolean namesFile() {
     return namesFile;
   }
 
-  /** True when it takes several arguments, which CONFIG SET gets as one text. */
+  /** Whether the directive takes several arguments, which CONFIG SET receives as one string. */
   public final boolean takesManyArguments() {
     return manyArguments;
   }
 
-  /** Says who puts new values into effect. Only while the server starts. */
+  /** Sets the callback that applies new values. Call only during startup. */
   public final void onChange(Applier value) {
     this.applier = value;
   }
@@ -100,7 +99,7 @@ public abstract class Directive {
     return applier;
   }
 
-  /** Puts a value into effect that was set by other means than CONFIG SET. */
+  /** Applies a value that was not set through CONFIG SET. */
   public final void applyChange() throws ConfigException {
     if (applier != null) {
       applier.apply();
@@ -143,12 +142,12 @@ public abstract class Directive {
     parse(arguments);
   }
 
-  /** Tells whether the file and the command line are being read. */
+  /** Called when loading of the file and command line starts and ends. */
   void loading(boolean on) {}
 
   abstract void parse(List<String> arguments) throws ConfigException;
 
-  /** The value as CONFIG GET answers it. */
+  /** The value as returned by CONFIG GET. */
   public abstract String text();
 
   /** The value as an immutable object, for {@link #restore}. */
@@ -156,10 +155,10 @@ public abstract class Directive {
 
   abstract void restore(Object snapshot);
 
-  /** The value it has when nobody sets it. */
+  /** The default value. */
   abstract Object defaultSnapshot();
 
-  /** True when the file or the command line has named it. */
+  /** Whether the directive was set explicitly in the file or on the command line. */
   public final boolean isNamed() {
     return named;
   }
@@ -168,7 +167,10 @@ public abstract class Directive {
     named = true;
   }
 
-  /** True when it means nothing to this server: whatever the file says of it stays as it is. */
+  /**
+   * Whether the directive does not apply to this server, so that CONFIG REWRITE leaves its lines
+   * untouched.
+   */
   final boolean isWithoutMeaning() {
     return withoutMeaning;
   }
@@ -177,17 +179,17 @@ public abstract class Directive {
     withoutMeaning = true;
   }
 
-  /** True while it has the value that nobody set. */
+  /** Whether the value equals the default. */
   public final boolean isDefault() {
     return Objects.equals(snapshot(), defaultSnapshot());
   }
 
-  /** The lines that CONFIG REWRITE writes for the present value. */
+  /** The lines that CONFIG REWRITE writes for the current value. */
   List<FileLine> fileLines() {
     return List.of(new FileLine(name + " " + fileText(), !isDefault()));
   }
 
-  /** The value as it stands in a line of the file. */
+  /** The value formatted for the configuration file. */
   String fileText() {
     return text();
   }

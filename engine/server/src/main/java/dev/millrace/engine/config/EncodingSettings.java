@@ -7,7 +7,7 @@ import static dev.millrace.engine.config.Declarations.LONG_MAX;
 import dev.millrace.engine.value.EncodingLimits;
 import dev.millrace.engine.value.stream.StreamProducers;
 
-/** Directives that say up to which size a collection stays in its compact form. */
+/** Directives that set the size limits of compact collection encodings. */
 public final class EncodingSettings implements EncodingLimits {
   public final NumberDirective hashMaxListpackEntries;
   public final NumberDirective hashMaxListpackValue;

@@ -13,13 +13,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The files that an {@code include} names: one, or those that fit a pattern, whose stars may stand
- * in names of folders too. A name that begins with a dot fits only a pattern that does.
+ * Expands the path of an {@code include}. Wildcards may also appear in directory names. A name that
+ * starts with a dot matches only a pattern that starts with a dot.
  */
 final class IncludePattern {
   private IncludePattern() {}
 
-  /** The files that fit, in the order of their names; a plain path is itself, whether it exists. */
+  /**
+   * Returns the matching files, sorted by name. A path without wildcards is returned even if it
+   * does not exist.
+   */
   static List<Path> files(String pattern) throws IOException {
     if (!GlobPattern.isPattern(pattern)) {
       return List.of(Path.of(pattern));
@@ -58,7 +61,7 @@ final class IncludePattern {
     return found;
   }
 
-  /** Java's own patterns have braces too, which mean nothing in a shell's name for files. */
+  /** Escapes braces, which are special in Java globs but not in POSIX globs. */
   private static PathMatcher matcher(String pattern) {
     String plain = pattern.replace("{", "\\{").replace("}", "\\}").replace("[^", "[!");
     return FileSystems.getDefault().getPathMatcher("glob:" + plain);

@@ -27,7 +27,7 @@ public final class KeyspaceEvents {
   public static final int OVERWRITTEN = 1 << 15;
   public static final int TYPE_CHANGED = 1 << 16;
 
-  /** Accepted for the configuration files of Redis 8.8; there are no arrays to send events. */
+  /** Accepted for compatibility with Redis 8.8 configuration files. Millrace has no array type. */
   private static final int ARRAY = 1 << 17;
 
   /** Publish the event and the hash fields that it changed to the channel of the key. */
@@ -70,7 +70,7 @@ public final class KeyspaceEvents {
 
   private KeyspaceEvents() {}
 
-  /** Letters to bits and back, in the order Redis writes them. */
+  /** Converts between letters and flag bits. Letters are written in the same order as in Redis. */
   record Format(Supplier<RedisVersion> version) implements ValueDirective.Format<Integer> {
     private static ConfigException invalidClass() {
       return new ConfigException("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");

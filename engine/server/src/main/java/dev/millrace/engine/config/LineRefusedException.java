@@ -1,23 +1,23 @@
 package dev.millrace.engine.config;
 
-/** One of the lines of a {@link LinesDirective} cannot be taken. */
+/** Thrown when a line of a {@link LinesDirective} is invalid. */
 public final class LineRefusedException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final int line;
 
   /**
-   * Refuses a line.
+   * Creates the exception.
    *
-   * @param line which of those that were read, from 0
-   * @param why what is wrong with it
+   * @param line zero-based index among the directive's lines
+   * @param why the error message
    */
   public LineRefusedException(int line, String why) {
     super(why);
     this.line = line;
   }
 
-  /** Which of the lines it is, from 0. */
+  /** Zero-based index of the invalid line. */
   int line() {
     return line;
   }

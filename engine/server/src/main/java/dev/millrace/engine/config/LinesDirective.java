@@ -6,19 +6,19 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * A directive of a part that stands in many lines of the file, each with a word that says what the
- * line is about: {@code sentinel monitor …}. The part reads them all at once, for one may need
- * another that comes later, and says what they are when the file is written anew.
+ * A plugin directive that spans many lines, each starting with a subcommand, as in {@code sentinel
+ * monitor …}. The plugin receives all lines together, because a line may depend on a later one, and
+ * supplies the current lines when the file is rewritten.
  */
 public final class LinesDirective extends Directive {
-  /** Takes all lines when the last was read. */
+  /** Receives the directive's lines after the whole configuration has been read. */
   @FunctionalInterface
   public interface Reader {
     /**
-     * Takes them.
+     * Processes the lines.
      *
-     * @param lines the arguments of each, in the order of the file
-     * @param directory what relative names of files are relative to
+     * @param lines the arguments of each line, in file order
+     * @param directory base directory for relative file names
      */
     void read(List<List<String>> lines, Path directory) throws LineRefusedException;
   }
@@ -32,12 +32,12 @@ public final class LinesDirective extends Directive {
     this.reader = reader;
   }
 
-  /** Gives the part what was read. */
+  /** Passes the collected lines to the plugin. */
   void end(Path directory) throws LineRefusedException {
     reader.read(List.copyOf(read), directory);
   }
 
-  /** Says who knows what the lines are from now on. */
+  /** Sets the supplier of the lines to write when the file is rewritten. */
   public void writtenAs(Supplier<List<List<String>>> lines) {
     this.present = lines;
   }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** How directives that are lists of words or numbers are read and written. */
+/** Parsing and formatting of list-valued directives. */
 final class ListFormats {
   private static final int BIND_ADDRESSES_MAX = 16;
   private static final int OOM_VALUES = 3;
@@ -15,7 +15,7 @@ final class ListFormats {
 
   private ListFormats() {}
 
-  /** Addresses to listen on; a minus before one makes its absence no error. */
+  /** Addresses to listen on. A leading minus marks an address as optional. */
   static final class Bind implements ValueDirective.Format<List<String>> {
     @Override
     public List<String> parse(List<String> words, @Nullable List<String> before, List<String> now)
@@ -95,7 +95,7 @@ final class ListFormats {
         try {
           adjustment = Integer.parseInt(word);
         } catch (NumberFormatException notANumber) {
-          // Out of range like any other.
+          // Reported by the range check below.
         }
         if (Math.abs((long) adjustment) > OOM_ADJUSTMENT_MAX) {
           throw new ConfigException(
@@ -112,7 +112,7 @@ final class ListFormats {
     }
   }
 
-  /** How to shut down on a signal: words that may be combined. */
+  /** A combination of options for shutting down on a signal. */
   static final class ShutdownWords implements ValueDirective.Format<Set<ShutdownMode>> {
     /** Redis's error, which does not list Valkey's {@code failover}. */
     private static ConfigException unknownMode() {

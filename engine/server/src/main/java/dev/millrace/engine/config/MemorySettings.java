@@ -6,7 +6,7 @@ import static dev.millrace.engine.config.Declarations.MEGA;
 
 /** Directives about memory: its limit, eviction, expiry, freeing, defragmentation. */
 public final class MemorySettings {
-  /** What is evicted when {@code maxmemory} is reached. */
+  /** Which keys are evicted when {@code maxmemory} is reached. */
   public enum EvictionPolicy {
     VOLATILE_LRU,
     VOLATILE_LFU,

@@ -2,7 +2,7 @@ package dev.millrace.engine.config;
 
 import java.util.Locale;
 
-/** Amounts of memory as people write them: {@code 512}, {@code 64mb}, {@code 1g}. */
+/** Parses and formats memory sizes such as {@code 512}, {@code 64mb} and {@code 1g}. */
 final class MemoryText {
   private static final long KILO = 1024L;
   private static final long MEGA = 1024L * 1024;
@@ -11,10 +11,10 @@ final class MemoryText {
   private MemoryText() {}
 
   /**
-   * Bytes of {@code text}: digits and one of b, k, kb, m, mb, g, gb in any case, where k is 1000
-   * and kb is 1024. An empty text is 0. The result is an unsigned 64-bit number.
+   * Parses digits with an optional case-insensitive unit (b, k, kb, m, mb, g, gb), where k is 1000
+   * and kb is 1024. An empty string is 0. The result is an unsigned 64-bit byte count.
    *
-   * @throws NumberFormatException when it is none
+   * @throws NumberFormatException if the text is invalid
    */
   static long parse(String text) {
     int digits = 0;

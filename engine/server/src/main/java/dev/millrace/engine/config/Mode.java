@@ -1,17 +1,17 @@
 package dev.millrace.engine.config;
 
-/** What a server process is there for. */
+/** The mode in which a server process runs. */
 public enum Mode {
-  /** It keeps data. */
+  /** A data server outside a cluster. */
   STANDALONE("standalone"),
 
-  /** It keeps some of the data that it and others have together. */
+  /** A cluster node, which holds a shard of the data. */
   CLUSTER("cluster"),
 
-  /** It watches servers that do, and keeps none. */
+  /** Monitors data servers and has no dataset. */
   SENTINEL("sentinel"),
 
-  /** It says with others which server leads, and tells clients as a Sentinel would. */
+  /** Takes part in leader elections, and reports the leader to clients like a Sentinel. */
   VOTER("sentinel");
 
   private final String word;
@@ -20,7 +20,7 @@ public enum Mode {
     this.word = word;
   }
 
-  /** As INFO and HELLO name it. */
+  /** The mode's name in INFO and HELLO. */
   public String word() {
     return word;
   }

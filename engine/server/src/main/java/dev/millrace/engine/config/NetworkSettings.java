@@ -10,9 +10,9 @@ import java.util.List;
 
 /** Directives about sockets, clients and their limits. Each field is one directive. */
 public final class NetworkSettings {
-  /** How sockets are served. */
+  /** The socket I/O implementation. */
   public enum IoTransport implements ChoiceDirective.Worded {
-    /** The best that the kernel offers. */
+    /** The best transport that the kernel supports. */
     AUTO("auto"),
     IO_URING("io_uring"),
     EPOLL("epoll"),
@@ -48,28 +48,27 @@ public final class NetworkSettings {
   public final ValueDirective<OutputBufferLimits> clientOutputBufferLimit;
   public final NumberDirective trackingTableMaxKeys;
 
-  /**
-   * Ours: the number of I/O threads; Redis's directive of that name, with the executor not counted.
-   */
+  /** The number of I/O threads. Unlike in Redis, it excludes the thread that runs commands. */
   public final NumberDirective ioThreads;
 
-  /** Accepted and kept; I/O threads always read here. */
+  /** Accepted but ignored: I/O threads always do the reads. */
   public final BooleanDirective ioThreadsDoReads;
 
-  /** Ours: which system interface the I/O threads use. */
+  /** Millrace only: the system interface that the I/O threads use. */
   public final ChoiceDirective<IoTransport> ioTransport;
 
-  /** Ours: microseconds after a request for which threads may wait awake for the next. */
+  /** Millrace only: microseconds that threads may busy-poll for the next request. */
   public final NumberDirective ioPollTime;
 
-  /** Ours: whether the executor runs on the core of an event loop while the load is light. */
+  /** Millrace only: whether the executor shares an event loop's core under light load. */
   public final BooleanDirective executorAffinity;
 
   NetworkSettings(Declarations declare) {
     bind = declare.value("bind", new ListFormats.Bind(), List.of("*", "-::*"), MANY_ARGUMENTS);
     bindSourceAddr = declare.text("bind-source-addr", "");
     port = declare.integer("port", 6379, 0, 65535);
-    // The container image changes the default, so that every configuration file can override it.
+    // The container image changes only the default, so that any configuration file can still
+    // override it.
     protectedMode = declare.bool("protected-mode", !Boolean.getBoolean("millrace.container"));
     tcpBacklog = declare.integer("tcp-backlog", 511, 0, INT_MAX, IMMUTABLE);
     tcpKeepalive = declare.integer("tcp-keepalive", 300, 0, INT_MAX);

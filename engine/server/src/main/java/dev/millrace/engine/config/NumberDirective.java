@@ -3,7 +3,7 @@ package dev.millrace.engine.config;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A directive that is a whole number: a count, a time, an amount of memory. */
+/** An integer directive, such as a count, a duration or a memory size. */
 public final class NumberDirective extends Directive {
   /** How the number is written. */
   enum Form {
@@ -12,7 +12,7 @@ public final class NumberDirective extends Directive {
     MEMORY,
     /** Memory up to 2^64-1. */
     UNSIGNED_MEMORY,
-    /** The same, or a percentage of what there is for this process. */
+    /** Memory up to 2^64-1, or a percentage of the memory available to this process. */
     SHARE_OF_MEMORY,
     /** Memory, or a percentage of {@code maxmemory}, which is stored as a negative number. */
     MEMORY_OR_PERCENT,
@@ -23,7 +23,7 @@ public final class NumberDirective extends Directive {
   /** The value of a directive that is set to {@code auto}. */
   public static final long AUTO = -1;
 
-  /** What is restored where a percentage was given. */
+  /** Snapshot of a value that was given as a percentage. */
   private record Share(int percent, long bytes) {}
 
   private static final String AUTO_WORD = "auto";
@@ -37,7 +37,7 @@ public final class NumberDirective extends Directive {
   private long clampMax = Long.MAX_VALUE;
   private volatile long value;
 
-  /** The percentage that {@link #value} was found by; 0 when it was given itself. */
+  /** The percentage from which {@link #value} was computed; 0 for an absolute value. */
   private volatile int share;
 
   NumberDirective(
@@ -51,8 +51,8 @@ public final class NumberDirective extends Directive {
   }
 
   /**
-   * The present value; an amount of memory is in bytes. One beyond a signed 64-bit number reads as
-   * the largest of these. A percentage is negative.
+   * The current value, in bytes for memory sizes. An unsigned value is capped at Long.MAX_VALUE. A
+   * percentage of {@code maxmemory} is negative.
    */
   public long value() {
     long now = value;
@@ -63,27 +63,27 @@ public final class NumberDirective extends Directive {
     return form == Form.UNSIGNED_MEMORY || form == Form.SHARE_OF_MEMORY;
   }
 
-  /** The present value of a directive whose range fits an int. */
+  /** The current value, for a directive whose range fits in an int. */
   public int intValue() {
     return (int) value;
   }
 
-  /** Sets it from within the server, for instance to what the system allows. */
+  /** Sets the value programmatically, for example to a system limit. */
   public void value(long number) {
     this.value = number;
   }
 
   /**
-   * The bytes it stands for when it may be a percentage.
+   * Resolves a size or percentage to bytes.
    *
-   * @param of what a percentage is taken of
+   * @param of the total that a percentage refers to
    */
   public long bytesOf(long of) {
     long now = value;
     return now >= 0 ? now : (long) (of / 100.0 * -now);
   }
 
-  /** Brings values of the range beyond these bounds silently back to them. */
+  /** Silently clamps accepted values to these bounds. */
   NumberDirective clampedTo(long least, long most) {
     clampMin = least;
     clampMax = most;
@@ -135,7 +135,7 @@ public final class NumberDirective extends Directive {
     throw new ConfigException("argument must be between " + min + " and " + max + " inclusive");
   }
 
-  /** Digits with an optional minus, no leading zero, as the protocol writes numbers. */
+  /** Parses a canonical integer: an optional minus sign and digits without leading zeros. */
   private static long decimal(String text) throws ConfigException {
     int first = text.startsWith("-") ? 1 : 0;
     boolean plain = text.length() > first && text.length() <= 20;

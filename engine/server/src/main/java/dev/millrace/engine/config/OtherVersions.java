@@ -7,12 +7,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Directives that Redis 7.0 does not know, and that stand in files of other versions of it and of
- * Valkey. Such a file starts this server too: a directive that is one of ours under another name is
- * taken as ours; one that has no meaning here is passed over, and the log names it; one that the
- * server would have to keep to, but cannot, is refused unless it is off.
+ * Handles directives from Valkey and from Redis versions other than 7.0, so that their
+ * configuration files load. A directive with an equivalent is mapped to it. One that does not apply
+ * is ignored and reported in the server log. An unsupported directive that is unsafe to ignore is
+ * rejected unless it is off.
  *
- * <p>Immutable; any thread.
+ * <p>Immutable and thread-safe.
  */
 final class OtherVersions {
   private static final Map<String, String> SAME =
@@ -28,14 +28,14 @@ final class OtherVersions {
           "aof-rewrite-cpulist", "aof_rewrite_cpulist",
           "bgsave-cpulist", "bgsave_cpulist");
 
-  /** The nearest that we have to a value, by directive and value. */
+  /** The closest supported value, keyed by directive name and unsupported value. */
   private static final Map<String, String> VALUES =
       Map.of(
           "repl-diskless-load flush-before-load", "disabled",
           "repl-diskless-load flushdb", "disabled",
           "replica-full-sync-buffer-limit 0", "1gb");
 
-  /** What they are where they ask for nothing. */
+  /** Unsupported directives, each with the "off" value that is accepted. */
   private static final Map<String, String> ONLY_OFF =
       Map.of(
           "import-mode",
@@ -47,7 +47,7 @@ final class OtherVersions {
           "tls-expected-peer-name",
           "");
 
-  /** Redis itself passes over these, whatever their value. */
+  /** Removed directives, which Redis also ignores regardless of their value. */
   private static final Set<String> GONE =
       Set.of("list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands");
 
@@ -83,36 +83,36 @@ final class OtherVersions {
 
   private OtherVersions() {}
 
-  /** The name of ours that a directive has here, by its name in lower case. */
+  /** Maps a lower-case directive name to its Millrace equivalent. */
   static String nameHere(String name) {
     return SAME.getOrDefault(name, name);
   }
 
-  /** Every such name, with ours. */
+  /** All foreign directive names, mapped to their Millrace equivalents. */
   static Map<String, String> names() {
     return SAME;
   }
 
-  /** The value that comes nearest to one we do not have; else that value. */
+  /** Maps an unsupported value to the closest supported one; returns other values unchanged. */
   static String valueHere(String name, String value) {
     return VALUES.getOrDefault(name + " " + value.toLowerCase(java.util.Locale.ROOT), value);
   }
 
-  /** Whether it is a value that Millrace has, and that the error texts of Redis 7.0 do not list. */
+  /** Whether an enum value is newer than Redis 7.0, and so missing from its error messages. */
   static boolean isLaterValue(String word) {
     return word.equals("nothing") || word.endsWith("-lrm");
   }
 
-  /** Whether a line that begins so belongs to another version. */
+  /** Whether the name is a known directive of another version. */
   static boolean isKnown(String name) {
     return GONE.contains(name) || WITHOUT_MEANING.contains(name) || ONLY_OFF.containsKey(name);
   }
 
   /**
-   * Passes over a line of another version.
+   * Ignores a directive of another version.
    *
-   * @return whether it asked for something that the log has to say has no effect
-   * @throws ConfigException when it asks for what must not be missing unnoticed
+   * @return whether to log that the directive has no effect
+   * @throws ConfigException if it enables a feature that is unsafe to ignore
    */
   static boolean passOver(String name, List<String> arguments) throws ConfigException {
     String off = ONLY_OFF.get(name);

@@ -6,17 +6,17 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much output may wait for a client of each kind ({@code client-output-buffer-limit}).
+ * The output buffer limits for each client class ({@code client-output-buffer-limit}).
  *
- * <p>For replicas the limit is accepted and kept, but a slow replica is never disconnected by it:
- * it is served from the log on disk (law L4).
+ * <p>The replica limit is accepted but never enforced: a slow replica is served from the AOF
+ * instead of being disconnected (L4).
  */
 public record OutputBufferLimits(Limit normal, Limit replica, Limit pubsub) {
   /**
-   * One kind's limit; 0 means none.
+   * The limits of one client class; 0 means unlimited.
    *
-   * @param hardBytes a client over this is closed at once
-   * @param softBytes a client over this for {@code softSeconds} is closed
+   * @param hardBytes a client that exceeds this is disconnected immediately
+   * @param softBytes a client that exceeds this for {@code softSeconds} is disconnected
    */
   public record Limit(long hardBytes, long softBytes, long softSeconds) {
     private String text() {
@@ -36,7 +36,7 @@ public record OutputBufferLimits(Limit normal, Limit replica, Limit pubsub) {
           new Limit(256 * MEGA, 64 * MEGA, 60),
           new Limit(32 * MEGA, 8 * MEGA, 60));
 
-  /** Groups of four words: class, hard limit, soft limit, seconds. */
+  /** Parses groups of four arguments: class, hard limit, soft limit, seconds. */
   static final class Format implements ValueDirective.Format<OutputBufferLimits> {
     @Override
     public OutputBufferLimits parse(

@@ -19,23 +19,23 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Directives about the log, its segments, and snapshots. */
+/** Directives for the AOF, its segments, and snapshots. */
 public final class PersistenceSettings {
-  /** When the log is forced to disk. */
+  /** When the AOF is fsynced. */
   public enum AppendFsync {
     EVERYSEC,
     ALWAYS,
     NO
   }
 
-  /** How far a snapshot's or RESTORE's payload is looked at before it is trusted. */
+  /** Which RDB and RESTORE payloads get deep validation. */
   public enum SanitizeDumpPayload {
     NO,
     YES,
     CLIENTS
   }
 
-  /** Ours: on by default, for the log is what this server is about. */
+  /** Enabled by default, unlike in Redis, because the AOF is central to Millrace. */
   public final BooleanDirective appendonly;
 
   public final TextDirective appendfilename;
@@ -49,40 +49,43 @@ public final class PersistenceSettings {
   public final ChoiceDirective<JsonDialect> jsonSourceDialect;
   public final BooleanDirective aofWriteBeforeReply;
 
-  /** Accepted and kept; a base is always an RDB file here. */
+  /** Accepted but ignored: a base is always an RDB file. */
   public final BooleanDirective aofUseRdbPreamble;
 
-  /** Accepted and kept; times are in the ledger beside the log, never inside it (law L1). */
+  /** Accepted but ignored: timestamps are stored in the ledger, never in the AOF itself (L1). */
   public final BooleanDirective aofTimestampEnabled;
 
   public final BooleanDirective aofRewriteIncrementalFsync;
   public final BooleanDirective aofDisableAutoGc;
 
-  /** Ours: a segment is closed and the next begun when it has this many bytes. */
+  /** Millrace only: the size in bytes at which a new segment is started. */
   public final NumberDirective aofSegmentSize;
 
   /**
-   * Ours: segments no longer needed for recovery are kept for replicas up to this many bytes in
-   * all; 0 keeps none, and {@link NumberDirective#AUTO} follows the size of the base.
+   * Millrace only: total bytes of segments retained for replicas after recovery no longer needs
+   * them. 0 retains none, and {@link NumberDirective#AUTO} scales with the size of the base.
    */
   public final NumberDirective aofRetentionSize;
 
   /**
-   * Ours: segments no longer needed for recovery are deleted when they are older than so many
-   * seconds; 0 means never by age.
+   * Millrace only: maximum age in seconds of segments that recovery no longer needs; 0 for no age
+   * limit.
    */
   public final NumberDirective aofRetentionTime;
 
-  /** Ours: seconds for which the position of a disconnected replica is kept beyond those limits. */
+  /**
+   * Millrace only: seconds for which a disconnected replica's position is retained beyond the size
+   * and time limits.
+   */
   public final NumberDirective aofRetentionGrace;
 
-  /** Ours: bytes per second that the background check of the AOF reads; 0 reads nothing. */
+  /** Millrace only: read rate of the background AOF scrub in bytes per second; 0 disables it. */
   public final NumberDirective aofScrubRate;
 
-  /** Ours: whether segments that a restart does not need are compressed. */
+  /** Millrace only: whether to compress the segments that a restart does not need. */
   public final BooleanDirective aofCompression;
 
-  /** Ours: plain bytes per second that are compressed; 0 means no limit. */
+  /** Millrace only: compression rate limit in uncompressed bytes per second; 0 for no limit. */
   public final NumberDirective aofCompressionRate;
 
   public final ValueDirective<List<SavePoint>> save;
@@ -97,8 +100,8 @@ public final class PersistenceSettings {
   public final BooleanDirective rdbDelSyncFiles;
 
   /**
-   * Ours: how many bytes per second a snapshot may write, so that clients beside it keep processor
-   * and disk; 0 for as fast as the disk takes it.
+   * Millrace only: snapshot write rate limit in bytes per second, to leave CPU and disk bandwidth
+   * for clients; 0 for no limit.
    */
   public final NumberDirective snapshotMaxRate;
 
@@ -166,17 +169,17 @@ public final class PersistenceSettings {
         declare.integer("loading-process-events-interval-bytes", 2 * MEGA, 1024, INT_MAX, HIDDEN);
   }
 
-  /** Where everything is kept that is not named by a path of its own. */
+  /** The data directory, against which relative paths are resolved. */
   public Path directory() {
     return files.getPath(dir.value()).toAbsolutePath().normalize();
   }
 
-  /** Where the log is kept that a restart reads. */
+  /** The directory of the AOF that is loaded at startup. */
   public Path logDirectory() {
     return directory().resolve(appenddirname.value());
   }
 
-  /** What SAVE writes. */
+  /** The RDB file written by SAVE. */
   public Path rdbFile() {
     return directory().resolve(dbfilename.value());
   }
@@ -203,7 +206,7 @@ public final class PersistenceSettings {
     return latin(files.getPath("").toAbsolutePath().toString());
   }
 
-  /** A relative path is taken from the present one, as chdir would. */
+  /** Resolves a relative path against the current {@code dir}, like chdir. */
   private String existingDirectory(String text) throws ConfigException {
     try {
       String path = new String(text.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);

@@ -1,6 +1,6 @@
 package dev.millrace.engine.config;
 
-/** The version of Millrace, and the Redis release whose files it writes. */
+/** The Millrace version, and the Redis release whose file formats it writes. */
 public final class Release {
   /** The Redis release whose file formats this server writes; clients see {@link RedisVersion}. */
   public static final String REDIS = "7.0.15";

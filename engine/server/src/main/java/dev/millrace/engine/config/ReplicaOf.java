@@ -14,10 +14,10 @@ public record ReplicaOf(String host, int port) {
   /** No master. */
   public static final ReplicaOf NO_ONE = new ReplicaOf("", 0);
 
-  /** A master that is yet to be named: nothing connects to it. */
+  /** Placeholder until a leader is elected. No connection is attempted. */
   public static final ReplicaOf AWAITED = new ReplicaOf("?", 0);
 
-  /** What {@link #text} wrote; null when it is no address and port. */
+  /** Parses the output of {@link #text}; returns null if it is not a valid host:port. */
   public static @Nullable ReplicaOf parse(String text) {
     int colon = text.lastIndexOf(':');
     String port = text.substring(colon + 1);
@@ -33,7 +33,7 @@ public record ReplicaOf(String host, int port) {
     return host.isBlank() ? null : new ReplicaOf(host, Integer.parseInt(port));
   }
 
-  /** Host and port with a colon between them, an IPv6 address in brackets. */
+  /** Formats the address as host:port, with an IPv6 address in brackets. */
   public String text() {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
   }
@@ -43,7 +43,7 @@ public record ReplicaOf(String host, int port) {
     return !host.isEmpty();
   }
 
-  /** Two words: host and port, or {@code no one}. */
+  /** Parses two arguments: host and port, or {@code no one}. */
   static final class Format implements ValueDirective.Format<ReplicaOf> {
     @Override
     public ReplicaOf parse(List<String> words, @Nullable ReplicaOf before, ReplicaOf now)

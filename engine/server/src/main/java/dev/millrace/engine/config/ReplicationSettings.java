@@ -10,7 +10,7 @@ import static dev.millrace.engine.config.Declarations.Trait.SENSITIVE;
 
 /** Directives about replication, for a master and for a replica. */
 public final class ReplicationSettings {
-  /** How a replica loads a snapshot that comes without a file. */
+  /** The values of {@code repl-diskless-load}. */
   public enum DisklessLoad {
     DISABLED,
     ON_EMPTY_DB,
@@ -37,10 +37,16 @@ public final class ReplicationSettings {
   public final BooleanDirective replicaReadOnly;
   public final BooleanDirective replicaServeStaleData;
 
-  /** Ours: seconds of lag beyond which a replica is stale; 0: only the state of the link counts. */
+  /**
+   * Millrace only: lag in seconds above which a replica is stale. With 0, only the link state
+   * counts.
+   */
   public final NumberDirective replicaMaxStaleness;
 
-  /** Ours: how many datasets that an unrelated master's full sync replaced are kept as files. */
+  /**
+   * Millrace only: number of old datasets kept on disk after full syncs from unrelated masters
+   * replace them.
+   */
   public final NumberDirective replKeepReplacedDatasets;
 
   public final NumberDirective replicaPriority;
@@ -52,25 +58,33 @@ public final class ReplicationSettings {
   public final BooleanDirective replicaIgnoreDiskWriteErrors;
   public final NumberDirective replBacklogSize;
 
-  /** Accepted and kept; the backlog here goes on for ever on disk. */
+  /** Accepted but ignored: the backlog continues on disk and has no TTL. */
   public final NumberDirective replBacklogTtl;
 
   /**
-   * Ours: a gap that is served from the log may cost this many percent of the newest base; a larger
-   * one is a full sync. 0: any gap that the log holds is served.
+   * Millrace only: the largest gap served from the AOF, as a percentage of the newest base. A
+   * larger gap causes a full sync. 0 serves any gap that the AOF covers.
    */
   public final NumberDirective replLogMaxGapPercent;
 
-  /** Ours: bytes per second that all transfers of files to replicas may send together; 0: any. */
+  /**
+   * Millrace only: combined rate limit for file transfers to replicas, in bytes per second; 0 for
+   * no limit.
+   */
   public final NumberDirective replTransferMaxRate;
 
-  /** Ours: a replica that keeps a cache begins with no keys instead of its master's dataset. */
+  /**
+   * Millrace only: a replica used as a cache starts empty instead of loading its master's dataset.
+   */
   public final BooleanDirective replSyncLess;
 
-  /** A replica applies so many seconds later what it journals at once; 0 for at once. */
+  /**
+   * Seconds by which a replica delays applying commands, which it still journals immediately; 0 for
+   * no delay.
+   */
   public final NumberDirective replApplyDelay;
 
-  /** Such a replica applies nothing that ends after this offset; -1 for no such end. */
+  /** A delayed replica does not apply commands that end after this offset; -1 for no limit. */
   public final NumberDirective replApplyUntil;
 
   /** Valkey 9.2: a link is compressed if this is on at both ends when it connects. */
@@ -84,11 +98,12 @@ public final class ReplicationSettings {
   public final NumberDirective replDisklessSyncMaxReplicas;
 
   /**
-   * A full copy and the stream after it come by a connection each, at the same time (Redis 8.0).
+   * Transfers a full sync's RDB and the replication stream in parallel on two connections (Redis
+   * 8.0).
    */
   public final BooleanDirective replRdbChannel;
 
-  /** How much of the stream is kept in a file while the full copy before it is loaded. */
+  /** Maximum bytes of the replication stream buffered on disk while a full sync is loading. */
   public final NumberDirective replicaFullSyncBufferLimit;
 
   public final ChoiceDirective<DisklessLoad> replDisklessLoad;

@@ -27,7 +27,7 @@ import java.util.Arrays;
 public final class RewrittenFile {
   private RewrittenFile() {}
 
-  /** Gives a file new content, keeping its permissions. */
+  /** Replaces a file's content, preserving its permissions. */
   public static void write(Path file, byte[] content) throws IOException {
     Path fresh;
     try {
@@ -41,7 +41,10 @@ public final class RewrittenFile {
     }
   }
 
-  /** The same, through a temporary file of the caller's choice in the same directory. */
+  /**
+   * Replaces a file's content through the given temporary file, which must be in the same
+   * directory.
+   */
   public static void write(Path file, Path fresh, byte[] content) throws IOException {
     try {
       if (Files.exists(file) && Files.exists(fresh)) {

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rule of {@code save}: take a snapshot when so many changes happened in so many seconds.
+ * A {@code save} rule: take a snapshot after the given number of seconds and changes.
  *
  * @param seconds at least 1
  * @param changes at least 0
@@ -14,7 +14,7 @@ public record SavePoint(long seconds, long changes) {
   static final List<SavePoint> DEFAULT =
       List.of(new SavePoint(3600, 1), new SavePoint(300, 100), new SavePoint(60, 10000));
 
-  /** Lines add up; an empty text takes all rules away. */
+  /** Multiple lines accumulate; an empty string clears all rules. */
   static final class Format implements ValueDirective.Format<List<SavePoint>> {
     @Override
     public List<SavePoint> parse(
@@ -65,7 +65,7 @@ public record SavePoint(long seconds, long changes) {
         return List.of(new Directive.FileLine(name + " \"\"", true));
       }
       List<Directive.FileLine> lines = new ArrayList<>();
-      // Every one of them, or the ones left out would be lost to those that are written.
+      // Write every rule, even the defaults, because any save line replaces the default rules.
       for (SavePoint point : points) {
         String line = name + " " + point.seconds + " " + point.changes;
         lines.add(new Directive.FileLine(line, true));

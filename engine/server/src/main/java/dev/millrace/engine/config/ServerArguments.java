@@ -6,38 +6,38 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server's command line: a file, {@code -} for the standard input, and options {@code
- * --directive value…} that stand for lines after the file.
+ * The server's command line: a configuration file, {@code -} for standard input, and {@code
+ * --directive value…} options, which act as lines appended to the file.
  *
- * @param action what is asked for
- * @param mode what the server is to be there for
+ * @param action the requested action
+ * @param mode the server mode
  * @param file path of the configuration file, or null
- * @param readsStandardInput whether configuration is read from the standard input too
- * @param options the options as lines of a configuration file (ISO-8859-1)
+ * @param readsStandardInput whether configuration is also read from standard input
+ * @param options the options as configuration lines (ISO-8859-1)
  */
 public record ServerArguments(
     Action action, Mode mode, @Nullable String file, boolean readsStandardInput, String options) {
-  /** What the command line asks for. */
+  /** The action requested on the command line. */
   public enum Action {
     RUN,
     VERSION,
     HELP
   }
 
-  /** Parses the command line that this process was started with, by the bytes it has. */
+  /** Parses this process's command line from its raw bytes. */
   public static ServerArguments ofThisProcess(List<String> arguments) {
     return parseBytes(ArgumentBytes.ofThisProcess(arguments));
   }
 
-  /** Parses words of a command line. */
+  /** Parses command-line arguments. */
   public static ServerArguments parse(List<String> arguments) {
     return parseBytes(ArgumentBytes.encoded(arguments));
   }
 
   /**
-   * Parses a command line, one char a byte. The word after an option's name is its value whatever
-   * it begins with; further words belong to it up to the next that begins with two hyphens. {@code
-   * --save} alone means {@code save ""}.
+   * Parses arguments that hold one byte per char. The argument after an option name is always its
+   * value; more values follow until an argument starts with two hyphens. {@code --save} alone means
+   * {@code save ""}.
    */
   private static ServerArguments parseBytes(List<String> words) {
     Mode atEnd = words.isEmpty() ? null : modeNamedBy(words.getLast());
@@ -52,7 +52,7 @@ public record ServerArguments(
           return new ServerArguments(Action.HELP, Mode.STANDALONE, null, false, "");
         }
         default -> {
-          // Not one of the words that stand alone.
+          // Not a standalone flag; parsed below.
         }
       }
     }
@@ -77,7 +77,8 @@ public record ServerArguments(
           mode = named;
           continue;
         }
-        // The very first option begins a line too, for the file before it ended with one.
+        // The first option needs no separator, because the file content already ends with a
+        // newline.
         if (!options.isEmpty()) {
           options.append('\n');
         }

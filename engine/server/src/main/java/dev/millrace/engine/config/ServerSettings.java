@@ -10,9 +10,9 @@ import static dev.millrace.engine.config.Declarations.Trait.SENSITIVE;
 import java.util.List;
 import java.util.Set;
 
-/** Directives about the process, its log file, access, and what it watches of itself. */
+/** Directives for the process, the server log, access control and monitoring. */
 public final class ServerSettings {
-  /** Who may use something dangerous. */
+  /** Which clients may use a dangerous feature. */
   public enum Permission {
     NO,
     YES,
@@ -43,7 +43,7 @@ public final class ServerSettings {
     MILLISECONDS
   }
 
-  /** Who starts and watches the process. */
+  /** The process supervisor. */
   public enum Supervised {
     UPSTART,
     SYSTEMD,
@@ -51,7 +51,7 @@ public final class ServerSettings {
     NO
   }
 
-  /** Where syslog files the messages. */
+  /** The values of {@code syslog-facility}. */
   public enum SyslogFacility {
     USER,
     LOCAL0,
@@ -64,7 +64,7 @@ public final class ServerSettings {
     LOCAL7
   }
 
-  /** Whether and how the kernel's out-of-memory choice is influenced. */
+  /** Whether and how to adjust the kernel's OOM killer score. */
   public enum OomScoreAdj {
     NO,
     YES,
@@ -221,7 +221,7 @@ public final class ServerSettings {
         name, new ListFormats.ShutdownWords(), Set.of(ShutdownMode.DEFAULT), MANY_ARGUMENTS);
   }
 
-  /** The text goes into a line of INFO. */
+  /** Rejects control characters, because the value appears in an INFO line. */
   private static String oneLine(String text) throws ConfigException {
     if (text.chars().anyMatch(Character::isISOControl)) {
       throw new ConfigException("argument must not contain control characters");

@@ -1,6 +1,6 @@
 package dev.millrace.engine.config;
 
-/** What {@code shutdown-on-sigterm} and {@code shutdown-on-sigint} may say. */
+/** The options of {@code shutdown-on-sigterm} and {@code shutdown-on-sigint}. */
 public enum ShutdownMode {
   DEFAULT,
   SAVE,

@@ -5,30 +5,30 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * How much memory there is: the machine's, or less where the control group of this process (a
- * container, a service) ends before that.
+ * The memory available to this process: the machine's memory, or the cgroup limit of its container
+ * or service if that is lower.
  *
- * <p>Reads procfs and cgroupfs. Threads: any.
+ * <p>Reads procfs and cgroupfs. Thread-safe.
  */
 public final class SystemMemory {
-  /** That of this process. */
+  /** The instance for the current process. */
   public static final SystemMemory HERE = new SystemMemory(Path.of("/"));
 
   private static final long NOT_TOLD = Long.MAX_VALUE;
 
   private final Path root;
 
-  /** One whose files are below this directory. */
+  /** Reads procfs and cgroupfs under the given root directory. */
   SystemMemory(Path root) {
     this.root = root;
   }
 
-  /** All there is for this process; {@link Long#MAX_VALUE} where the system does not say. */
+  /** Total memory available to this process; {@link Long#MAX_VALUE} if unknown. */
   public long bytes() {
     return Math.min(ofMachine("MemTotal:"), groupBytes());
   }
 
-  /** What can still be taken; {@link Long#MAX_VALUE} where the system does not say. */
+  /** Memory that can still be allocated; {@link Long#MAX_VALUE} if unknown. */
   public long availableBytes() {
     long used = ofGroup("memory.current", "memory.usage_in_bytes");
     long limit = groupBytes();
@@ -37,7 +37,7 @@ public final class SystemMemory {
         used == NOT_TOLD || limit == NOT_TOLD ? NOT_TOLD : limit - used + cacheBytes());
   }
 
-  /** The group's page cache, which the AOF fills up to the limit and the kernel takes back. */
+  /** The cgroup's page cache. AOF writes grow it up to the limit, but the kernel can reclaim it. */
   private long cacheBytes() {
     try {
       return Files.readAllLines(groupFile("memory.stat", "memory.stat")).stream()
@@ -49,7 +49,7 @@ public final class SystemMemory {
     }
   }
 
-  /** Where the control group ends; {@link Long#MAX_VALUE} when it does not before the machine. */
+  /** The cgroup memory limit; {@link Long#MAX_VALUE} unless it is below the machine's memory. */
   public long groupBytes() {
     long limit = ofGroup("memory.max", "memory.limit_in_bytes");
     return limit < ofMachine("MemTotal:") ? limit : NOT_TOLD;
@@ -64,7 +64,7 @@ public final class SystemMemory {
         }
       }
     } catch (IOException | NumberFormatException e) {
-      // Not told, then.
+      // Report the value as unknown.
     }
     return NOT_TOLD;
   }
@@ -73,7 +73,7 @@ public final class SystemMemory {
     return number(groupFile(file, fileOfFirstVersion));
   }
 
-  /** A container sees its own group as the root; a service has a path below that. */
+  /** A container sees its own cgroup as the root; a service's cgroup is a subdirectory. */
   private Path groupFile(String file, String fileOfFirstVersion) {
     Path groups = root.resolve("sys/fs/cgroup");
     Path own = groups.resolve(ownGroup()).resolve(file);
@@ -92,14 +92,14 @@ public final class SystemMemory {
         }
       }
     } catch (IOException e) {
-      // The top one, then.
+      // Fall back to the root cgroup.
     }
     return "";
   }
 
   private static long number(Path file) {
     try {
-      // One without a limit says "max".
+      // A cgroup without a limit reports "max", which fails to parse.
       return Long.parseLong(Files.readString(file).strip());
     } catch (IOException | NumberFormatException e) {
       return NOT_TOLD;

@@ -4,12 +4,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A directive that is a text: a path, a name, a password. Empty means not set. */
+/** A string directive, such as a path, a name or a password. Empty means not set. */
 public final class TextDirective extends Directive {
-  /** Looks at a new value before it is taken. */
+  /** Validates a new value before it is stored. */
   @FunctionalInterface
   interface Validator {
-    /** The text to store for {@code text}. */
+    /** Returns the value to store, which may be normalized. */
     String accept(String text) throws ConfigException;
   }
 
@@ -31,17 +31,17 @@ public final class TextDirective extends Directive {
     return new String(latin.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
   }
 
-  /** The present value, its bytes read as UTF-8; empty when not set. */
+  /** The current value decoded as UTF-8; empty if not set. */
   public String value() {
     return value;
   }
 
-  /** The present value's bytes. */
+  /** The current value as raw bytes. */
   public byte[] bytes() {
     return raw.getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  /** True when it has a value. */
+  /** Whether the value is non-empty. */
   public boolean isSet() {
     return !raw.isEmpty();
   }
@@ -64,7 +64,7 @@ public final class TextDirective extends Directive {
 
   @Override
   List<FileLine> fileLines() {
-    // A text that is not set can only be told by having no line at all.
+    // An unset value is represented by omitting the line.
     return isSet() ? super.fileLines() : List.of();
   }
 

@@ -72,7 +72,7 @@ public final class TlsSettings {
     autoReloadInterval = declare.integer("tls-auto-reload-interval", 0, 0, INT_MAX);
   }
 
-  /** All but the port: what TLS is spoken with, and by whom. */
+  /** The directives that define the TLS context and where it is used. Excludes the port. */
   public List<Directive> terms() {
     return List.of(
         engine,
@@ -97,7 +97,7 @@ public final class TlsSettings {
         sessionCacheTimeout);
   }
 
-  /** Whether TLS is spoken with anybody. */
+  /** Whether TLS is enabled for clients, replication or the cluster bus. */
   public boolean isUsed() {
     return port.value() != 0 || replication.value() || cluster.value();
   }

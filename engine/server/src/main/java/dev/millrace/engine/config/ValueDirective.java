@@ -4,26 +4,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directive whose value has parts, as one immutable object.
+ * A directive with a structured value, held as one immutable object.
  *
- * @param <T> type of the object; equal values must be {@code equal}
+ * @param <T> the value type, which must implement {@code equals}
  */
 public final class ValueDirective<T> extends Directive {
   /** How the value is read and written. */
   interface Format<T> {
     /**
-     * The value for some arguments.
+     * Parses the arguments.
      *
-     * @param before the value so far, for a directive that may stand on several lines; null when it
-     *     is to be replaced whole
-     * @param now the present value
+     * @param before the value accumulated from earlier lines; null if the value is being replaced
+     * @param now the current value
      */
     T parse(List<String> arguments, @Nullable T before, T now) throws ConfigException;
 
-    /** As CONFIG GET answers it. */
+    /** Formats the value for CONFIG GET. */
     String text(T value);
 
-    /** The lines of the file. */
+    /** Formats the value as configuration file lines. */
     default List<FileLine> lines(String name, T value, T initial) {
       return List.of(new FileLine(name + " " + text(value), !value.equals(initial)));
     }
@@ -42,17 +41,17 @@ public final class ValueDirective<T> extends Directive {
     this.value = initial;
   }
 
-  /** The present value. */
+  /** The current value. */
   public T value() {
     return value;
   }
 
-  /** Sets it from within the server. */
+  /** Sets the value programmatically. */
   public void value(T object) {
     this.value = object;
   }
 
-  /** While files are read, a second line adds to the first; later a new value replaces the old. */
+  /** During loading, repeated lines accumulate. Afterwards, a new value replaces the old one. */
   @Override
   void loading(boolean on) {
     loading = on;
@@ -80,7 +79,7 @@ public final class ValueDirective<T> extends Directive {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // Only objects that snapshot() gave come back.
+  @SuppressWarnings("unchecked") // The argument always comes from snapshot().
   void restore(Object snapshot) {
     value = (T) snapshot;
   }

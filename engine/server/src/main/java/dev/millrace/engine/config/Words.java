@@ -5,15 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a line into words and quotes a word again. Between double quotes a backslash begins {@code
- * \n \r \t \b \a \xHH} or stands for the char after it; between single quotes only {@code \'} is
- * special. A closing quote must be followed by white space or the end. A zero byte ends the line,
- * as in C. Chars are bytes.
+ * Tokenizes and quotes configuration lines. Inside double quotes, a backslash starts one of {@code
+ * \n \r \t \b \a \xHH} or escapes the next character. Inside single quotes, only {@code \'} is
+ * special. A closing quote must be followed by whitespace or the end of the line. A NUL byte ends
+ * the line, as in C. Each char holds one byte.
  */
 public final class Words {
   private Words() {}
 
-  /** The words of {@code line}, or null when its quotes are unbalanced. */
+  /** Splits {@code line} into tokens; returns null if its quotes are unbalanced. */
   public static @Nullable List<String> split(String line) {
     List<String> words = new ArrayList<>();
     StringBuilder word = new StringBuilder();
@@ -52,7 +52,7 @@ public final class Words {
     return at;
   }
 
-  /** Reads up to the closing quote; the position after it, or -1 when there is none. */
+  /** Reads up to the closing quote; returns the position after it, or -1 if it is missing. */
   private static int doubleQuoted(String line, int start, StringBuilder into) {
     int at = start;
     while (at < line.length()) {
@@ -111,7 +111,7 @@ public final class Words {
     return c == ' ' || (c >= '\t' && c <= '\r');
   }
 
-  /** {@code text} as {@link #split} gives it back: as it is, or between quotes where it must be. */
+  /** Quotes {@code text} only if that is needed for it to round-trip through {@link #split}. */
   static String written(String text) {
     boolean plain =
         !text.isEmpty()
@@ -119,7 +119,7 @@ public final class Words {
     return plain ? text : quote(text);
   }
 
-  /** {@code text} between double quotes, so that {@link #split} gives it back. */
+  /** Double-quotes and escapes {@code text} so that it round-trips through {@link #split}. */
   static String quote(String text) {
     StringBuilder quoted = new StringBuilder(text.length() + 2).append('"');
     for (int i = 0; i < text.length(); i++) {

@@ -7,26 +7,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The text of a file that people write, however their editor saved it: with a byte-order mark, in
- * UTF-16, with the line ends of another system.
+ * Reads hand-edited text files, handling byte-order marks (BOMs), UTF-16 and foreign line endings.
  *
  * <pre>
- *   EF BB BF   UTF-8, and the mark is no part of the first word
- *   FF FE      UTF-16, the low byte first, as Windows calls "Unicode"
- *   FE FF      UTF-16, the high byte first
+ *   EF BB BF   UTF-8; the BOM is stripped
+ *   FF FE      UTF-16LE, which Windows calls "Unicode"
+ *   FE FF      UTF-16BE
  * </pre>
  *
- * Without a mark, a zero byte beside the first char tells of UTF-16 too.
+ * <p>Without a BOM, UTF-16 is detected by a zero byte in the first character.
  */
 public final class WrittenText {
   private WrittenText() {}
 
-  /** The text of a file in UTF-8, one char a byte; lines end with a line feed. */
+  /** Reads a file as UTF-8 bytes, one char per byte, with lines ending in LF. */
   public static String read(Path file) throws IOException {
     return of(Files.readAllBytes(file));
   }
 
-  /** The same of bytes. */
+  /** Converts raw file content in the same way as {@link #read}. */
   public static String of(byte[] content) {
     String text;
     if (begins(content, 0xef, 0xbb, 0xbf)) {
@@ -42,7 +41,7 @@ public final class WrittenText {
     } else {
       text = new String(content, StandardCharsets.ISO_8859_1);
     }
-    // Editors of old ended lines with a carriage return alone.
+    // Some old editors end lines with a bare CR.
     return text.indexOf('\n') < 0 ? text.replace('\r', '\n') : text;
   }
 

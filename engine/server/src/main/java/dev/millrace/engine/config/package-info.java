@@ -1,6 +1,6 @@
 /**
- * Configuration: every directive declared once ({@link dev.millrace.engine.config.Config}), the
- * file and the command line that set it, CONFIG GET, SET and REWRITE over it.
+ * Configuration: the declaration of every directive ({@link dev.millrace.engine.config.Config}),
+ * loading from the file and the command line, and CONFIG GET, SET and REWRITE.
  */
 @NullMarked
 package dev.millrace.engine.config;

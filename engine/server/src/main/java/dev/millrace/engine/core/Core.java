@@ -10,12 +10,12 @@ import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Statistics;
 
 /**
- * What all subsystems of one server share, built before any of them. Only the entry of a package
- * takes it, and hands each of its classes the pieces that the class needs.
+ * The state shared by all subsystems of a server, created before any of them. Only a package's
+ * entry class receives it, and passes each of its classes the parts they need.
  *
- * @param loading whether a dataset is being loaded, and how far that is
- * @param requests the way to the executor, for batches and for control tasks
- * @param startedMillis when the server started
+ * @param loading the state and progress of dataset loading
+ * @param requests the executor's input ring, for request batches and control tasks
+ * @param startedMillis the server's start time
  */
 public record Core(
     Config config,
@@ -31,7 +31,7 @@ public record Core(
     Statistics statistics,
     long startedMillis) {
 
-  /** An empty dataset, with no client and no command yet. */
+  /** Creates a core with an empty dataset, no clients and no commands. */
   public static Core of(Environment environment, Config config) {
     Clients clients = new Clients();
     Statistics statistics = new Statistics();
@@ -69,7 +69,7 @@ public record Core(
     return dataset.environment;
   }
 
-  /** Releases the memory of scripts and dataset; the executor has ended. */
+  /** Frees the scripts and the dataset. The executor must have stopped. */
   public void close() {
     scripts.close();
     dataset.close();

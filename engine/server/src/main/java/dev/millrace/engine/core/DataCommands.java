@@ -19,14 +19,14 @@ import dev.millrace.engine.command.transaction.TransactionCommands;
 import dev.millrace.engine.config.Config;
 
 /**
- * The commands that work on a dataset alone, and so on any dataset: the served one or a replayed
- * one.
+ * The commands that depend only on a dataset, and can therefore run on either the live dataset or a
+ * replayed one.
  */
 public final class DataCommands {
   private DataCommands() {}
 
   /**
-   * Keys, and values of every type.
+   * The commands for keys and for all value types.
    *
    * @param flushingAll called before FLUSHALL deletes everything
    */

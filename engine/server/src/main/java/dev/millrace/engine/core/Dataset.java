@@ -27,7 +27,8 @@ import dev.millrace.engine.value.ValueTypes;
 import java.util.function.Consumer;
 
 /**
- * The dataset and what commands see of it: keyspace, watches, the effects of the unit that runs.
+ * The dataset and the state that commands use with it: keyspace, watches, and the effects of the
+ * running command or transaction.
  *
  * <p>Owned by: executor thread.
  */
@@ -38,8 +39,8 @@ public final class Dataset implements AutoCloseable {
   public final SlabAllocator memory;
 
   /**
-   * What clients have us remember: keys they watch or wait for, channels. Apart from the dataset's,
-   * which is another thread's while a replica loads its master's.
+   * Allocator for per-client state: watched keys, blocking keys and channels. It is separate from
+   * the dataset's allocator, which another thread owns while a replica loads a full sync.
    */
   public final SlabAllocator clientMemory;
 
@@ -53,7 +54,7 @@ public final class Dataset implements AutoCloseable {
   /** Runs commands on this dataset. */
   public final Dispatching dispatching = new Dispatching();
 
-  /** The keys of the file that was loaded last, and those that were skipped as expired. */
+  /** Number of keys in the last loaded file, and number of keys skipped as expired. */
   private volatile long keysLoaded;
 
   private volatile long keysExpiredInFile;
@@ -62,15 +63,15 @@ public final class Dataset implements AutoCloseable {
 
   public final Scratch scratch = new Scratch();
 
-  /** The server's own client, which replays the log; its replies go nowhere. */
+  /** The internal client that replays the AOF. Its replies are discarded. */
   public final Client internal;
 
-  /** Asks what the server itself wants to know, while the other loads, too. */
+  /** The client for the server's own queries, usable even while {@link #internal} is loading. */
   public final Client asking;
 
   public final Call call;
 
-  /** The types of value beside the string. */
+  /** The non-string value types. */
   public final ValueTypes types;
 
   public Dataset(Environment environment, Config config, Clients clients) {
@@ -92,7 +93,9 @@ public final class Dataset implements AutoCloseable {
     DeletionPropagation.tell(keyspace, types.hashes(), effects, call);
   }
 
-  /** An empty keyspace, of the same form for everybody who may exchange his with another. */
+  /**
+   * Creates an empty keyspace. Keyspaces created here have the same layout, so they can be swapped.
+   */
   public static Keyspace newKeyspace(
       Environment environment, Config config, SlabAllocator memory, KeyspaceClock clock) {
     Keyspace keyspace =
@@ -106,7 +109,10 @@ public final class Dataset implements AutoCloseable {
     return keyspace;
   }
 
-  /** A client of no connection, whose commands are never refused and whose replies go nowhere. */
+  /**
+   * Creates a client without a connection. Its commands are never rejected, and its replies are
+   * discarded.
+   */
   public Client newObeyedClient(long id) {
     Client client =
         new Client(id, null, new ReplyWriter(replies, new DroppedReplies()), clock.getAsLong());
@@ -115,7 +121,9 @@ public final class Dataset implements AutoCloseable {
     return client;
   }
 
-  /** A file was loaded. Whichever thread has the dataset at the time. */
+  /**
+   * Records the key counts of a loaded file. Called by the thread that currently owns the dataset.
+   */
   public void loaded(long keys, long expired) {
     keysLoaded = keys;
     keysExpiredInFile = expired;
@@ -126,12 +134,12 @@ public final class Dataset implements AutoCloseable {
     return keysLoaded;
   }
 
-  /** The number of keys in that file that had expired. */
+  /** The number of expired keys in the last loaded file. */
   public long keysExpiredInFile() {
     return keysExpiredInFile;
   }
 
-  /** Adds a function library that an RDB file holds. */
+  /** Loads a function library from an RDB file. */
   public void loadLibrary(byte[] source) {
     onLibrary.accept(source);
   }
@@ -140,7 +148,7 @@ public final class Dataset implements AutoCloseable {
     onLibrary = loader;
   }
 
-  /** Lets the next thread that uses it become the owner. */
+  /** Releases ownership to the next thread that uses the dataset. */
   public void handOver() {
     memory.handOver();
     clientMemory.handOver();

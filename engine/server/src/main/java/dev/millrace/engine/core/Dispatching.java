@@ -5,11 +5,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The dispatcher that runs commands on a dataset: the one that serves clients or, while an AOF is
- * replayed, that of the replay.
+ * Holds a dataset's active dispatcher: the one that serves clients or, during an AOF replay, the
+ * replay's dispatcher.
  *
- * <p>This is the one back reference in the wiring. The dispatcher asks the guards before each
- * command, and what the guards rest on (scripts, eviction, the AOF) calls the dispatcher in turn.
+ * <p>This is the only circular dependency in the wiring. The dispatcher consults the guards before
+ * each command, and the guards' dependencies (scripts, eviction, the AOF) call back into the
+ * dispatcher.
  *
  * <p>Owned by: the thread that owns the dataset.
  */
@@ -19,12 +20,12 @@ public final class Dispatching {
 
   Dispatching() {}
 
-  /** Sets the dispatcher that serves clients; before the first command. */
+  /** Sets the dispatcher that serves clients. Call before the first command. */
   public void serveBy(Dispatcher dispatcher) {
     serving = dispatcher;
   }
 
-  /** Sets the dispatcher of a replay that begins, or null when it has ended. */
+  /** Sets the replay dispatcher when a replay starts, or null when it ends. */
   public void replayBy(@Nullable Dispatcher dispatcher) {
     replaying = dispatcher;
   }

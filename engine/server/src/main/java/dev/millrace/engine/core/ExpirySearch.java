@@ -10,8 +10,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Deletes expired keys that nobody asks for: some at each tick, and more after each round when that
- * is much.
+ * Active expiry: deletes some expired keys at each tick, and continues after each round if there
+ * are many.
  *
  * <p>Owned by: executor thread.
  */
@@ -27,11 +27,12 @@ public final class ExpirySearch implements Periodic, Slice {
   private long commandsSeen;
 
   /**
-   * Searches when it is told to.
+   * Creates the job.
    *
-   * @param streamHasRoom whether journal and replicas can follow (L7)
-   * @param commands how many have run, by which it is told whether clients want something
-   * @param propagate appends the deletions to the stream, before a snapshot can be cut without them
+   * @param streamHasRoom whether the journal and replicas are keeping up (L7)
+   * @param commands the total command count, used to detect client activity
+   * @param propagate appends the deletions to the replication stream, before any snapshot can start
+   *     without them
    */
   public ExpirySearch(
       Environment environment,
@@ -50,7 +51,7 @@ public final class ExpirySearch implements Periodic, Slice {
     this.propagate = propagate;
   }
 
-  /** Switches it on or off. */
+  /** Enables or disables active expiry. */
   public void wanted(boolean on) {
     wanted = on;
   }
@@ -79,8 +80,8 @@ public final class ExpirySearch implements Periodic, Slice {
   }
 
   /**
-   * Paused clients may rely on it that the dataset stays as it is. And what is deleted goes into
-   * the stream, which takes no more than journal and replicas can follow.
+   * The dataset must not change during a pause. Deletions are also propagated, so they are subject
+   * to backpressure from the journal and replicas.
    */
   private boolean mayDelete(long nowMillis) {
     return wanted && !clients.pauses().isPaused(nowMillis) && streamHasRoom.getAsBoolean();

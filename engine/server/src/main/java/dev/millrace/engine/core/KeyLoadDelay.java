@@ -4,14 +4,14 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
 import java.util.concurrent.TimeUnit;
 
-/** The setting {@code key-load-delay}: how long a loading rests after each key. */
+/** Implements {@code key-load-delay}, a sleep after each loaded key. */
 public final class KeyLoadDelay {
   private KeyLoadDelay() {}
 
   /**
-   * Rests, if it is set, in the thread that loads.
+   * Sleeps on the loading thread if a delay is configured.
    *
-   * @return whether it is set
+   * @return whether a delay is configured
    */
   public static boolean pause(Environment environment, Config config) {
     long micros = config.persistence.keyLoadDelay.value();

@@ -4,30 +4,29 @@ import dev.millrace.engine.admin.info.LoadingStatus;
 import dev.millrace.engine.config.Config;
 
 /**
- * A dataset that is being loaded, the server's own at its start or a master's, and what clients get
- * meanwhile.
+ * The state of a dataset load, at startup or from a master, and how clients are served during it.
  *
- * <p>Owned by: executor thread; {@link #progressed} by the thread that loads.
+ * <p>Owned by: executor thread; the loading thread calls {@link #progressed}.
  */
 public final class Loading {
-  /** What clients get. */
+  /** How clients are served during the load. */
   public enum Kind {
     /** Nothing is being loaded. */
     NONE,
-    /** {@code -LOADING}. */
+    /** Clients get {@code -LOADING}. */
     BLOCKING,
-    /** {@code -LOADING} too, while a full sync is loaded beside a dataset of no keys. */
+    /** Clients get {@code -LOADING} while a full sync is loaded alongside an empty dataset. */
     FIRST_SYNC,
-    /** The old dataset, which is a later state of the one that is being loaded, and any command. */
+    /** All commands run on the old dataset while an earlier state of it is being loaded. */
     BESIDE,
-    /** The old dataset, while a full sync is loaded beside it. */
+    /** The old dataset is served while a full sync is loaded alongside it. */
     ASYNC
   }
 
   /**
-   * Whether anybody is to see that so much is loaded. Redis answers nobody before it has loaded
-   * {@code loading-process-events-interval-bytes}, so nobody ever sees it load less; here the old
-   * dataset is served for that moment.
+   * Whether a load of this size should be visible to clients. Redis serves no client until it has
+   * loaded {@code loading-process-events-interval-bytes}, so smaller loads are never observed.
+   * Millrace serves the old dataset during them.
    */
   public static boolean isSeen(Config config, long bytes) {
     return bytes > config.persistence.loadingProcessEventsIntervalBytes.value();
@@ -40,9 +39,9 @@ public final class Loading {
   private volatile long memoryBytes;
 
   /**
-   * It begins.
+   * Starts a load.
    *
-   * @param bytes length of the RDB, and of the log after it; -1 when it is not known
+   * @param bytes total size of the RDB and the AOF segments after it; -1 if unknown
    */
   public void begin(Kind what, long bytes, long nowMillis) {
     kind = what;
@@ -52,13 +51,13 @@ public final class Loading {
     memoryBytes = 0;
   }
 
-  /** It is over, well or not. */
+  /** Ends the load, whether it succeeded or failed. */
   public void end() {
     kind = Kind.NONE;
     memoryBytes = 0;
   }
 
-  /** How much of it has been read, and how much memory its keys take. */
+  /** Reports the bytes read so far and the memory used by the loaded keys. */
   public void progressed(long bytes, long memory) {
     loadedBytes = bytes;
     memoryBytes = memory;
@@ -68,7 +67,7 @@ public final class Loading {
     return kind == Kind.BLOCKING || kind == Kind.FIRST_SYNC;
   }
 
-  /** Whether a change of role simply ends it: the dataset from before is untouched. */
+  /** Whether a role change can simply cancel the load, because the old dataset is untouched. */
   public boolean yieldsToRoleChange() {
     return kind == Kind.ASYNC || kind == Kind.FIRST_SYNC;
   }
@@ -86,13 +85,13 @@ public final class Loading {
     return kind != Kind.NONE;
   }
 
-  /** Memory of the keys loaded so far, beside that of the dataset that is served. */
+  /** Memory used by the keys loaded so far, in addition to the live dataset. */
   public long memoryBytes() {
-    // The thread of a load that was ended may report once more.
+    // The thread of a cancelled load may still report progress once.
     return isUnderWay() ? memoryBytes : 0;
   }
 
-  /** What INFO shows of it. */
+  /** The loading status for INFO. */
   public LoadingStatus status() {
     return new LoadingStatus(isBlocking(), isAsync(), startedMillis, totalBytes, loadedBytes);
   }

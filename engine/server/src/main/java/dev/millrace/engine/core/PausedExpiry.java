@@ -5,10 +5,10 @@ import dev.millrace.engine.keyspace.ExpiryMode;
 import java.util.function.BooleanSupplier;
 
 /**
- * While clients are paused nothing leaves a master's dataset: what has expired is only hidden.
+ * Suspends expiry on a master while clients are paused: expired keys are hidden instead of deleted.
  *
- * <p>A script or a transaction that is running when the pause begins may still write. Replicas need
- * the DEL of an expired key before such a write, so hiding begins when it has ended.
+ * <p>A script or transaction that is running when the pause starts may still write. Replicas need
+ * an expired key's DEL before such a write, so hiding starts only after it has finished.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,7 +22,7 @@ public final class PausedExpiry {
     this.isReplica = isReplica;
   }
 
-  /** A pause begins or ends. */
+  /** Called when a pause starts or ends. */
   public void paused(boolean on) {
     deferred = on && isAmidUnit();
     if (!deferred && !isReplica.getAsBoolean() && !core.loading().isBlocking()) {
@@ -35,14 +35,16 @@ public final class PausedExpiry {
     return core.scripts().engine().isRunning() || (current != null && current.isExecuting());
   }
 
-  /** A command or a transaction has ended. */
+  /** Called after each command or transaction. */
   public void unitEnded() {
     if (deferred) {
       look();
     }
   }
 
-  /** The dataset is loaded, and clients may have been paused meanwhile. */
+  /**
+   * Rechecks the pause state, for example after a load during which clients may have been paused.
+   */
   public void look() {
     paused(core.clients().pauses().isPaused(core.dataset().clock.getAsLong()));
   }

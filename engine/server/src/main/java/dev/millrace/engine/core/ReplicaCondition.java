@@ -5,18 +5,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far the dataset can be trusted to be what the replication stream made, and so whether it may
- * be served, saved or promoted (L5). The condition outlives the link: reconnecting, or following
- * another master, does not bring a missing write.
+ * Tracks whether the dataset matches the replication stream, and therefore whether it may be
+ * served, saved or promoted (L5). The state outlives the master link, because reconnecting or
+ * switching masters does not restore a missing write.
  *
- * <p>Owned by: executor thread; {@link #isStuck} by any, which may see a change a little later.
+ * <p>Owned by: executor thread. Any thread may call {@link #isStuck}, but may see a stale value.
  */
 public final class ReplicaCondition {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCondition.class);
 
   /** Keeps one reason against a promotion across a restart. */
   public interface Memory {
-    /** The reason from before this start if it still holds; only the first call returns it. */
+    /**
+     * The reason saved by the previous run, if it still applies. Only the first call returns it.
+     */
     @Nullable String recall();
 
     void remember(String reason);
@@ -24,7 +26,7 @@ public final class ReplicaCondition {
     void forget();
   }
 
-  /** Which keys the dataset had where its stream began. */
+  /** Which keys the dataset had when replication started. */
   public enum Origin {
     ALL_KEYS,
     /** The full sync was skipped ({@code repl-sync-less}). */
@@ -32,11 +34,11 @@ public final class ReplicaCondition {
   }
 
   private enum Match {
-    /** The dataset is the state of the stream at its offset. */
+    /** The dataset matches the replication stream at the current offset. */
     AT_OFFSET,
-    /** No offset describes it, as after a full sync that failed to load. */
+    /** The dataset matches no offset, for example after a full sync failed to load. */
     DIVERGED,
-    /** It is diverged, and holds a part of a transaction. */
+    /** The dataset has diverged and contains a partially applied transaction. */
     TORN
   }
 
@@ -50,7 +52,7 @@ public final class ReplicaCondition {
   private @Nullable Memory stuckMemory;
   private @Nullable Memory lostWriteMemory;
 
-  /** The condition of a complete dataset. */
+  /** Starts with a complete, consistent dataset. */
   public ReplicaCondition(Loading loading, DataAge age) {
     this.loading = loading;
     this.age = age;
@@ -61,13 +63,16 @@ public final class ReplicaCondition {
     return age;
   }
 
-  /** Call before the first master is followed. */
+  /** Sets the persistent store. Call before replicating from the first master. */
   public void rememberIn(Memory stuck, Memory lostWrite) {
     stuckMemory = stuck;
     lostWriteMemory = lostWrite;
   }
 
-  /** Whether clients may read the dataset. A stale one may be read; a torn transaction may not. */
+  /**
+   * Whether clients may read the dataset. Stale data may be read, but a partially applied
+   * transaction may not.
+   */
   public boolean mayServe() {
     return match != Match.TORN;
   }
@@ -79,8 +84,8 @@ public final class ReplicaCondition {
 
   /**
    * Whether Sentinel, the cluster or the voters may promote this replica; an operator always may.
-   * They choose by offset, so the offset must describe the dataset. Missing keys are no obstacle:
-   * {@code repl-sync-less} accepts their loss, and is refused together with voters.
+   * They choose by offset, so the dataset must match its offset. Missing keys do not prevent
+   * promotion: {@code repl-sync-less} accepts their loss, and cannot be combined with voters.
    */
   public boolean mayBePromoted() {
     return match == Match.AT_OFFSET
@@ -89,17 +94,17 @@ public final class ReplicaCondition {
         && !loading.preventsPromotion();
   }
 
-  /** Whether only a full sync can make the dataset a state of the stream again. */
+  /** Whether the dataset needs a full sync to match the replication stream again. */
   public boolean isDiverged() {
     return match != Match.AT_OFFSET;
   }
 
-  /** Whether the dataset lacks the keys from before its stream began. */
+  /** Whether the dataset lacks the keys written before replication started. */
   public boolean lacksKeys() {
     return origin == Origin.NO_KEYS;
   }
 
-  /** Whether the dataset is exactly what its replication history makes. */
+  /** Whether the dataset exactly matches its replication history. */
   public boolean matchesHistory() {
     return !isDiverged() && !lacksKeys() && !lacksWrite;
   }
@@ -109,22 +114,25 @@ public final class ReplicaCondition {
     return stuckReason != null;
   }
 
-  /** That command and its error; null unless {@link #isStuck}. */
+  /** The failed command and its error; null unless {@link #isStuck}. */
   public @Nullable String stuckReason() {
     return stuckReason;
   }
 
-  /** How many commands of the master have failed since the dataset began without keys. */
+  /** Number of replicated commands that have failed since the full sync was skipped. */
   public long failedForMissingKeys() {
     return failedForMissingKeys;
   }
 
-  /** A command of the master has failed while the dataset {@link #lacksKeys}. */
+  /** Counts a replicated command that failed while the dataset {@link #lacksKeys}. */
   public void missedKey() {
     failedForMissingKeys++;
   }
 
-  /** A write of the master has failed, so the datasets differ. The stream is still applied. */
+  /**
+   * Records that a replicated write failed, so the dataset differs from the master's. Replication
+   * continues.
+   */
   public void lostWrite(String command) {
     if (!lacksWrite && !lacksKeys()) {
       lacksWrite = true;
@@ -158,7 +166,7 @@ public final class ReplicaCondition {
     }
   }
 
-  /** The command at {@code offset} cannot be executed, and has changed nothing. */
+  /** Records that the command at {@code offset} cannot be executed. It has changed nothing. */
   public void stuck(String reason, long offset) {
     if (stuckReason == null) {
       LOG.error(
@@ -173,13 +181,15 @@ public final class ReplicaCondition {
     stuckReason = reason;
   }
 
-  /** The transaction at {@code offset} has failed after some of its commands were applied. */
+  /**
+   * Records that the transaction at {@code offset} failed after some of its commands were applied.
+   */
   public void torn(String reason, long offset) {
     stuck(reason, offset);
     match = Match.TORN;
   }
 
-  /** More of the stream has been applied, so the command that stopped it is gone. */
+  /** Clears the stuck state, because replication has made progress. */
   public void advanced() {
     if (stuckReason != null && stuckMemory != null) {
       stuckMemory.forget();
@@ -187,14 +197,16 @@ public final class ReplicaCondition {
     stuckReason = null;
   }
 
-  /** The dataset or the stream has changed without the other. */
+  /** Records that the dataset and the replication stream no longer match. */
   public void diverged() {
     if (match == Match.AT_OFFSET) {
       match = Match.DIVERGED;
     }
   }
 
-  /** The dataset is a new state of the stream: after a start, a full sync or a rollback. */
+  /**
+   * Resets the state after the dataset was replaced by a startup load, a full sync or a rollback.
+   */
   public void replaced(Origin from) {
     age.datasetReplaced();
     advanced();
@@ -208,9 +220,9 @@ public final class ReplicaCondition {
   }
 
   /**
-   * The dataset is a master's, and so complete by definition.
+   * Resets the state on promotion, because a master's dataset is complete by definition.
    *
-   * @param awaitsBase whether the AOF holds another dataset until {@link #baseWritten}
+   * @param awaitsBase whether the AOF holds a different dataset until {@link #baseWritten}
    */
   public void promoted(boolean awaitsBase) {
     age.forget();
@@ -220,7 +232,7 @@ public final class ReplicaCondition {
     }
   }
 
-  /** The AOF of a promoted replica begins with its dataset. */
+  /** Called when a promoted replica has written its dataset as the new AOF base. */
   public void baseWritten() {
     match = Match.AT_OFFSET;
   }

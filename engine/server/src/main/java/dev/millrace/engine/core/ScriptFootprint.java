@@ -6,7 +6,8 @@ import dev.millrace.engine.command.script.Scripts;
 import dev.millrace.engine.pipeline.Periodic;
 
 /**
- * What scripts and function libraries take, of which {@code maxmemory} is for a part.
+ * Tracks the memory used by scripts and function libraries, part of which counts toward {@code
+ * maxmemory}.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,18 +21,18 @@ public final class ScriptFootprint implements Periodic {
     this.libraries = libraries;
   }
 
-  /** Counts. */
+  /** Refreshes the cached byte count. */
   @Override
   public void tick(long nowMillis) {
     countedBytes = scripts.cacheBytes() + libraries.cacheBytes();
   }
 
-  /** What it was when it was counted last, for those who ask at each command. */
+  /** The byte count as of the last tick; cheap enough to read on every command. */
   public long countedBytes() {
     return countedBytes;
   }
 
-  /** All there is to tell, as it is now. */
+  /** Computes the full, current statistics. */
   public ScriptMemory now() {
     return new ScriptMemory(
         scripts.count(),

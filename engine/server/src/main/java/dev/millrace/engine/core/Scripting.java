@@ -26,7 +26,10 @@ public final class Scripting implements AutoCloseable {
   private final ScriptFootprint footprint;
   private final OnceCommand once;
 
-  /** No scripts yet; the libraries in the RDB files that {@code dataset} loads come here. */
+  /**
+   * Creates an empty script cache, and registers to receive the libraries in the RDB files that
+   * {@code dataset} loads.
+   */
   public Scripting(Config config, CommandTable commands, Dataset dataset) {
     Supplier<ScriptRunner> runner = () -> dataset.dispatching.current().scripts();
     engine =
@@ -75,7 +78,10 @@ public final class Scripting implements AutoCloseable {
         && !settings.maxmemoryPolicy.text().equals(EvictionPolicy.NOEVICTION.configName());
   }
 
-  /** Best first; Lua's library lies there for a moment if it cannot be loaded from memory. */
+  /**
+   * Directories, in order of preference, for a temporary copy of the Lua library if it cannot be
+   * loaded from memory.
+   */
   private static List<Path> foldersForCode(Config config) {
     return List.of(
         Path.of(System.getProperty("java.io.tmpdir", "/tmp")), config.persistence.directory());

@@ -3,8 +3,8 @@ package dev.millrace.engine.core;
 import dev.millrace.engine.pipeline.Periodic;
 
 /**
- * Has Lua be made ready once the server has run for a while: by then the first clients are served,
- * and the first script has yet to come.
+ * Initializes Lua shortly after startup, ideally after the first clients are served and before the
+ * first script arrives.
  *
  * <p>Owned by: executor thread.
  */

@@ -4,8 +4,8 @@ import dev.millrace.backlog.Check;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How far a shutdown has come. The rules in {@code server/ServerLifecycle} advance it, and the
- * subsystems read it.
+ * The current stage of a shutdown. {@code server/ServerLifecycle} advances it, and the subsystems
+ * read it.
  *
  * <p>Owned by: executor thread; any thread may read it.
  */
@@ -14,11 +14,14 @@ public final class ShutdownProgress {
   public enum Stage {
     SERVING,
     AWAITS_REPLICAS,
-    /** For the check that the AOF's files are still there and intact. */
+    /** Waiting for the check that the AOF files still exist and are intact. */
     AWAITS_CHECK,
-    /** For a base with keys that the AOF lacks. */
+    /** Waiting for a base that contains the keys missing from the AOF. */
     AWAITS_BASE,
-    /** For the end of the round, and of any other snapshot, which lacks the latest writes. */
+    /**
+     * Waiting for the current round to end, and for any running snapshot, which lacks the latest
+     * writes.
+     */
     AWAITS_SAVE,
     SAVING,
     EXITING
@@ -27,12 +30,12 @@ public final class ShutdownProgress {
   private final AtomicLong steps = new AtomicLong();
   private volatile Stage stage = Stage.SERVING;
 
-  /** Notes that the shutdown is getting on. Any thread. */
+  /** Records that the shutdown is making progress. May be called from any thread. */
   public void step() {
     steps.incrementAndGet();
   }
 
-  /** A number that grows with each stage and each {@link #step}. */
+  /** A counter incremented by each stage change and each {@link #step}. */
   public long steps() {
     return steps.get();
   }
@@ -51,7 +54,7 @@ public final class ShutdownProgress {
     return now != Stage.SERVING && now != Stage.EXITING;
   }
 
-  /** Moves on, or back to {@link Stage#SERVING}. */
+  /** Advances to the next stage, or returns to {@link Stage#SERVING}. */
   public void enter(Stage next) {
     Check.that(stage != Stage.EXITING, "an exit cannot be undone");
     Check.that(

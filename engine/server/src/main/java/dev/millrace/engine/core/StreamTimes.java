@@ -3,9 +3,9 @@ package dev.millrace.engine.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the replication stream ended at which time, however long ago, in bounded memory (L7). When
- * it is full, it drops the mark that matters least for its age, which widens the bounds that it
- * gives by a few percent. Times are readings of the monotonic clock.
+ * Maps replication offsets to times over an unlimited period, in bounded memory (L7). When full, it
+ * drops the mark that adds the least precision relative to its age, which widens the reported
+ * bounds by a few percent. Times come from the monotonic clock.
  *
  * <p>Owned by: executor thread.
  */
@@ -18,7 +18,7 @@ public final class StreamTimes {
   // An offset at which the stream paused has a mark for each end of the pause.
   private final TimeIndex marks = new TimeIndex(MARKS);
 
-  /** Adds a mark, in any order. One that says less than another is dropped. */
+  /** Adds a mark; marks may arrive in any order. A mark that is implied by another is dropped. */
   public void add(long offset, long atNanos) {
     int place = marks.countUpToOffset(offset);
     if (place > 0 && marks.time(place - 1) - atNanos >= 0) {
@@ -38,7 +38,7 @@ public final class StreamTimes {
     marks.insert(place, offset, atNanos);
   }
 
-  /** Forgets the marks at {@code offset} and beyond, where the stream has become another one. */
+  /** Discards the marks at or after {@code offset}, where the replication history has changed. */
   public void forgetFrom(long offset) {
     marks.truncate(marks.countUpToOffset(offset - 1));
   }
@@ -61,7 +61,7 @@ public final class StreamTimes {
     return next == 0 ? null : new Mark(marks.offset(next - 1), marks.time(next - 1));
   }
 
-  /** The offset of the newest mark; -1 without one. */
+  /** The offset of the newest mark; -1 if there are no marks. */
   long lastOffset() {
     return marks.size() == 0 ? -1 : marks.offset(marks.size() - 1);
   }

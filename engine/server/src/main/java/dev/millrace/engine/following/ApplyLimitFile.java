@@ -11,11 +11,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps an {@link ApplyLimit} across a restart, which would otherwise apply the very mistake that
- * the limit was set for. The file is {@code <AOF directory>.until}: the offset, a space and the
- * time. It exists only while a limit is set.
+ * Persists an {@link ApplyLimit}, so that a restart does not apply the bad write that the limit was
+ * set to avoid. The file {@code <AOF directory>.until} holds the offset and the time, separated by
+ * a space. It exists only while a limit is set.
  *
- * <p>Owned by: executor thread; the file is written by a background thread.
+ * <p>Owned by: executor thread; a background thread writes the file.
  */
 final class ApplyLimitFile implements AutoCloseable {
 
@@ -33,7 +33,7 @@ final class ApplyLimitFile implements AutoCloseable {
     return logDirectory.resolveSibling(logDirectory.getFileName() + ".until");
   }
 
-  /** The limit that the last run has left. Does I/O. */
+  /** Reads the limit saved by the previous run. Performs blocking I/O. */
   static ApplyLimit read(Path logDirectory) throws IOException {
     Path path = pathBeside(logDirectory);
     if (!Files.exists(path)) {
@@ -50,15 +50,15 @@ final class ApplyLimitFile implements AutoCloseable {
     }
   }
 
-  /** Takes over what {@link #read} has found. */
+  /** Initializes the limit with the result of {@link #read}. */
   void found(ApplyLimit found) {
     limit = found;
   }
 
   /**
-   * Saves the limit that a command has set.
+   * Saves a limit set by a command.
    *
-   * @param then called with null once it is on disk, or with what failed
+   * @param then called with null once the limit is on disk, or with the error
    */
   void save(ApplyLimit set, Consumer<@Nullable String> then) {
     replace(set);
@@ -66,8 +66,8 @@ final class ApplyLimitFile implements AutoCloseable {
   }
 
   /**
-   * Follows a saved limit that has changed in another way, as by CONFIG SET or a promotion, and
-   * retries a failed write. A limit that comes from the configuration alone is not saved.
+   * Updates a saved limit that was changed by other means, such as CONFIG SET or a promotion, and
+   * retries a failed write. A limit that comes only from the configuration is not saved.
    */
   void follow(ApplyLimit current) {
     if (hasLimit() && !limit.equals(current)) {

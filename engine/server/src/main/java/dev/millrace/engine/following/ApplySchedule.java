@@ -5,8 +5,9 @@ import dev.millrace.engine.persistence.ArrivalTimes;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What of the stream is due on a delayed replica: what came {@code repl-apply-delay} ago or
- * earlier, or everything while it catches up; and never more than it was told to end at.
+ * Decides how much of the replication stream a delayed replica should apply: everything received at
+ * least {@code repl-apply-delay} ago, or everything while catching up, but never beyond the apply
+ * limit.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,9 +20,9 @@ final class ApplySchedule {
   private boolean catchingUp;
 
   /**
-   * Nobody has said anything but the configuration.
+   * Starts with only the configured delay and limit.
    *
-   * @param arrivals when what is not applied yet came
+   * @param arrivals arrival times of the unapplied part of the stream
    */
   ApplySchedule(ReplicationSettings settings, ArrivalTimes arrivals) {
     this.settings = settings;
@@ -32,17 +33,20 @@ final class ApplySchedule {
     return TimeUnit.SECONDS.toMillis(settings.replApplyDelay.value());
   }
 
-  /** The stream has come up to {@code end}. */
+  /** Records that the stream has been received up to {@code end}. */
   void arrived(long end, long nowMillis) {
     arrivals.note(end, nowMillis);
   }
 
-  /** What is before {@code offset} is applied, and nobody asks for it any more. */
+  /** Discards the arrival times before {@code offset}, which has been applied. */
   void applied(long offset) {
     arrivals.forgetBefore(offset);
   }
 
-  /** Up to which offset the stream, which ends at {@code end}, is to be applied by now. */
+  /**
+   * Returns the offset up to which the stream should be applied now, given that it ends at {@code
+   * end}.
+   */
   long due(long end, long nowMillis) {
     long time = catchingUp ? nowMillis : nowMillis - delayMillis(settings);
     long byTime =
@@ -52,13 +56,13 @@ final class ApplySchedule {
     return Math.min(byTime, until());
   }
 
-  /** The offset it was told to end at; beyond any other when it was not. */
+  /** The offset limit, or Long.MAX_VALUE if none is set. */
   long until() {
     long until = settings.replApplyUntil.value();
     return until < 0 ? NONE : until;
   }
 
-  /** Whether it was told to end, and everything before that has been given to the dataset. */
+  /** Whether a limit is set and everything up to it has been passed to the applier. */
   boolean isHeld(long given, long end, long nowMillis) {
     if (until() == NONE && untilMillis > nowMillis) {
       return false;
@@ -71,16 +75,16 @@ final class ApplySchedule {
     return catchingUp;
   }
 
-  /** Nothing that ends after {@code offset} is due, until told otherwise. */
+  /** Sets the offset limit: commands that end after {@code offset} are not applied. */
   void until(long offset) {
     settings.replApplyUntil.value(offset);
   }
 
   /**
-   * Nothing that came after {@code millis} is due, until told otherwise.
+   * Sets the time limit: commands received after {@code millis} are not applied.
    *
-   * @param applied where the dataset stands
-   * @return false when something that came later has been applied already
+   * @param applied the dataset's current offset
+   * @return false if a later command has already been applied
    */
   boolean untilTime(long millis, long applied, long nowMillis) {
     if (millis < nowMillis && arrivals.offsetAt(millis) < applied) {
@@ -90,12 +94,12 @@ final class ApplySchedule {
     return true;
   }
 
-  /** Where it is to stop. */
+  /** The current apply limit. */
   ApplyLimit limit() {
     return new ApplyLimit(until(), untilMillis);
   }
 
-  /** Takes up the limit from before a restart, unless the configuration has a lower offset. */
+  /** Restores the limit from before a restart, unless the configured offset is lower. */
   void restore(ApplyLimit saved) {
     if (saved.offset() < until()) {
       until(saved.offset());
@@ -103,12 +107,12 @@ final class ApplySchedule {
     untilMillis = saved.millis();
   }
 
-  /** Everything is due that may be applied, until told to {@link #resume}. */
+  /** Ignores the delay, but not the limit, until {@link #resume}. */
   void catchUp() {
     catchingUp = true;
   }
 
-  /** Forgets what it was told. */
+  /** Clears the limits and leaves catch-up mode. */
   void resume() {
     catchingUp = false;
     untilMillis = NONE;

@@ -76,7 +76,7 @@ final class ConditionFile implements ReplicaCondition.Memory, AutoCloseable {
     Found before = found;
     found = null;
     if (kind == Kind.STUCK && before != null && streamOffset.getAsLong() > before.offset()) {
-      // It has been a master since.
+      // The offset has advanced, so this server has been a master since the file was written.
       forget();
       return null;
     }

@@ -5,7 +5,7 @@ import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.net.SocketLayer;
 import java.nio.file.Path;
 
-/** What the configuration says of links to masters, as it is at the moment. Any thread. */
+/** Master link settings that are read from the live configuration. Thread-safe. */
 public class ConfiguredLink implements MasterLinkSettings {
   private static final long RETRY_MILLIS = 1000;
 
@@ -13,9 +13,9 @@ public class ConfiguredLink implements MasterLinkSettings {
   private final SocketLayer layer;
 
   /**
-   * Asks the configuration each time.
+   * Creates the settings.
    *
-   * @param layer what is spoken with masters
+   * @param layer plain TCP or TLS for connections to masters
    */
   public ConfiguredLink(Config config, SocketLayer layer) {
     this.config = config;

@@ -16,11 +16,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log that begins with a master's dataset: a draft of its base, which takes the place of the
- * log there is. Without a log there is none to begin, and a nameless file keeps what has to wait.
- * Nothing of it outlives the connection.
+ * Stores a master's RDB as the draft base of a new AOF, which then replaces the current AOF.
+ * Without an AOF, an anonymous temporary file buffers the RDB. Partial data does not outlive the
+ * connection.
  *
- * <p>Owned by: the link's thread.
+ * <p>Owned by: the master link thread.
  */
 final class CopyLog implements CopyStore {
 
@@ -30,10 +30,10 @@ final class CopyLog implements CopyStore {
   private @Nullable FileChannel scratch;
 
   /**
-   * Begins the draft, if there is a log.
+   * Starts a draft base if there is an AOF.
    *
-   * @param offset where the stream goes on after the dataset
-   * @param directory for a nameless file
+   * @param offset the replication offset of the dataset
+   * @param directory location of the temporary file
    */
   CopyLog(@Nullable SegmentedLog log, long offset, Supplier<Path> directory) throws IOException {
     this.log = log;
@@ -82,7 +82,7 @@ final class CopyLog implements CopyStore {
 
   @Override
   public void reject() {
-    // Closing deletes it in any case.
+    // Nothing to do: close() deletes the file anyway.
   }
 
   @Override

@@ -5,12 +5,12 @@ import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.JsonDialect;
 
 /**
- * A dataset that a master has announced.
+ * A full sync announced by a master.
  *
- * @param link by which it comes
- * @param id the master's, under which the stream goes on after it
- * @param offset where the stream goes on
- * @param bytes its length, -1 when the master did not say
- * @param dialect of the stream after it; the RDB is marked with any but {@code MILLRACE}
+ * @param link the link that carries it
+ * @param id the master's replication ID
+ * @param offset the offset at which the replication stream continues
+ * @param bytes the RDB size, or -1 if unknown
+ * @param dialect the JSON dialect of the stream; recorded in the RDB unless it is {@code MILLRACE}
  */
 record CopyOffer(MasterLink link, ReplicationId id, long offset, long bytes, JsonDialect dialect) {}

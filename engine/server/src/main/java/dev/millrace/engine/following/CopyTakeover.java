@@ -16,18 +16,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The executor's half of a {@link FullSync} and of a {@link Rollback}: what clients get meanwhile,
- * and the step in which dataset, stream and history become the master's, or an earlier state.
+ * The executor's side of a {@link FullSync} or {@link Rollback}. It controls how clients are served
+ * in the meantime, and atomically switches the dataset, replication stream and history to the
+ * master's state or to an earlier state.
  *
- * <p>Owned by: executor thread, but for what says otherwise.
+ * <p>Owned by: executor thread, unless noted otherwise.
  */
 final class CopyTakeover {
-  /** What became of a try to take over. */
+  /** The outcome of an attempt to switch datasets. */
   enum Exchange {
     DONE,
-    /** The stream's readers have something to do yet: it is to be tried again. */
+    /** Readers of the replication stream have not finished yet; retry later. */
     NOT_YET,
-    /** Another master is followed by now, or none. */
+    /** The server no longer replicates from this master. */
     GIVEN_UP
   }
 
@@ -44,9 +45,9 @@ final class CopyTakeover {
   private final LongSupplier clock;
 
   /**
-   * Nothing is taken over yet.
+   * Creates the takeover.
    *
-   * @param isLogInUse whether somebody beside the journal is at work on the log
+   * @param isLogInUse whether anything other than the journal is using the AOF
    */
   CopyTakeover(
       CurrentLink link,
@@ -71,7 +72,7 @@ final class CopyTakeover {
     this.clock = clock;
   }
 
-  /** Whether what is served is an earlier state of what a master of that ID has. */
+  /** Whether the live dataset is an earlier state of the history with this replication ID. */
   boolean isOfHistory(ReplicationId id) {
     long here = replication.offset();
     return !condition.isDiverged()
@@ -79,7 +80,7 @@ final class CopyTakeover {
         && id.equals(replication.history().nameOfStream(here));
   }
 
-  /** A dataset is coming; false when the link is not ours any more. */
+  /** Enters the loading state; returns false if the link is no longer current. */
   boolean beginLoading(MasterLink from, Loading.Kind kind, long bytes) {
     if (!link.is(from)) {
       return false;
@@ -90,8 +91,8 @@ final class CopyTakeover {
   }
 
   /**
-   * The dataset there is will go back to an earlier state; false when the link is not ours any
-   * more. No snapshot is taken of it from here on.
+   * Starts a rollback; returns false if the link is no longer current. No snapshot of the current
+   * dataset is taken from here on.
    */
   boolean beginGoingBack(MasterLink from, Loading.Kind kind) {
     boolean ours = beginLoading(from, kind, -1);
@@ -101,20 +102,23 @@ final class CopyTakeover {
     return ours;
   }
 
-  /** Whether nobody beside the journal is at work on the log. */
+  /** Whether the journal is the only user of the AOF. */
   boolean isLogFree() {
     return !isLogInUse.getAsBoolean();
   }
 
-  /** How much of it has been read, and how much memory its keys take. On the link's thread. */
+  /**
+   * Reports the bytes read and the memory used by the loaded keys. Called on the master link
+   * thread.
+   */
   void progressed(long bytes, long memory) {
     loading.progressed(bytes, memory);
   }
 
   /**
-   * The dataset goes at once; what comes next takes its place, or nothing does.
+   * Discards the dataset immediately. If the following load fails, the server is left empty.
    *
-   * @param nothing takes over the memory
+   * @param nothing an empty dataset, which takes ownership of the old memory
    */
   boolean empty(MasterLink from, IncomingDataset nothing, long bytes) {
     if (!beginLoading(from, Loading.Kind.BLOCKING, bytes)) {
@@ -127,16 +131,17 @@ final class CopyTakeover {
     return true;
   }
 
-  /** Has Lua there before libraries need it. On the link's thread. */
+  /** Initializes Lua before libraries need it. Called on the master link thread. */
   void loadLua() throws IOException {
     datasets.loadLua();
   }
 
   /**
-   * What was received is whole: the stream stops, so that the log can be replaced.
+   * Called once the new dataset is complete. Quiesces the replication stream so that the AOF can be
+   * replaced.
    *
-   * @param known the log that has the dataset as a draft, or null
-   * @return why it cannot be taken over, or null
+   * @param known the AOF that holds the new dataset as a draft, or null
+   * @return the reason why the switch is not possible, or null
    */
   @Nullable String beginSwitch(
       MasterLink from, @Nullable SegmentedLog known, List<byte[]> sources) {
@@ -158,21 +163,21 @@ final class CopyTakeover {
     return null;
   }
 
-  /** Begins the change of the log; null while others are at work on the one there is. */
+  /** Starts replacing the AOF; returns null while the current AOF is still in use. */
   LogKeeper.@Nullable Change beginChange() {
     return isLogInUse.getAsBoolean() ? null : keeper.beginSwitch();
   }
 
-  /** Whether no thread is at work on the former AOF any more. */
+  /** Whether all threads have stopped using the old AOF. */
   boolean isFormerAtRest(LogKeeper.Change change) {
     return !isLogInUse.getAsBoolean() && change.hasJournalEnded();
   }
 
   /**
-   * The log is about to begin with it. Until {@link #switchTo} ours is not what the log holds: who
-   * is made a master meanwhile begins the log anew, who follows another asks it for everything.
+   * Marks the dataset as diverged, because the AOF is about to be replaced. Until {@link
+   * #switchTo}, a promotion therefore starts a new AOF, and a change of master forces a full sync.
    *
-   * @return false when another master is followed by now, or none
+   * @return false if the link is no longer current
    */
   boolean leaveFormer(MasterLink from) {
     boolean ours = link.is(from);
@@ -182,12 +187,12 @@ final class CopyTakeover {
     return ours;
   }
 
-  /** Whether the former AOF still leads to the dataset, although its switch is cancelled. */
+  /** Whether the old AOF still matches the dataset after a cancelled switch. */
   boolean mayFormerContinue() {
     return !condition.isDiverged();
   }
 
-  /** The log goes with it by now: the dataset and its offset in the master's history are ours. */
+  /** Installs the new dataset with its offset and history, after the AOF has been replaced. */
   Exchange switchTo(MasterLink from, LogKeeper.Change change, DatasetSwitch.Next next) {
     if (!link.is(from)) {
 
@@ -207,7 +212,7 @@ final class CopyTakeover {
     return Exchange.DONE;
   }
 
-  /** The loading is over, well or not. */
+  /** Leaves the loading state, whether the load succeeded or failed. */
   void endLoading(MasterLink from) {
     if (link.is(from)) {
       loading.end();

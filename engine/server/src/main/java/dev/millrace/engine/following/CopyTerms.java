@@ -6,14 +6,14 @@ import dev.millrace.engine.keyspace.EvictionPolicy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What decides how a master's dataset is loaded, as it was when the master announced it.
+ * The inputs that decide how a full sync is loaded, captured when the master announces it.
  *
  * @param mode {@code repl-diskless-load}
- * @param keys how many keys there are
- * @param usedBytes the memory they take
- * @param policy how entries note their use
- * @param sameHistory whether what is served is an earlier state of what comes
- * @param log the log whose next base it will be, null when there is none
+ * @param keys current number of keys
+ * @param usedBytes memory used by those keys
+ * @param policy the eviction policy, which determines how entries track access
+ * @param sameHistory whether the live dataset is an earlier state of the incoming one
+ * @param log the AOF that receives the new base, or null
  */
 record CopyTerms(
     DisklessLoad mode,
@@ -22,13 +22,13 @@ record CopyTerms(
     EvictionPolicy policy,
     boolean sameHistory,
     @Nullable SegmentedLog log) {
-  /** What keys take in memory, by their bytes in an RDB: small ones, compressed. */
+  /** Estimated bytes of memory per RDB byte, assuming small, compressed keys. */
   private static final long MEMORY_PER_RDB_BYTE = 3;
 
   /**
-   * Whether it is loaded beside the dataset there is.
+   * Whether to load the new dataset alongside the current one.
    *
-   * @param rdbBytes its length, -1 when the master did not say
+   * @param rdbBytes the RDB size, or -1 if unknown
    */
   boolean beside(long rdbBytes, SecondDatasetRoom room) {
     if (mode == DisklessLoad.DISABLED || (mode == DisklessLoad.ON_EMPTY_DB && keys > 0)) {

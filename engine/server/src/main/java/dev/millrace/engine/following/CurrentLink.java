@@ -6,10 +6,10 @@ import dev.millrace.engine.persistence.KeptLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The link to the current master. Whatever an earlier link still delivers is ignored.
+ * Holds the link to the current master. Data that arrives from an earlier link is ignored.
  *
- * <p>Owned by: executor thread; {@link #isSet} and {@link #isConnected} by any, which may see a
- * change a little later.
+ * <p>Owned by: executor thread. Any thread may call {@link #isSet} and {@link #isConnected}, but
+ * may see a stale value.
  */
 public final class CurrentLink {
   private final ReplicaCondition condition;
@@ -19,23 +19,23 @@ public final class CurrentLink {
     this.condition = condition;
   }
 
-  /** The link; null while no master is followed. */
+  /** The link, or null if this server has no master. */
   @Nullable MasterLink get() {
     return link;
   }
 
-  /** Whether a master is followed. */
+  /** Whether this server has a master. */
   public boolean isSet() {
     return link != null;
   }
 
-  /** Whether one is followed that is connected, and whose stream can be applied. */
+  /** Whether the master link is up and replication is not stuck. */
   public boolean isConnected() {
     MasterLink open = link;
     return open != null && open.isConnected() && !condition.isStuck();
   }
 
-  /** Replaces the link; null when no master is followed any more. */
+  /** Replaces the link; null means that there is no master. */
   void set(@Nullable MasterLink next) {
     link = next;
     if (next != null) {
@@ -43,12 +43,15 @@ public final class CurrentLink {
     }
   }
 
-  /** Whether that is still the one. */
+  /** Whether the given link is still the current one. */
   boolean is(MasterLink one) {
     return link == one;
   }
 
-  /** Has the master know how far its stream is on disk, soon where it has asked. */
+  /**
+   * Updates the durable offset reported to the master. It is sent promptly if the master requested
+   * an ACK.
+   */
   void acknowledgeDurable(KeptLog log) {
     MasterLink open = link;
     if (open != null) {
@@ -56,7 +59,7 @@ public final class CurrentLink {
     }
   }
 
-  /** Tells the master, soon, how far its stream was applied; and once more when that is on disk. */
+  /** Schedules an ACK of the applied offset, and another once that offset is durable. */
   void acknowledge() {
     MasterLink open = link;
     if (open != null) {

@@ -14,8 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts another dataset, with its function libraries, in the place of the one that is served, and
- * tells everybody who watches, waits for or has read a key of that.
+ * Replaces the live dataset and its function libraries, and notifies the clients that watch, block
+ * on or track its keys.
  *
  * <p>Owned by: executor thread.
  */
@@ -44,12 +44,15 @@ final class DatasetExchange {
     this.tracking = tracking;
   }
 
-  /** Has Lua there before libraries need it. On the link's thread: the executor serves others. */
+  /**
+   * Initializes Lua before libraries need it. Runs on the master link thread so that the executor
+   * is not blocked.
+   */
   void loadLua() throws IOException {
     scriptEngine.loadLua();
   }
 
-  /** Why one of these libraries cannot be loaded, or null. */
+  /** Trial-loads the libraries; returns the first error, or null. */
   @Nullable String refusal(List<byte[]> sources) {
     if (sources.isEmpty()) {
       return null;
@@ -62,7 +65,7 @@ final class DatasetExchange {
     }
   }
 
-  /** Ends what is under way with the dataset there is: its snapshot, its unit, its round. */
+  /** Cancels any snapshot of the current dataset, and flushes and publishes its pending effects. */
   void settle() {
     snapshots.cancel();
     dispatcher.flushEffects();
@@ -70,10 +73,10 @@ final class DatasetExchange {
   }
 
   /**
-   * Exchanges the two.
+   * Swaps the live dataset with the incoming one.
    *
-   * @param with takes over the memory of what was served
-   * @param sources of the libraries that come with it, none of which was refused
+   * @param with the incoming dataset, which takes ownership of the old memory
+   * @param sources its library sources, which must have been validated
    */
   void exchange(IncomingDataset with, List<byte[]> sources) {
     settle();

@@ -18,11 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts a dataset that is complete, and the log that goes with it, in the place of ours, by the
- * steps of {@link LogKeeper}; in the midst of them the executor exchanges dataset, stream and
- * history, all in one step.
+ * Replaces the live dataset and AOF with a fully loaded dataset and its AOF, following the steps of
+ * {@link LogKeeper}. In one of these steps, the executor atomically swaps the dataset, replication
+ * stream and history.
  *
- * <p>Owned by: the link's thread.
+ * <p>Owned by: the master link thread.
  */
 final class DatasetSwitch {
   private static final Logger LOG = LoggerFactory.getLogger(DatasetSwitch.class);
@@ -30,14 +30,14 @@ final class DatasetSwitch {
   private static final int READER_POLLS_MAX = 1000;
 
   /**
-   * A dataset that is to be ours.
+   * The dataset to install.
    *
-   * @param content handed over to the executor with the exchange
-   * @param libraries the function libraries that come with it
-   * @param offset where it stands, and the stream goes on
-   * @param database what is selected there
-   * @param history the IDs that the stream then goes under
-   * @param incomplete whether it lacks what was there before (repl-sync-less)
+   * @param content handed over to the executor by the swap
+   * @param libraries its function libraries
+   * @param offset its replication offset, at which the stream continues
+   * @param database the database selected at that offset
+   * @param history the replication IDs after the switch
+   * @param incomplete whether it lacks the master's earlier keys (repl-sync-less)
    */
   record Next(
       IncomingDataset content,
@@ -47,31 +47,31 @@ final class DatasetSwitch {
       ReplicationHistory history,
       boolean incomplete) {}
 
-  /** The log that goes with it, which takes the place of the one there is. */
+  /** The AOF of the new dataset, which replaces the current AOF. */
   interface NextLog {
-    /** The log whose place is to be taken; null when there is none. */
+    /** The AOF to be replaced, or null if there is none. */
     @Nullable SegmentedLog former();
 
-    /** Whether it still fits to that one, whose journal has ended. */
+    /** Whether the replacement is still valid now that the old AOF's journal has stopped. */
     default boolean isPossible(boolean isFormerComplete) {
       return true;
     }
 
-    /** Puts it there. The journal has stopped, and nobody reads the former one (L5). */
+    /** Replaces the old AOF. Its journal must have stopped, and it must have no readers (L5). */
     void replaceFormer(ReplicationHistory history) throws IOException;
   }
 
-  /** The steps, in their order. One that cannot be taken yet is tried again. */
+  /** The steps of a switch, in order. A step that cannot complete yet is retried. */
   private enum Step {
-    /** Until no snapshot and no other change is at work on the AOF. */
+    /** Waits until no snapshot or other change is using the AOF. */
     BEGIN_CHANGE,
     AWAIT_JOURNAL_END,
-    /** From here on the dataset is not what the AOF holds. */
+    /** From this step on, the dataset no longer matches the AOF. */
     LEAVE_FORMER,
-    /** Transfers to the replicas that were disconnected end with their next piece. */
+    /** Waits for the transfers to disconnected replicas, which stop at their next chunk. */
     AWAIT_READERS,
     REPLACE_FILES,
-    /** As soon as the readers of the stream have taken all of it. */
+    /** Runs once all readers have drained the replication stream. */
     EXCHANGE_DATASETS,
     START_JOURNAL,
     DONE,
@@ -91,9 +91,9 @@ final class DatasetSwitch {
   }
 
   /**
-   * Takes all steps.
+   * Runs all steps.
    *
-   * @throws IOException if the next dataset is not in place, or has no AOF
+   * @throws IOException if the new dataset was not installed, or has no AOF
    */
   void run(MasterLink link, NextLog log, Next next) throws IOException, InterruptedException {
     if (!next.libraries().isEmpty()) {

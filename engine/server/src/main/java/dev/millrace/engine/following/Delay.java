@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether what a master sends is applied at once or later ({@code repl-apply-delay}): begins and
- * ends the delay, and while there is one journals what comes.
+ * Starts and stops delayed apply ({@code repl-apply-delay}). While it is active, journals the
+ * master's stream without applying it.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,14 +36,14 @@ final class Delay implements AutoCloseable {
   private final BooleanSupplier isBaseAwaited;
 
   private @Nullable DelayedApply applying;
-  private @Nullable DelayedApply before; // may hold the log yet
+  private @Nullable DelayedApply before; // may still pin the AOF
 
   /**
-   * None yet.
+   * Starts without a delay.
    *
-   * @param applier applies what comes while there is no delay, and what is due while there is one
-   * @param rereadFrom begins to read our log again at an offset
-   * @param isBaseAwaited whether a base is to be taken as soon as the dataset is where one can be
+   * @param applier applies commands, either on arrival or when they are due
+   * @param rereadFrom starts rereading our AOF at an offset
+   * @param isBaseAwaited whether a base is waiting for the dataset to reach a suitable offset
    */
   Delay(
       Config config,
@@ -65,25 +65,25 @@ final class Delay implements AutoCloseable {
     this.isBaseAwaited = isBaseAwaited;
   }
 
-  /** What applies later; null while what comes is applied at once. */
+  /** The delayed applier, or null if commands are applied on arrival. */
   @Nullable DelayedApply applying() {
     return applying;
   }
 
-  /** Whether what comes is only journaled. */
+  /** Whether incoming commands are only journaled, not applied. */
   boolean isOn() {
     return applying != null;
   }
 
-  /** Whether the dataset is that of the stream's end. */
+  /** Whether the dataset has reached the end of the replication stream. */
   boolean isCaughtUp() {
     return applying == null || applying.isCaughtUp();
   }
 
   /**
-   * Makes sure that what is applied is all that is to be.
+   * Checks that the replica has caught up or reached its apply limit.
    *
-   * @throws CommandError when it is not
+   * @throws CommandError otherwise
    */
   void requireEndReached() {
     if (applying != null) {
@@ -96,15 +96,15 @@ final class Delay implements AutoCloseable {
     return applying == null ? null : applying.unsupported();
   }
 
-  /** Whether the log is held for a delay that has ended. */
+  /** Whether a delay that has ended still pins the AOF. */
   boolean holdsLogYet() {
     return before != null && !before.isOver();
   }
 
   /**
-   * The dataset was loaded as of an offset before the stream's end.
+   * Starts delayed apply for a dataset that was loaded at an offset before the end of the stream.
    *
-   * @param known when what lies behind it came
+   * @param known arrival times of the rest of the stream
    * @param saved the limit from before the restart
    */
   void beginAt(long offset, int database, ArrivalTimes known, ApplyLimit saved) {
@@ -112,9 +112,9 @@ final class Delay implements AutoCloseable {
   }
 
   /**
-   * Begins or ends, as the configuration wants it, where a link begins.
+   * Starts or stops the delay to match the configuration. Called when a master link starts.
    *
-   * @param mayBegin whether the dataset is what the stream stands for
+   * @param mayBegin whether the dataset matches the replication stream
    */
   void adapt(boolean mayBegin) {
     if (!isOutdated(mayBegin)) {
@@ -147,7 +147,8 @@ final class Delay implements AutoCloseable {
     ApplySchedule schedule = new ApplySchedule(config.replication, known);
     schedule.restore(saved);
     if (schedule.until() < offset) {
-      // Of a dataset that was replaced, or made a master's: it would hold for good.
+      // The limit predates a dataset replacement or a promotion, and would stop the replica
+      // forever.
       LOG.warn(
           "repl-apply-until {} is lower than the offset of the dataset and has been cleared",
           schedule.until());
@@ -162,7 +163,7 @@ final class Delay implements AutoCloseable {
     position.trail(applying);
   }
 
-  /** Ends it where the dataset stands; what comes is applied from now on. */
+  /** Stops the delay at the dataset's current offset. New commands are applied on arrival. */
   void end() {
     DelayedApply ended = applying;
     if (ended != null) {
@@ -176,9 +177,9 @@ final class Delay implements AutoCloseable {
   }
 
   /**
-   * Journals the next bytes of the master.
+   * Journals bytes received from the master.
    *
-   * @throws IOException when they are no commands: the link is of no use any more
+   * @throws IOException if they are not valid commands, which makes the link unusable
    */
   void journal(byte[] bytes, int length) throws IOException {
     assert applying != null;
@@ -186,12 +187,12 @@ final class Delay implements AutoCloseable {
     applying.arrived();
   }
 
-  /** Forgets what was received and is not in our stream: the link begins anew at our offset. */
+  /** Discards received bytes that were not appended, because the link restarts at our offset. */
   void restart() {
     intake.restart();
   }
 
-  /** Applies what is due; true when there is more. */
+  /** Applies the commands that are due; returns whether more remain. */
   boolean run(long nowMillis) {
     return applying != null && applying.run(nowMillis);
   }
@@ -202,7 +203,7 @@ final class Delay implements AutoCloseable {
         applying == null || !limitFile.hasLimit() ? ApplyLimit.NONE : applying.limit());
   }
 
-  /** Gives the memory back; the executor has ended. */
+  /** Frees the buffers. The executor must have stopped. */
   @Override
   public void close() {
     intake.close();

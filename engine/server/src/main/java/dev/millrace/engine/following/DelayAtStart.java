@@ -6,11 +6,13 @@ import dev.millrace.engine.persistence.ArrivalTimes;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** How much of its AOF a delayed replica ({@code repl-apply-delay}) applies when it starts. */
+/**
+ * Determines how much of its AOF a delayed replica ({@code repl-apply-delay}) applies at startup.
+ */
 public final class DelayAtStart {
   private DelayAtStart() {}
 
-  /** Whether a replica is to apply its stream later than it journals it. */
+  /** Whether delayed apply is configured and the AOF is enabled. */
   static boolean isWanted(Config config) {
     return config.replication.replApplyDelay.value() > 0 && config.persistence.appendonly.value();
   }
@@ -23,7 +25,10 @@ public final class DelayAtStart {
         : null;
   }
 
-  /** The offset up to which the AOF is due: the end of a unit, or of the AOF without a delay. */
+  /**
+   * The offset up to which to replay the AOF: a command or transaction boundary, or the end of the
+   * AOF if there is no delay.
+   */
   public static long dueOffset(Config config, SegmentedLog log, long now) throws IOException {
     if (!isWanted(config) || !config.replication.replicaof.value().isSet()) {
       return log.writtenOffset();
@@ -44,7 +49,7 @@ public final class DelayAtStart {
         .orElse(-1);
   }
 
-  /** When the contents of the AOF arrived, as far as its ledger knows. */
+  /** The arrival times of the AOF's contents, as recorded in its ledger. */
   static ArrivalTimes arrivals(SegmentedLog log, long now) throws IOException {
     return ArrivalTimes.of(log.notes().times(), log.writtenOffset(), now);
   }

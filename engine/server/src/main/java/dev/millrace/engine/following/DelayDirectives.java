@@ -4,8 +4,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigException;
 
 /**
- * Refuses what a replica that applies later cannot do, when {@code repl-apply-delay} or {@code
- * repl-apply-until} change.
+ * Validates changes to {@code repl-apply-delay} and {@code repl-apply-until}.
  *
  * <p>Owned by: executor thread.
  */
@@ -18,7 +17,7 @@ final class DelayDirectives {
     this.delay = delay;
   }
 
-  /** Looks at every change. */
+  /** Registers the validators. */
   void watch() {
     config.replication.replApplyDelay.onChange(this::requireLog);
     config.replication.replApplyUntil.onChange(this::requireUntilAhead);

@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of a delayed replica ({@code repl-apply-delay}) that applies: what {@link LogReread}
- * brings from our own log, as far as it is due by {@link ApplySchedule}.
+ * The apply side of a delayed replica ({@code repl-apply-delay}). Applies the commands that {@link
+ * LogReread} reads from our own AOF once {@link ApplySchedule} makes them due.
  *
  * <pre>
- *   base ≤ applied ≤ due ≤ the stream's end = what the master is told
+ *   base ≤ applied ≤ due ≤ end of stream = offset acknowledged to the master
  * </pre>
  *
  * <p>Owned by: executor thread.
@@ -37,15 +37,16 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   private final LongSupplier clock;
   private final BooleanSupplier isBaseAwaited;
 
-  // What the applier was given, a half unit perhaps after what it has applied.
+  // Offset of the bytes passed to the applier. It may be ahead of the applied offset by a partial
+  // command or transaction.
   private long given;
   private @Nullable IOException failure;
 
   /**
-   * Goes on from where the applier stands, the end of a unit.
+   * Continues from the applier's offset, which is a command or transaction boundary.
    *
-   * @param reread begins there too
-   * @param isBaseAwaited whether a base is to be taken as soon as the dataset is where one can be
+   * @param reread must start at the same offset
+   * @param isBaseAwaited whether a base is waiting for the dataset to reach a suitable offset
    */
   DelayedApply(
       MasterStream applier,
@@ -65,19 +66,19 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     this.given = applier.appliedOffset();
   }
 
-  /** Something was appended to our stream. */
+  /** Called after bytes are appended to our replication stream. */
   void arrived() {
     schedule.arrived(stream.offset(), clock.getAsLong());
   }
 
-  /** Applies what was read and is due; true when there is more. */
+  /** Applies the commands that have been read and are due; returns whether more remain. */
   boolean run(long nowMillis) {
     long due = schedule.due(stream.offset(), nowMillis);
     reread.upTo(due);
     for (int i = 0; i < CHUNKS_PER_ROUND && mayGoOn(due); i++) {
       applyNext(due);
       if (isBaseAwaited.getAsBoolean() && isAtSegmentEnd()) {
-        // Here a base can be taken: not after the next chunk.
+        // Yield here: a base can be written at this segment boundary, but not after the next chunk.
         return true;
       }
     }
@@ -110,7 +111,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     return applier.appliedOffset();
   }
 
-  /** The command at which applying has stopped, if that is why it has. */
+  /** The unsupported command that stopped the apply, or null. */
   @Nullable UnsupportedCommandException unsupported() {
     return failure instanceof UnsupportedCommandException command ? command : null;
   }
@@ -130,15 +131,15 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     return isCaughtUp() || reread.isSegmentStart(applier.appliedOffset());
   }
 
-  /** Told not to go on, and everything before applied. */
+  /** Whether everything up to the apply limit has been applied. */
   private boolean isHeld() {
     return schedule.isHeld(given, stream.offset(), clock.getAsLong());
   }
 
   /**
-   * Makes sure that what is applied is all that is to be.
+   * Checks that the replica has caught up or reached its apply limit.
    *
-   * @throws CommandError when it is not
+   * @throws CommandError otherwise
    */
   void requireEndReached() {
     if (!isCaughtUp() && !isHeld() && failure == null) {
@@ -152,7 +153,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     }
   }
 
-  /** One word for INFO. */
+  /** The state name for INFO. */
   String state() {
     if (failure != null) {
       return "failed";
@@ -191,17 +192,17 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     limitFile.save(schedule.limit(), then);
   }
 
-  /** Where it is to stop. */
+  /** The current apply limit. */
   ApplyLimit limit() {
     return schedule.limit();
   }
 
-  /** Whether nothing of the log is held any more, after {@link #close}. Any thread. */
+  /** Whether the AOF has been unpinned after {@link #close}. May be called from any thread. */
   boolean isOver() {
     return reread.isOver();
   }
 
-  /** Ends it where it stands. */
+  /** Stops applying at the current offset. */
   @Override
   public void close() {
     reread.close();

@@ -8,12 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports the commands of the master that fail here because of the data. A replica that skipped its
- * full sync expects that, and only counts them.
+ * Reports replicated commands that fail because of this replica's data. A replica that skipped its
+ * full sync expects such failures, and only counts them.
  *
  * <p>Runs on: executor thread.
  *
- * @param onUnexpected is run after each failure that was not expected
+ * @param onUnexpected run after each unexpected failure
  */
 record FailedCommands(
     ReplicaCondition condition, UnexpectedErrors unexpected, Runnable onUnexpected) {

@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A command of the master failed here, and the configuration may want no more of them.
+ * Applies {@code propagation-error-behavior} when a replicated command fails.
  *
  * <p>Runs on: executor thread.
  */
@@ -17,9 +17,9 @@ final class FailedPropagation implements Runnable {
   private final Runnable fatal;
 
   /**
-   * Asks the settings each time.
+   * Creates the handler, which reads the settings on each failure.
    *
-   * @param fatal ends the server
+   * @param fatal terminates the server
    */
   FailedPropagation(ReplicationSettings settings, Runnable fatal) {
     this.settings = settings;
@@ -28,7 +28,7 @@ final class FailedPropagation implements Runnable {
 
   @Override
   public void run() {
-    // Who may write here has parted from the master already.
+    // A writable replica may already differ from its master, so it does not panic.
     if (settings.replicaReadOnly.value()
         && settings.propagationErrorBehavior.value() != PropagationErrorBehavior.IGNORE) {
       LOG.error("This replica panicked sending an error to its master. Exiting...");

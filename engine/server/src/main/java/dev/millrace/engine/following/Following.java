@@ -33,18 +33,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entry of this package: the role of the server, and everything that follows a master.
+ * The entry point of this package: the server's role, and the replica side of replication.
  *
- * <p>Owned by: executor thread, except where a method says otherwise.
+ * <p>Owned by: executor thread, unless noted otherwise.
  */
 public final class Following implements AutoCloseable {
   /**
-   * What a change of role or of dataset reaches outside this package.
+   * Hooks into other packages for role and dataset changes.
    *
-   * @param tracking invalidates the clients' caches when the dataset is replaced
-   * @param writeObstacle says why this replica could not accept writes as a master, or null
-   * @param roleChanged called after each change of role
-   * @param fatal ends the server
+   * @param tracking invalidates client-side caches when the dataset is replaced
+   * @param writeObstacle the reason why this replica could not accept writes as a master, or null
+   * @param roleChanged called after each role change
+   * @param fatal terminates the server
    */
   public record Listeners(
       Tracking tracking,
@@ -74,9 +74,9 @@ public final class Following implements AutoCloseable {
   private final PartialBaseKeeper partialBase;
 
   /**
-   * A master, until it is made to follow one. The serving dispatcher must be set.
+   * Starts in the master role. The serving dispatcher must already be set.
    *
-   * @param plugins their commands, which a rollback replays
+   * @param plugins the plugin commands, needed for replay during a rollback
    */
   public Following(
       Core core,
@@ -249,17 +249,17 @@ public final class Following implements AutoCloseable {
     return role;
   }
 
-  /** The start has found an AOF to continue. */
+  /** Called when startup has found an existing AOF to continue. */
   public void recovered() {
     role.recovered();
   }
 
   /**
-   * The dataset is loaded: follows the configured master, if there is one.
+   * Called after the dataset is loaded. Starts replicating from the configured master, if any.
    *
-   * @param log the AOF that it was loaded from, if any
-   * @param offset where the dataset stands
-   * @param database the database that is selected there
+   * @param log the AOF that the dataset was loaded from, if any
+   * @param offset the dataset's replication offset
+   * @param database the database selected at that offset
    */
   public void start(@Nullable SegmentedLog log, long offset, int database) throws IOException {
     boolean isReplica = role.master().isSet();
@@ -272,7 +272,7 @@ public final class Following implements AutoCloseable {
     partialBase.restore();
     if (isReplica && log != null && DelayAtStart.isWanted(core.config())) {
       if (offset < log.writtenOffset()) {
-        // Only a replay tells which database is selected where.
+        // The selected database in the unapplied segments is unknown until they are replayed.
         log.stockBarrier().suspectAll();
       }
       storage.store().stream().databaseAtEnd(offset < log.writtenOffset() ? -1 : database);
@@ -283,7 +283,7 @@ public final class Following implements AutoCloseable {
     if (isReplica) {
       role.follow(role.master());
     } else if (core.dataset().keyspace.hasLocalWrites()) {
-      // A writable replica starts as a master.
+      // A former writable replica is starting as a master.
       ownership.takeOver();
     }
   }
@@ -320,12 +320,15 @@ public final class Following implements AutoCloseable {
     return masterSide.replicasAtEnd(failover);
   }
 
-  /** Applies what the master has sent. */
+  /** The task that applies commands received from the master. */
   public Slice applying() {
     return queue;
   }
 
-  /** The job that watches this replica's age, and tells its master if it could not replace it. */
+  /**
+   * The periodic job that tracks this replica's data age, and reports to the master if the replica
+   * could not take over.
+   */
   public Periodic ownWatch() {
     return nowMillis -> {
       ageWatch.tick(nowMillis);
@@ -341,7 +344,8 @@ public final class Following implements AutoCloseable {
     stuckFile.writeIfDue();
     differsFile.writeIfDue();
     partialBase.review(role.master().isSet());
-    // Until a promotion has its base, a restart finds the AOF that the limit was set for.
+    // Keep the saved limit until a promotion has written its base, because a restart would still
+    // load the old AOF.
     if (!storage.baseRequests().has(BaseRequests.Cause.PROMOTION)) {
       delay.updateSavedLimit();
     }
@@ -352,13 +356,13 @@ public final class Following implements AutoCloseable {
     new DelayDirectives(core.config(), delay).watch();
   }
 
-  /** Ends the link, because the server stops. Any thread but the executor. */
+  /** Closes the master link at shutdown. Must not be called on the executor thread. */
   public void stop() throws InterruptedException {
     role.stop(executor);
     executor.run(ageWatch::stop);
   }
 
-  /** Releases the memory; the executor has ended. */
+  /** Frees all resources. The executor must have stopped. */
   @Override
   public void close() {
     applier.close();

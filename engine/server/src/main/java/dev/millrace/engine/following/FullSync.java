@@ -29,28 +29,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A master's dataset on its way into this server.
+ * Receives, loads and installs a master's dataset. It is loaded in one of two ways:
  *
- * <pre>
- * beside the old one (repl-diskless-load):            in its place:
- * 1. loaded as it comes, and written to the draft     1. received into the draft of the log's next
- *    of the log's next base; the old one stays, and      base, or a file      the old one serves
- *    serves if it has keys                            2. the old one goes                  -LOADING
- *                                                     3. the file is loaded                -LOADING
- *                                                     (little is loaded as if beside it)
- * then in both:
- * 4. the log is replaced by one that begins with that base, as {@code LogKeeper} has it; in the
- *    midst of that the executor exchanges the datasets, and the stream goes on at the master's
- *    offset, all in one step
- * </pre>
+ * <ul>
+ *   <li>Alongside the old dataset ({@code repl-diskless-load}): the RDB is loaded as it arrives,
+ *       and also written to the draft of the next AOF base. The old dataset is kept, and is served
+ *       if it has keys.
+ *   <li>In place of the old dataset: the RDB is received into the draft base or a file while the
+ *       old dataset is served. Then the old dataset is flushed and the file is loaded, while
+ *       clients get {@code -LOADING}. A small RDB is loaded without flushing first.
+ * </ul>
  *
- * <p>The rest of a base that is resumed goes into its file in either case, and the file is loaded
- * once it is whole and verified. So a link that keeps breaking costs no repeated loading.
+ * <p>Then {@code LogKeeper} replaces the AOF with one that starts from the new base. During that
+ * change, the executor atomically swaps the datasets and restarts the replication stream at the
+ * master's offset.
  *
- * <p>A dataset that cannot be loaded whole is dropped whole: nobody sees a part of it, in memory or
- * after a restart.
+ * <p>A resumed transfer is always written to its file, which is loaded only once it is complete and
+ * verified. A link that keeps breaking therefore causes no repeated loading.
  *
- * <p>Owned by: the link's thread.
+ * <p>A dataset that fails to load is discarded entirely. No part of it is ever visible, in memory
+ * or after a restart.
+ *
+ * <p>Owned by: the master link thread.
  */
 final class FullSync implements MasterLink.Copy {
   private static final Logger LOG = LoggerFactory.getLogger(FullSync.class);
@@ -72,10 +72,10 @@ final class FullSync implements MasterLink.Copy {
   private boolean emptied;
 
   /**
-   * Begins to receive; nothing of the server changes yet.
+   * Prepares to receive the dataset, without changing server state yet.
    *
-   * @param log is closed with this
-   * @param switching puts it in the place of ours
+   * @param log closed together with this object
+   * @param switching installs the new dataset
    */
   FullSync(
       Config config,
@@ -162,7 +162,9 @@ final class FullSync implements MasterLink.Copy {
     }
   }
 
-  /** A replica that has never had data must not answer as if the master had none. */
+  /**
+   * A replica that has never synced must not serve its empty dataset as if it were the master's.
+   */
   private boolean hasDataset() {
     return terms.keys() > 0 || terms.sameHistory();
   }
@@ -181,7 +183,7 @@ final class FullSync implements MasterLink.Copy {
     }
   }
 
-  /** The old dataset goes before the new one needs its memory. */
+  /** Flushes the old dataset to free memory for the new one. */
   private void empty() throws IOException, InterruptedException {
     LOG.info("MASTER <-> REPLICA sync: Flushing old data");
     try (IncomingDataset nothing = new IncomingDataset(environment, config, terms.policy())) {
@@ -193,9 +195,9 @@ final class FullSync implements MasterLink.Copy {
   }
 
   /**
-   * Loads an RDB that ends with its channel.
+   * Loads an RDB that extends to the end of the channel.
    *
-   * @param bytes its length, or -1
+   * @param bytes the RDB size, or -1 if unknown
    */
   private void load(ReadableByteChannel from, long bytes) throws IOException {
     long started = environment.nanoTime();
@@ -236,7 +238,8 @@ final class FullSync implements MasterLink.Copy {
               "unexpected bytes after the end of the RDB", reader.offset());
         }
       } catch (IOException | RuntimeException | Error e) {
-        // The link ends in any case, and the reading thread may be waiting for a silent master.
+        // Disconnect now: the link is lost anyway, and the read-ahead thread may be blocked on a
+        // silent master.
         link.breakOff();
         throw e;
       }
@@ -252,7 +255,7 @@ final class FullSync implements MasterLink.Copy {
     long keys = next.keyspace.size();
     String refusal = emptied ? null : executor.call(() -> lostMaster.refusal(link, keys));
     if (refusal != null) {
-      // The next attempt must see what the master has by then.
+      // Discard the stored RDB, so that the next attempt fetches the master's current data.
       log.reject();
       throw new IOException(refusal);
     }
@@ -276,7 +279,7 @@ final class FullSync implements MasterLink.Copy {
     try (log) {
       executor.submit(() -> takeover.endLoading(link));
       if (incoming != null) {
-        // What could not be loaded, or what was served before.
+        // Frees either the partially loaded dataset or, after the swap, the old one.
         incoming.close();
       }
     }
@@ -296,7 +299,7 @@ final class FullSync implements MasterLink.Copy {
     @Override
     public void taken(long bytes) throws IOException {
       if (!from.isOpen() || link.isClosed()) {
-        // As the socket reports it, but without loading what was read ahead.
+        // Fail as the socket would, without first loading the read-ahead data.
         throw new SocketException("Socket closed");
       }
       takeover.progressed(bytes, into.memory.usedBytes());
@@ -312,7 +315,7 @@ final class FullSync implements MasterLink.Copy {
     }
   }
 
-  /** Writes what is read to {@code copy}, if there is one. Used by the thread that reads ahead. */
+  /** Tees the bytes read to {@code copy}, if it is not null. Used by the read-ahead thread. */
   private record Kept(ReadableByteChannel from, @Nullable WritableByteChannel copy)
       implements ReadableByteChannel {
     @Override

@@ -13,9 +13,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Begins to receive a dataset whenever a master announces one.
+ * Starts a full sync whenever a master announces one.
  *
- * <p>Owned by: the link's thread.
+ * <p>Owned by: the master link thread.
  */
 final class FullSyncStarter {
   private final Config config;
@@ -29,9 +29,9 @@ final class FullSyncStarter {
   private final SecondDatasetRoom room = new SecondDatasetRoom(SystemMemory.HERE::availableBytes);
 
   /**
-   * None has come yet.
+   * Creates the starter.
    *
-   * @param switching puts one in the place of ours
+   * @param switching installs a received dataset
    */
   FullSyncStarter(
       Config config,
@@ -52,13 +52,16 @@ final class FullSyncStarter {
     this.partialBase = partialBase;
   }
 
-  /** Begins to receive a dataset that cannot be resumed; nothing of the server changes yet. */
+  /** Starts a non-resumable full sync, without changing server state yet. */
   MasterLink.Copy begin(CopyOffer offer) throws IOException, InterruptedException {
     notNeededBy(offer.link());
     return begin(offer, executor.call(() -> terms(offer)), null);
   }
 
-  /** The same for a base that is announced, from the position at which the master sends it. */
+  /**
+   * Starts a resumable full sync of an announced base, at the position from which the master sends
+   * it.
+   */
   MasterLink.Copy begin(MasterLink link, ReplicationId id, BasePart start)
       throws IOException, InterruptedException {
     CopyOffer offer =
@@ -80,7 +83,7 @@ final class FullSyncStarter {
     return partialBase.heldPart();
   }
 
-  /** The master of this link will not send the rest of a partial base. */
+  /** Signals that this link's master will not send the rest of the partial base. */
   void notNeededBy(MasterLink link) throws InterruptedException {
     partialBase.notNeededBy(link);
   }

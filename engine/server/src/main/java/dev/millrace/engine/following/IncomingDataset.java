@@ -11,10 +11,10 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.value.ValueTypes;
 
 /**
- * A dataset beside the one that is served, in memory of its own: filled by another thread, then
- * taken over whole ({@link Keyspace#exchange}) or dropped whole. Nobody ever sees half of it.
+ * A second dataset with its own allocator. Another thread fills it, and it is then either swapped
+ * in atomically ({@link Keyspace#exchange}) or discarded, so it is never visible half loaded.
  *
- * <p>Owned by: the link's thread; the executor, for the moment of the exchange.
+ * <p>Owned by: the master link thread, and by the executor during the swap.
  */
 final class IncomingDataset implements AutoCloseable {
 
@@ -22,7 +22,10 @@ final class IncomingDataset implements AutoCloseable {
   final Keyspace keyspace;
   private final ValueTypes types;
 
-  /** An empty one, whose entries note their use by {@code policy} as the served ones do. */
+  /**
+   * Creates an empty dataset whose entries track access by the live dataset's eviction {@code
+   * policy}.
+   */
   IncomingDataset(Environment environment, Config config, EvictionPolicy policy) {
     memory = new SlabAllocator(environment);
     keyspace =
@@ -33,16 +36,16 @@ final class IncomingDataset implements AutoCloseable {
             KeyspaceClock.of(environment::currentTimeMillis, environment::nanoTime));
     types = new ValueTypes(memory, config.encodings, keyspace);
     keyspace.evictionPolicy(policy);
-    // The master says when a key is gone; until then it is there.
+    // Keys expire only when the master sends a DEL.
     keyspace.expiryMode(ExpiryMode.IGNORE);
   }
 
-  /** Lets the executor take it over. */
+  /** Releases ownership to the executor. */
   void handOver() {
     memory.handOver();
   }
 
-  /** Unmaps all that is in it now: what was being loaded, or what was served before. */
+  /** Unmaps the current contents: the partially loaded dataset or, after a swap, the old one. */
   @Override
   public void close() {
     memory.abandon();

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file of one line that a replica keeps for its next start.
+ * A one-line file in which a replica persists state across restarts.
  *
- * <p>Owned by: executor thread; the file is written by a background thread.
+ * <p>Owned by: executor thread; a background thread writes the file.
  */
 final class LineFile implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LineFile.class);
@@ -30,9 +30,9 @@ final class LineFile implements AutoCloseable {
   private byte @Nullable [] content;
 
   /**
-   * Touches no file yet.
+   * Does no I/O.
    *
-   * @param subject what a restart forgets if the file cannot be written
+   * @param subject describes the stored state, for the error logged if a write fails
    */
   LineFile(
       Environment environment,
@@ -46,14 +46,14 @@ final class LineFile implements AutoCloseable {
     this.writer = new StateFileWriter(this::write, clockMillis, this::report);
   }
 
-  /** Replaces the line soon; null deletes the file. */
+  /** Replaces the line asynchronously; null deletes the file. */
   void set(@Nullable String line) {
     content = line == null ? null : (line + "\n").getBytes(StandardCharsets.UTF_8);
     writer.changed();
     writer.writeIfDue();
   }
 
-  /** Calls back with null once the latest line is on disk, or with what failed. */
+  /** Calls back with null once the latest line is on disk, or with the error. */
   void whenSaved(Consumer<@Nullable String> then) {
     writer.save(writer.changes(), then);
   }
@@ -79,7 +79,7 @@ final class LineFile implements AutoCloseable {
     }
   }
 
-  /** Brings the file up to date; the executor has ended. */
+  /** Writes any unsaved change synchronously. The executor must have stopped. */
   @Override
   public void close() {
     thread.close();

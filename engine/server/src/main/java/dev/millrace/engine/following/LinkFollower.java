@@ -13,9 +13,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does for the link to a master what it needs of the server, mostly by calls to the executor.
+ * Implements the master link's callbacks into the server, mostly by delegating to the executor.
  *
- * <p>Runs on: the link's thread.
+ * <p>Runs on: the master link thread.
  */
 final class LinkFollower implements MasterLink.Follower, BaseResumer {
   private final ReplicationSettings settings;
@@ -52,7 +52,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     this.executor = executor;
   }
 
-  /** Sets what is called with the answer to PSYNC FAILOVER. Executor thread. */
+  /** Sets the callback for the reply to PSYNC FAILOVER. Executor thread only. */
   void onFailoverAnswer(Consumer<Boolean> answered) {
     failoverAnswered = answered;
   }
@@ -60,7 +60,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   @Override
   public MasterLink.Position position(MasterLink from) throws InterruptedException {
     return executor.call(() -> {
-      // The thread of a closed link may still get here, on a master or beside the next link.
+      // A closed link's thread may still get here, after a promotion or while a new link is
+      // running.
       if (link.is(from)) {
         queue.applyAll();
         position.adaptDelay();
@@ -87,7 +88,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   public MasterLink.@Nullable Position meet(
       MasterLink from, MasterLink.Position here, MasterHistory master) throws InterruptedException {
     MasterLink.Position wanted = rejoin.meet(from, here, master);
-    // Where it stayed, its dataset may have had to go.
+    // Re-read the position if it is unchanged, because a failed rollback may have flushed the
+    // dataset.
     return here.equals(wanted) ? position(from) : wanted;
   }
 

@@ -8,7 +8,7 @@ import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.util.function.Consumer;
 
 /**
- * Makes the links to masters.
+ * Creates master links.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,9 +19,9 @@ final class LinkMaker {
   private final ReplicationCounters counters;
 
   /**
-   * Makes links with these settings.
+   * Creates the factory.
    *
-   * @param masterClient stands for whatever master is followed
+   * @param masterClient the client that represents the current master
    */
   LinkMaker(
       Client masterClient,
@@ -34,13 +34,13 @@ final class LinkMaker {
     this.counters = counters;
   }
 
-  /** A link that is not started yet. */
+  /** Creates a link without starting it. */
   MasterLink to(ReplicaOf master) {
     masterClient.master(master.host() + ":" + master.port());
     return new MasterLink(master, follower, settings, counters);
   }
 
-  /** The same to one of our replicas, which the link asks to become the master. */
+  /** Creates a link to one of our replicas that requests it to become the master (FAILOVER). */
   MasterLink toSuccessor(ReplicaOf replica, Consumer<Boolean> answered) {
     follower.onFailoverAnswer(answered);
     MasterLink link = to(replica);

@@ -7,12 +7,12 @@ import dev.millrace.engine.following.link.MasterLink;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A link that is up, as CLIENT sees it.
+ * A connected master link, as exposed to the CLIENT command.
  *
  * <p>Owned by: executor thread.
  */
 record LinkPeer(Client client, MasterLink link, LinkEnds ends) implements MasterPeer {
-  /** The link while it is up, null otherwise. */
+  /** Returns the peer if the link is up, otherwise null. */
   static @Nullable MasterPeer of(Client master, @Nullable MasterLink link) {
     LinkEnds ends = link == null ? null : link.ends();
     return link == null || ends == null ? null : new LinkPeer(master, link, ends);

@@ -17,12 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Our own log, read again behind the journal by a thread, as far as it is told to.
+ * Rereads our own AOF on a background thread, trailing the journal, up to an adjustable offset.
  *
- * <p>What is read is pinned by the thread (L3). L7: at most {@value ChunkPool#CHUNKS_MAX} chunks
- * are read and not taken.
+ * <p>The thread pins the range that it reads (L3). L7: at most {@value ChunkPool#CHUNKS_MAX} chunks
+ * are buffered.
  *
- * <p>Owned by: executor thread; {@link #read} runs on the thread {@code delayed-read}.
+ * <p>Owned by: executor thread; {@link #read} runs on the {@code delayed-read} thread.
  */
 final class LogReread implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogReread.class);
@@ -32,7 +32,7 @@ final class LogReread implements AutoCloseable {
   private final Environment environment;
   private final DiskLog log;
   private final RequestRing requests;
-  // What was read, each from its position on.
+  // Chunks that have been read. Each buffer's position marks its first unconsumed byte.
   private final ArrayDeque<ByteBuffer> chunks = new ArrayDeque<>();
   private final ChunkPool pool = new ChunkPool();
 
@@ -47,14 +47,14 @@ final class LogReread implements AutoCloseable {
     this.requests = requests;
   }
 
-  /** Begins to read at {@code offset}, where it is to end until {@link #upTo} says otherwise. */
+  /** Starts the reader at {@code offset}. It reads nothing until {@link #upTo} raises the limit. */
   LogReread start(long offset) {
     end = offset;
     environment.newThread("delayed-read", () -> read(offset)).start();
     return this;
   }
 
-  // The thread that reads.
+  // Reader thread
 
   private void read(long from) {
     try {
@@ -116,24 +116,24 @@ final class LogReread implements AutoCloseable {
     return at + length;
   }
 
-  // The executor.
+  // Executor thread
 
-  /** The next bytes have been read: those from the buffer's position to its limit. */
+  /** Queues a chunk; its data is between the buffer's position and limit. */
   void add(ByteBuffer chunk) {
     chunks.add(chunk);
   }
 
-  /** Lets it read up to {@code offset}. */
+  /** Allows reading up to {@code offset}. */
   void upTo(long offset) {
     end = offset;
   }
 
-  /** The bytes that were read next, in an array; null when none are there. */
+  /** The next array-backed chunk, or null if none is available. */
   @Nullable ByteBuffer next() {
     return chunks.peek();
   }
 
-  /** So many bytes of {@link #next} are done with. */
+  /** Consumes {@code bytes} bytes of {@link #next}. */
   void took(int bytes) {
     ByteBuffer chunk = chunks.element();
     chunk.position(chunk.position() + bytes);
@@ -150,12 +150,12 @@ final class LogReread implements AutoCloseable {
     return held != null && held.segments().stream().anyMatch(one -> one.range().start() == offset);
   }
 
-  /** Whether nothing of the log is held any more, after {@link #close}. Any thread. */
+  /** Whether the AOF has been unpinned after {@link #close}. May be called from any thread. */
   boolean isOver() {
     return over;
   }
 
-  /** What was read is dropped; the thread ends soon. */
+  /** Discards the buffered chunks and signals the thread to exit. */
   @Override
   public void close() {
     closed = true;

@@ -8,14 +8,17 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a replica's data when its master has come back without: the copy that this one offers is
- * not taken over while a Sentinel watches that will have a replica take its place. Who tells this
- * server to follow a master by REPLICAOF has it take over whatever that has.
+ * Protects a replica's data when its master restarts empty. The master's full sync is refused while
+ * a connected Sentinel is expected to fail over. After an explicit REPLICAOF, the full sync is
+ * always accepted.
  *
  * <p>Owned by: executor thread.
  */
 final class LostMaster {
-  /** A master has lost its data when it has less than one key where there were this many. */
+  /**
+   * The master is considered to have lost its data if the replica has more than this many times as
+   * many keys.
+   */
   private static final int KEYS_FOR_ONE = 2;
 
   private final Clients clients;
@@ -32,16 +35,19 @@ final class LostMaster {
     this.clockMillis = clockMillis;
   }
 
-  /** As long as this client is there, such a master is replaced within so long. */
+  /**
+   * Registers a Sentinel that, while connected, will replace an emptied master within {@code
+   * millis}.
+   */
   void watchedBy(Client client, long millis) {
     sentinel = client.id();
     patienceMillis = millis;
   }
 
   /**
-   * Why a copy is not taken over, or null when it is.
+   * Returns the reason for refusing a full sync, or null to accept it.
    *
-   * @param keys how many it has
+   * @param keys number of keys in the received dataset
    */
   @Nullable String refusal(MasterLink from, long keys) {
     if (keys * KEYS_FOR_ONE >= keyspace.size()) {
@@ -57,7 +63,7 @@ final class LostMaster {
         : null;
   }
 
-  /** The same for a server that is known to have another dataset, however many keys that has. */
+  /** Like {@link #refusal}, for a master with an unrelated history, regardless of its key count. */
   @Nullable String refusalOfUnrelated(MasterLink from) {
     return awaitsFailover(from)
         ? "the master restarted without its data, or another server has its address (no replication ID is shared); waiting for a Sentinel to fail over"

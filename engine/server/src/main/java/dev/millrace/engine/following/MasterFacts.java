@@ -13,7 +13,7 @@ import dev.millrace.engine.pipeline.ReplicationStream;
 import java.util.function.LongSupplier;
 
 /**
- * What a replica's INFO REPLICATION tells of its master, and of how far it follows.
+ * Writes the INFO REPLICATION fields about a replica's master link and replication progress.
  *
  * <p>Owned by: executor thread.
  */
@@ -125,8 +125,8 @@ final class MasterFacts {
   }
 
   /**
-   * The age of the data as a time without a link, because that is what every Sentinel tests,
-   * whatever {@code master_link_status} says; -1 while the age is not to count.
+   * The data age, reported as link downtime because every Sentinel checks that field regardless of
+   * {@code master_link_status}. Returns -1 if the age should not be reported.
    */
   private long staleSeconds(MasterLink link) {
     long millis = condition.age().stalenessMillis();
@@ -134,7 +134,8 @@ final class MasterFacts {
     if (millis == DataAge.UNKNOWN || (isCurrent && downSeconds(link) < 0)) {
       return -1;
     }
-    // A current replica is up to one sample old. Without a bound it is as old as Unix time.
+    // Subtract one probe period, the age of a caught-up replica. Cap an unbounded age at the
+    // current Unix time.
     return Math.clamp(millis - PositionProbe.PERIOD_MILLIS, 0, clockMillis.getAsLong()) / 1000;
   }
 }

@@ -16,9 +16,9 @@ import java.io.IOException;
 import java.util.function.LongSupplier;
 
 /**
- * Applies a master's stream, and passes it on byte for byte to our own (L1): each command once it
- * has run, a transaction once its EXEC has; so that our offset is always that of a dataset another
- * replica could have, and a broken link resumes there.
+ * Applies the master's replication stream and appends it byte for byte to our own (L1). A command
+ * is appended after it has run, and a transaction after its EXEC. Our offset therefore always
+ * describes a consistent dataset, and a broken link can resume from it.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,21 +36,21 @@ final class MasterStream implements AutoCloseable {
   private final FailedCommands failures;
   private final StreamDecoder decoder;
   private final StreamDecoder.Target run = this::run;
-  // The commands from MULTI on, which enter our stream when EXEC has.
+  // The commands since MULTI, which are appended to our stream after EXEC has run.
   private final RequestBuffer unit = new RequestBuffer(UNIT_BYTES);
   private final Request unitBegin = new Request();
 
-  // The bytes come from our own log, where they are already.
+  // True if the input comes from our own AOF, and so must not be appended again.
   private boolean rereading;
   private long appliedOffset;
   private int databaseApplied;
 
   /**
-   * Nothing received yet.
+   * Creates the applier.
    *
-   * @param client stands for the master; its replies are dropped
-   * @param unitEnd what is done after each unit, its bytes in the stream
-   * @param failures is notified when a command failed, before its bytes are in the stream
+   * @param client represents the master; its replies are discarded
+   * @param unitEnd run after each command or transaction has been appended
+   * @param failures notified of a failed command before it is appended
    */
   MasterStream(
       Dispatcher dispatcher,
@@ -75,8 +75,8 @@ final class MasterStream implements AutoCloseable {
   }
 
   /**
-   * Forgets what was received and not applied: the link begins anew at our offset, and what comes
-   * is appended to our stream.
+   * Discards unapplied input because the link restarts at our offset. New input is appended to our
+   * stream.
    */
   void restart() {
     rereading = false;
@@ -84,10 +84,10 @@ final class MasterStream implements AutoCloseable {
   }
 
   /**
-   * From now on the bytes are those of our own stream from {@code offset} on: they are applied, and
-   * not appended again.
+   * Switches to input from our own stream at {@code offset}, which is applied but not appended
+   * again.
    *
-   * @param database what is selected there
+   * @param database the database selected at that offset
    */
   void rereadFrom(long offset, int database) {
     rereading = true;
@@ -108,20 +108,19 @@ final class MasterStream implements AutoCloseable {
     return rereading ? appliedOffset : stream.offset();
   }
 
-  /** What is selected in the stream there. */
+  /** The database selected at the applied offset. */
   int databaseApplied() {
     return rereading ? databaseApplied : stream.databaseAtEnd();
   }
 
   /**
-   * Takes the next bytes.
+   * Decodes and applies the next bytes.
    *
-   * @throws IOException when they are no commands, or unsupported ones: the link is of no use any
-   *     more
+   * @throws IOException on malformed or unsupported commands, which make the link unusable
    */
   void apply(byte[] bytes, int from, int length) throws IOException {
     ExpiryMode before = keyspace.expiryMode();
-    // A key is there until the master says otherwise, whatever our clock says.
+    // Keys expire only when the master sends a DEL, regardless of our clock.
     keyspace.expiryMode(ExpiryMode.IGNORE);
     try {
       decoder.take(bytes, from, length, run);
@@ -134,7 +133,7 @@ final class MasterStream implements AutoCloseable {
   private void run(Request request) throws IOException {
     boolean inTransaction = client.transaction().isOpen();
     if (inTransaction && !rereading) {
-      // EXEC cannot be undone.
+      // Validate fully while queuing, because a partial EXEC cannot be undone.
       StreamDecoder.requireSupported(request, trial);
     } else if (!Unsupported.isSkipped(request, keyspace.skipped().isAllowed())) {
       StreamDecoder.requireKnown(request);
@@ -145,7 +144,7 @@ final class MasterStream implements AutoCloseable {
     if (unsupported != null) {
       client.reply().truncate(0);
       boolean executed = inTransaction && !client.transaction().isOpen();
-      // JSON.MSET can fail after a change, and a retry would then have another result.
+      // JSON.MSET can fail after a partial change, so a retry would give a different result.
       boolean changed = dispatcher.changesTotal() != changesBefore;
       throw UnsupportedCommandException.ofMaster(unsupported, executed || changed);
     }
@@ -153,7 +152,7 @@ final class MasterStream implements AutoCloseable {
     if (errors > 0) {
       failures.report(request, client.reply(), errors);
       String failed = dispatcher.failedWrite();
-      // A dataset with writes of its own, or without some keys, is meant to differ.
+      // A dataset with local writes or skipped keys is expected to differ from the master's.
       if (failed != null
           && !keyspace.hasLocalWrites()
           && keyspace.skipped().total(SkippedData.Kind.KEYS) == 0) {

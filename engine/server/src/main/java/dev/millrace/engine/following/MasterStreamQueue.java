@@ -13,12 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What has come from the master and is not in our stream yet. It is applied in its order, or
- * journaled while there is a delay; after something that is no command, whatever still comes by the
- * same connection is dropped.
+ * Queues the data received from the master until it is applied in order, or journaled if there is a
+ * delay. After malformed input, the rest of that connection's data is discarded.
  *
- * <p>L7: what waits are at most the chunks that a {@link MasterLink} hands over before it is told
- * that one is done.
+ * <p>L7: the queue is bounded by the number of chunks that a {@link MasterLink} can have
+ * outstanding.
  *
  * <p>Owned by: executor thread.
  */
@@ -37,10 +36,9 @@ final class MasterStreamQueue implements Slice {
   private final ArrayDeque<Chunk> received = new ArrayDeque<>();
   private boolean brokenOff;
 
-  /** Some bytes that are not taken yet. */
+  /** Received bytes that have not been processed yet. */
   private record Chunk(MasterLink from, byte[] bytes, int length, Runnable done) {}
 
-  /** Nothing has come yet. */
   MasterStreamQueue(
       CurrentLink link,
       MasterStream applier,
@@ -59,21 +57,21 @@ final class MasterStreamQueue implements Slice {
     this.clients = clients;
   }
 
-  /** The next bytes have come; {@code done} is run once they are applied, or dropped. */
+  /** Queues received bytes. {@code done} runs once they are applied or discarded. */
   void add(MasterLink from, byte[] bytes, int length, Runnable done) {
     received.add(new Chunk(from, bytes, length, done));
   }
 
-  /** How much waits. */
+  /** Number of queued bytes. */
   long waitingBytes() {
     return received.stream().mapToLong(Chunk::length).sum();
   }
 
-  /** Applies some of what was received, as long as the journal and a snapshot keep up (L7). */
+  /** Applies some queued chunks, subject to backpressure from the journal and any snapshot (L7). */
   @Override
   public boolean run(long nowMillis) {
     if (clients.pauses().isPaused(nowMillis)) {
-      // CLIENT PAUSE holds for the master too: the dataset is to stay as it is.
+      // CLIENT PAUSE also applies to the master's stream, because the dataset must not change.
       return false;
     }
     for (int i = 0; i < CHUNKS_PER_ROUND && mayGoOn(); i++) {
@@ -88,7 +86,7 @@ final class MasterStreamQueue implements Slice {
     return more || mayGoOn();
   }
 
-  /** The master's stream goes on, and this server is behind until it has applied it. */
+  /** Never idles, because the replica lags until it has applied the queued data. */
   @Override
   public boolean mayRest() {
     return false;
@@ -98,7 +96,10 @@ final class MasterStreamQueue implements Slice {
     return !received.isEmpty() && stream.hasRoom() && !isSnapshotCongested.getAsBoolean();
   }
 
-  /** A link that begins anew asks what the delay is to be. */
+  /**
+   * Forces a reconnect if the delay setting has changed, because it takes effect when a link
+   * starts.
+   */
   private void renewLinkForDelay() {
     MasterLink open = link.get();
     if (open != null && open.isConnected() && position.isDelayOutdated()) {
@@ -106,7 +107,7 @@ final class MasterStreamQueue implements Slice {
     }
   }
 
-  /** Applies all that was received, whatever else is asked for meanwhile. */
+  /** Applies all queued chunks, ignoring pauses and backpressure. */
   void applyAll() {
     while (!received.isEmpty()) {
       applyNext();
@@ -154,9 +155,7 @@ final class MasterStreamQueue implements Slice {
     }
   }
 
-  /**
-   * Another connection begins, at our offset: what of the one before is half a unit is forgotten.
-   */
+  /** Prepares for a new connection at our offset, discarding any partial command or transaction. */
   void restart() {
     brokenOff = false;
     if (delay.isOn()) {

@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares our stream with that of the master that is about to be followed, and sees to it that it
- * can be continued: an old master, or a replica that was ahead of its promoted sibling, goes back
- * to where they part. What cannot be so is a full copy.
+ * Compares our replication history with a new master's, to make a partial resync possible. A former
+ * master, or a replica that was ahead of its promoted sibling, rolls back to the divergence point.
+ * If that is not possible, a full sync follows.
  *
- * <p>Owned by: the link's thread.
+ * <p>Owned by: the master link thread.
  */
 final class Rejoin {
   private static final Logger LOG = LoggerFactory.getLogger(Rejoin.class);
@@ -26,14 +26,14 @@ final class Rejoin {
   private final ExecutorCalls executor;
   private final Supplier<ReplicationHistory> history;
   private final Rollback rollback;
-  // What the master said last, and a fork that could not be reached.
+  // The history last reported by the master, and the divergence point of the last failed rollback.
   private volatile @Nullable MasterHistory master;
   private volatile @Nullable ForkPoint missed;
 
   /**
-   * No master has been met.
+   * Creates the instance.
    *
-   * @param history the IDs of our stream; asked on the executor's thread
+   * @param history supplies our replication IDs; called on the executor thread
    */
   Rejoin(ExecutorCalls executor, Supplier<ReplicationHistory> history, Rollback rollback) {
     this.executor = executor;
@@ -42,10 +42,10 @@ final class Rejoin {
   }
 
   /**
-   * What is to be asked for.
+   * Returns the position to request in PSYNC, rolling back first if necessary.
    *
-   * @param here where our stream stands
-   * @return {@code here} when there is nothing better; null when the master is to be asked later
+   * @param here our current position
+   * @return {@code here} if there is no better position; null to retry later
    */
   @Nullable Position meet(MasterLink link, Position here, MasterHistory past)
       throws InterruptedException {
@@ -76,7 +76,7 @@ final class Rejoin {
       missed = null;
       return new Position(fork.id(), offset, false);
     } catch (IOException | RuntimeException e) {
-      // Another link may go there that is not given up.
+      // If the rollback failed because the link was closed, a later link may retry it.
       missed = link.isClosed() ? null : fork;
       LOG.warn(
           "this server diverged from its master at offset {} and cannot roll back, so"
@@ -87,10 +87,10 @@ final class Rejoin {
     }
   }
 
-  /** It has the same stream, and less of it: nothing has parted. */
+  /** Handles a master that has the same history but a lower offset, so nothing has diverged. */
   private static @Nullable Position behind(Position here, MasterHistory past) {
     if (!past.isReplica()) {
-      // A master that has lost an end of its own without telling so: who knows what it wrote since.
+      // The master lost its tail without changing its ID, so its later writes may differ from ours.
       return here;
     }
     LOG.info(
@@ -100,7 +100,10 @@ final class Rejoin {
     return null;
   }
 
-  /** What a master continues that now goes under this ID, as far as it has told. Any thread. */
+  /**
+   * The history of the master with this ID, as far as the master has reported it. May be called
+   * from any thread.
+   */
   ReplicationHistory historyOf(ReplicationId id) {
     MasterHistory told = master;
     return told != null && told.history().id().equals(id)

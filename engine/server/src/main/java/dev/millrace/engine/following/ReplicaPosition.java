@@ -20,7 +20,7 @@ final class ReplicaPosition {
     return condition;
   }
 
-  /** Begins or ends the delay as configured; called where a link begins. */
+  /** Starts or stops the delay as configured. Called when a master link starts. */
   void adaptDelay() {
     delay.adapt(!condition.isDiverged());
   }
@@ -31,15 +31,15 @@ final class ReplicaPosition {
   }
 
   /**
-   * Checks that everything that is to be applied has been.
+   * Checks that the replica has caught up or reached its apply limit.
    *
-   * @throws CommandError when it has not
+   * @throws CommandError otherwise
    */
   void requireEndReached() {
     delay.requireEndReached();
   }
 
-  /** Ends the delay where the dataset stands: what has not been applied never will be. */
+  /** Stops the delay at the dataset's current offset. Unapplied commands are never applied. */
   void endDelay() {
     if (!delay.isCaughtUp()) {
       condition.diverged();

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This server's role, and how it changes.
+ * Holds this server's replication role and performs role changes.
  *
  * <p>Owned by: executor thread.
  */
@@ -37,7 +37,7 @@ final class ReplicaRole implements Role {
 
   private final Following.Listeners listeners;
 
-  /** A master's, until told to follow one. */
+  /** Starts in the master role. */
   ReplicaRole(
       ReplicationSettings settings,
       StreamOwnership stream,
@@ -67,7 +67,10 @@ final class ReplicaRole implements Role {
     return settings.replicaof.value();
   }
 
-  /** The start has found a log, which does not say whether its dataset began with no keys. */
+  /**
+   * Called when startup finds an AOF. The AOF does not record a skipped full sync, so that is
+   * inferred from the configuration.
+   */
   void recovered() {
     boolean skipsSync = settings.replSyncLess.value() && !master().equals(ReplicaOf.NO_ONE);
     condition.replaced(skipsSync ? Origin.NO_KEYS : Origin.ALL_KEYS);
@@ -112,7 +115,7 @@ final class ReplicaRole implements Role {
     if (link.get() == null) {
       return;
     }
-    // It is a master of what is applied: no less is taken than was asked for.
+    // Promotion keeps only the applied commands, so a delayed replica must first reach its target.
     position.requireEndReached();
     endLink();
     position.endDelay();
@@ -129,7 +132,7 @@ final class ReplicaRole implements Role {
     LOG.info("Starting a new replication history at offset {}: {}", stream.end(), stream.history());
   }
 
-  /** Ends the link, if there is one, for the server stops. Any thread but the executor. */
+  /** Closes the link, if any, at shutdown. Must not be called on the executor thread. */
   void stop(ExecutorCalls executor) throws InterruptedException {
     MasterLink open =
         executor

@@ -12,8 +12,8 @@ import dev.millrace.engine.pipeline.Gatekeeper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses what a replica does not do for its clients: writes, reads of data that is out of date
- * when that is forbidden; and nearly everything, of any server, while its dataset is being loaded.
+ * Rejects writes on a read-only replica, and stale reads if they are disabled. In any role, it also
+ * rejects most commands while the dataset is loading.
  *
  * <p>Owned by: executor thread.
  */
@@ -51,7 +51,8 @@ public final class RoleGuard implements Gatekeeper {
         && !command.has(CommandFlag.STALE)) {
       return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
     }
-    // Its stream is sound, so backups and Millrace replicas may go on reading it.
+    // Admin commands are exempt: the replication stream is valid, so backups and Millrace replicas
+    // may keep reading it.
     if (!settings.replicaServeStaleData.value()
         && !command.has(CommandFlag.STALE)
         && !command.has(CommandFlag.ADMIN)

@@ -24,24 +24,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes this server back to where its stream parts from its master's, from its own base and log:
+ * Rolls this server back to the point where it diverged from its master, using its own base and
+ * AOF:
  *
- * <pre>
- * 1. the newest base up to there is loaded beside the dataset there is, or in its place where
- *    memory has no room for both, and the log after it applied
- * 2. what follows in the log is given up, and kept in files of its own
- * 3. log, stream, history and dataset stand at the fork, in one step ({@link DatasetSwitch})
- * </pre>
+ * <ol>
+ *   <li>Load the newest base at or before the divergence point, and replay the AOF up to that
+ *       point. This happens alongside the live dataset, or in its place if memory cannot hold both.
+ *   <li>Move the rest of the AOF to separate files.
+ *   <li>Atomically switch the AOF, replication stream, history and dataset ({@link DatasetSwitch}).
+ * </ol>
  *
- * <p>What was written after the fork is given up from the beginning, so nobody is to build on it:
- * replicas get no answer while our link is down. Clients read the old dataset, as those of a stock
- * server do until its copy has come, and REPLICAOF ends all this; but they get {@code -LOADING}
- * where {@code repl-diskless-load disabled} says so, or memory has no room for two.
+ * <p>The writes after the divergence point will be discarded, so replicas are not served while our
+ * link is down. Clients read the old dataset, as on a stock replica that awaits a full sync, and
+ * REPLICAOF cancels the rollback. They get {@code -LOADING} instead with {@code repl-diskless-load
+ * disabled}, or if memory cannot hold two datasets.
  *
- * <p>Until the log changes a failure leaves everything as it was, but for a dataset that had to go
- * first; then follows a full copy.
+ * <p>A failure before the AOF is changed leaves everything intact, except a dataset that was
+ * flushed to free memory. A full sync then follows.
  *
- * <p>Owned by: the link's thread.
+ * <p>Owned by: the master link thread.
  */
 final class Rollback {
   private static final Logger LOG = LoggerFactory.getLogger(Rollback.class);
@@ -57,7 +58,6 @@ final class Rollback {
   private final RollbackProgress progress;
   private final SecondDatasetRoom room;
 
-  /** None is under way. */
   Rollback(
       Config config,
       PluginCommands plugins,
@@ -81,10 +81,11 @@ final class Rollback {
   }
 
   /**
-   * Goes back.
+   * Performs the rollback.
    *
-   * @return where the stream ends now: at the fork, or at the last end of a unit before it
-   * @throws IOException when it cannot be: why
+   * @return the new end of the stream: the divergence point, or the last command or transaction
+   *     boundary before it
+   * @throws IOException with the reason if the rollback is not possible
    */
   long run(MasterLink link, ForkPoint fork) throws IOException, InterruptedException {
     RollbackStart.Terms terms = executor.call(start::terms);
@@ -101,7 +102,10 @@ final class Rollback {
     }
   }
 
-  /** From here on no base is taken, in whose place an older one would go. */
+  /**
+   * Blocks new bases, which could cause an older base to be deleted, and waits until the AOF is
+   * idle and complete.
+   */
   private void begin(MasterLink link, RollbackStart.Terms terms, SegmentedLog log)
       throws IOException, InterruptedException {
     requireOurs(executor.call(() -> start.begin(link)));
@@ -162,7 +166,9 @@ final class Rollback {
     }
   }
 
-  /** The newest one that is no later; null where the log begins with the stream. */
+  /**
+   * The newest base at or before the offset; null if the AOF has no base and starts at offset 0.
+   */
   private static @Nullable BaseInfo baseBefore(SegmentedLog log, long offset) throws IOException {
     for (BaseInfo base : log.bases()) {
       if (base.offset() <= offset) {
@@ -175,7 +181,7 @@ final class Rollback {
     throw new IOException("no base from before the divergence point is retained");
   }
 
-  /** The old dataset goes before the new one needs its memory. */
+  /** Flushes the old dataset to free memory for the new one. */
   private void empty(MasterLink link, RollbackStart.Terms terms, long bytes)
       throws IOException, InterruptedException {
     try (IncomingDataset nothing = new IncomingDataset(environment, config, terms.policy())) {
@@ -198,7 +204,7 @@ final class Rollback {
         millis);
   }
 
-  /** The log up to the fork. */
+  /** The AOF truncated at the divergence point. */
   private record ShorterLog(SegmentedLog former, LogCut cut, @Nullable BaseInfo base)
       implements DatasetSwitch.NextLog {
     @Override
@@ -213,7 +219,7 @@ final class Rollback {
     }
   }
 
-  /** Tells how far the loading is, and ends it when nobody wants it, or memory runs out. */
+  /** Reports load progress, and aborts the load if the link is closed or memory runs out. */
   private final class Watch implements LoadProgress {
     private final MasterLink link;
     private final PastDataset past;
@@ -248,7 +254,7 @@ final class Rollback {
     }
   }
 
-  /** Ends a loading that was not to go on. */
+  /** Thrown to abort a load. */
   static final class GivenUpException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -6,15 +6,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a {@link Rollback} has come, and what the last one gave up, for INFO.
+ * The progress of the current {@link Rollback} and the result of the last one, for INFO.
  *
- * <p>Owned by: the link's thread; written to INFO by the executor.
+ * <p>Owned by: the master link thread; the executor reads it for INFO.
  */
 final class RollbackProgress {
-  /** One that goes on: where it leads, and how much is to be read for that. */
+  /** A rollback in progress: its target offset and the total bytes to read. */
   private record UnderWay(long offset, long totalBytes, long startedNanos) {}
 
-  /** One that is done. */
+  /** A completed rollback. */
   private record Done(long offset, long bytesGivenUp, long millis) {}
 
   private final Environment environment;
@@ -26,21 +26,21 @@ final class RollbackProgress {
     this.environment = environment;
   }
 
-  /** It begins, and leads to {@code offset}. */
+  /** Starts tracking a rollback to {@code offset}. */
   void begin(long offset, long totalBytes) {
     readBytes = 0;
     underWay = new UnderWay(offset, totalBytes, environment.nanoTime());
   }
 
-  /** So much of base and log has been read in all. */
+  /** Records the total bytes read from the base and the AOF segments. */
   void read(long bytes) {
     readBytes = bytes;
   }
 
   /**
-   * The stream ends at the fork.
+   * Records a successful rollback.
    *
-   * @return how long that took, in milliseconds
+   * @return its duration in milliseconds
    */
   long done(long bytesGivenUp) {
     UnderWay now = underWay;
@@ -52,12 +52,12 @@ final class RollbackProgress {
     return millis;
   }
 
-  /** It is over, well or not. */
+  /** Ends the rollback, whether it succeeded or failed. */
   void end() {
     underWay = null;
   }
 
-  /** Writes what there is to tell. */
+  /** Writes the rollback fields of INFO. */
   void write(InfoWriter out) {
     UnderWay now = underWay;
     out.field("master_rollback_in_progress", now == null ? 0 : 1);

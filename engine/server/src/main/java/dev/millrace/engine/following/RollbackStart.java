@@ -15,21 +15,21 @@ import dev.millrace.engine.replication.Replication;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a {@link Rollback} can be, and its beginning.
+ * Checks the preconditions of a {@link Rollback} and starts it.
  *
  * <p>Owned by: executor thread.
  */
 final class RollbackStart {
   /**
-   * What it starts from.
+   * The server state at the start of a rollback.
    *
-   * @param log null when there is none to go back in
-   * @param refusal why that is so
-   * @param history the IDs of the stream
-   * @param end where the stream ends
-   * @param keys how many keys there are
-   * @param usedBytes the memory they take
-   * @param policy how entries note their use
+   * @param log the AOF, or null if a rollback is not possible
+   * @param refusal the reason if it is not possible
+   * @param history the replication IDs
+   * @param end the current replication offset
+   * @param keys current number of keys
+   * @param usedBytes memory used by those keys
+   * @param policy the eviction policy, which determines how entries track access
    */
   record Terms(
       @Nullable SegmentedLog log,
@@ -65,7 +65,7 @@ final class RollbackStart {
     this.takeover = takeover;
   }
 
-  /** As it is now. */
+  /** Captures the current state. */
   Terms terms() {
     String refusal = refusal();
     return new Terms(
@@ -80,7 +80,8 @@ final class RollbackStart {
 
   private String refusal() {
     if (!keeper.mayRollBack()) {
-      // One for replicas goes with the next start, and what is given up would go with it.
+      // A replicas-only AOF is deleted at the next startup, and the discarded writes would be lost
+      // with it.
       return "there is no AOF to keep the discarded writes (appendonly is no, or the AOF has failed)";
     }
     if (!condition.matchesHistory()) {
@@ -90,8 +91,8 @@ final class RollbackStart {
   }
 
   /**
-   * Clients get what the directives say, or the old dataset where there is little to load; false
-   * when the link is not ours any more.
+   * Enters the loading state. The old dataset stays readable if the configuration allows it or the
+   * load is small. Returns false if the link is no longer current.
    */
   boolean begin(MasterLink from) {
     boolean mayReadOld =
@@ -100,7 +101,7 @@ final class RollbackStart {
     return takeover.beginGoingBack(from, mayReadOld ? Loading.Kind.BESIDE : Loading.Kind.BLOCKING);
   }
 
-  /** Whether nobody else is at work on the log. */
+  /** Whether the journal is the only user of the AOF. */
   boolean isLogFree() {
     return takeover.isLogFree();
   }

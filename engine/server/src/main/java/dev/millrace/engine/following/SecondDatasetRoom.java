@@ -5,33 +5,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether memory has room for another dataset beside the one there is, as far as the system and the
- * last attempt tell.
+ * Decides whether a second dataset fits in memory, based on the available memory and the last
+ * attempt.
  *
- * <p>Threads: that of a link to a master, and the next one's.
+ * <p>Threads: successive master link threads.
  */
 final class SecondDatasetRoom {
-  /** While two datasets are in memory it is looked once per so many bytes whether they may be. */
+  /**
+   * While two datasets are in memory, available memory is rechecked each time this many bytes are
+   * loaded.
+   */
   static final long LOOK_EVERY_BYTES = 16L << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(SecondDatasetRoom.class);
 
-  /** Left to the rest of the machine. */
+  /** Memory reserved for the rest of the system. */
   static final long RESERVE_BYTES = 64L << 20;
 
   private final LongSupplier availableBytes;
   private volatile boolean lacked;
 
   /**
-   * Nothing was tried yet.
+   * Creates the check.
    *
-   * @param availableBytes what the system can still give
+   * @param availableBytes supplies the system's available memory
    */
   SecondDatasetRoom(LongSupplier availableBytes) {
     this.availableBytes = availableBytes;
   }
 
-  /** Whether one of about so many bytes may be loaded beside ours. */
+  /** Whether a dataset of about {@code wantedBytes} can be loaded alongside the current one. */
   boolean suffices(long wantedBytes) {
     long available = availableBytes.getAsLong();
     if (lacked || wantedBytes + RESERVE_BYTES > available) {
@@ -45,17 +48,17 @@ final class SecondDatasetRoom {
     return true;
   }
 
-  /** Whether the loading of a second dataset may go on. */
+  /** Whether enough memory remains to continue loading a second dataset. */
   boolean isLeft() {
     return availableBytes.getAsLong() > RESERVE_BYTES;
   }
 
-  /** It did not suffice: the next dataset takes the place of ours. */
+  /** Records that memory ran out, so the next attempt flushes the current dataset first. */
   void lacked() {
     lacked = true;
   }
 
-  /** A dataset was taken over whole: the next one is tried as the system tells. */
+  /** Records a successful load, so the next decision again depends only on available memory. */
   void sufficed() {
     lacked = false;
   }

@@ -13,9 +13,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts a master's stream, which comes in pieces of any size, into its commands.
+ * Decodes a master's replication stream, which arrives in chunks of any size, into commands.
  *
- * <p>Owned by: one thread, the executor's for the stream of the master that is followed.
+ * <p>Owned by: one thread; the executor for the current master's stream.
  */
 public final class StreamDecoder implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 << 10;
@@ -26,31 +26,30 @@ public final class StreamDecoder implements AutoCloseable {
   private RequestBuffer buffer = new RequestBuffer(BUFFER_BYTES);
   private RequestBuffer spare = new RequestBuffer(BUFFER_BYTES);
 
-  /** Is given the commands, in order. */
+  /** Receives the decoded commands in order. */
   @FunctionalInterface
   public interface Target {
-    /** One command in its canonical form; valid during the call. */
+    /** Receives one command in canonical encoding. The request is valid only during the call. */
     void command(Request request) throws IOException;
   }
 
-  /** Cuts a stream of these commands, from its next byte on. */
+  /** Creates a decoder that resolves command names with {@code lookup}. */
   public StreamDecoder(CommandLookup lookup) {
     decoder = new RequestDecoder(lookup, new RequestLimits());
     decoder.unlimitedBulk(true);
   }
 
   /**
-   * Makes sure that a command of a master can be applied here, before it is passed on: what a later
-   * release does by a new command would be missing, here and with whoever follows us.
+   * Checks that a replicated command is known before it is forwarded. Otherwise the effect of a
+   * command from a newer release would be missing here and on our replicas.
    *
-   * @throws UnsupportedCommandException when there is no such command, or none with that number of
-   *     arguments
+   * @throws UnsupportedCommandException if the command is unknown or its arity does not match
    */
   public static void requireKnown(Request request) throws UnsupportedCommandException {
     refuse(Unsupported.byDeclaration(request, false));
   }
 
-  /** The same, and its options are tried as well. */
+  /** Like {@link #requireKnown}, but also checks the command's options with a trial run. */
   static void requireSupported(Request request, CommandTrial trial)
       throws UnsupportedCommandException {
     refuse(trial.unsupported(request));
@@ -62,16 +61,16 @@ public final class StreamDecoder implements AutoCloseable {
     }
   }
 
-  /** Forgets the half command that was received. */
+  /** Discards any partially received command. */
   public void restart() {
     buffer.clear();
     decoder.reset();
   }
 
   /**
-   * Takes the next bytes.
+   * Decodes the next bytes.
    *
-   * @throws IOException when they are no commands in canonical form
+   * @throws IOException if they are not commands in canonical encoding
    */
   public void take(byte[] bytes, int from, int length, Target target) throws IOException {
     buffer.append(bytes, from, length);
@@ -92,7 +91,7 @@ public final class StreamDecoder implements AutoCloseable {
       throw new IOException("the master sent data that is not a command: " + buffer.error());
     }
     if (taken == 0) {
-      // A long command grows where it is: moved with every piece, it would cost its square.
+      // Leave an incomplete command in place: moving it for every chunk would take quadratic time.
       return;
     }
     decoder.carry(buffer, spare);

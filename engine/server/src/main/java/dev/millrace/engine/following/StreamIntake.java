@@ -9,8 +9,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Passes a master's stream on to our own, byte for byte (L1), without applying it: a command when
- * it is whole, a transaction with its EXEC, so that our offset always is the end of a unit.
+ * Appends the master's replication stream to our own byte for byte (L1), without applying it. A
+ * command is appended once it is complete, and a transaction with its EXEC, so our offset is always
+ * at a command or transaction boundary.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,14 +34,15 @@ public final class StreamIntake implements AutoCloseable {
   private final Request unitBegin = new Request();
   private boolean inTransaction;
 
-  // Selected at the end of our stream; another one from a unit that is not whole does not count.
+  // The database selected at the end of our stream. A SELECT in an unfinished transaction is
+  // tracked separately.
   private int database = UNKNOWN;
   private int databaseInUnit = UNKNOWN;
 
   /**
-   * Nothing received yet.
+   * Creates the intake.
    *
-   * @param acknowledge is run when the master asks for our offset
+   * @param acknowledge run when the master sends REPLCONF GETACK
    */
   public StreamIntake(
       ReplicationStream stream, CommandLookup lookup, CommandTrial trial, Runnable acknowledge) {
@@ -55,16 +57,16 @@ public final class StreamIntake implements AutoCloseable {
   }
 
   /**
-   * The stream at our end is another than before.
+   * Resets the state after the end of our stream has changed.
    *
-   * @param selected the database selected there; -1 when nobody knows
+   * @param selected the database selected there, or -1 if unknown
    */
   public void begin(int selected) {
     database = selected;
     restart();
   }
 
-  /** Forgets what was received and not passed on: the link begins anew at our offset. */
+  /** Discards input that has not been appended, because the link restarts at our offset. */
   public void restart() {
     decoder.restart();
     unit.clear();
@@ -73,9 +75,9 @@ public final class StreamIntake implements AutoCloseable {
   }
 
   /**
-   * Takes the next bytes.
+   * Processes the next bytes.
    *
-   * @throws IOException when they are no commands: the link is of no use any more
+   * @throws IOException if they are not valid commands, which makes the link unusable
    */
   public void take(byte[] bytes, int length) throws IOException {
     decoder.take(bytes, 0, length, take);

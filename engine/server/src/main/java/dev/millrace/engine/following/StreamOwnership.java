@@ -17,11 +17,12 @@ import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.replication.Replication;
 
 /**
- * Whose the replication stream is, and under which IDs it goes.
+ * Tracks whether this server or its master produces the replication stream, and under which
+ * replication IDs.
  *
- * <p>A replica's stream is its master's, byte for byte at the same offsets, under the master's ID;
- * nothing of its own enters it. A promoted replica goes on under a new ID, the master's valid up to
- * there (PSYNC2), and so can be followed by those who followed the master.
+ * <p>A replica's stream is its master's, byte for byte, with the same offsets and ID; the replica
+ * appends nothing of its own. A promoted replica continues under a new ID, and the old ID stays
+ * valid up to that offset (PSYNC2), so the old master's other replicas can resync partially.
  *
  * <p>Owned by: executor thread.
  */
@@ -51,27 +52,30 @@ final class StreamOwnership {
     this.requests = storage.baseRequests();
   }
 
-  /** Where the stream ends. */
+  /** The current replication offset. */
   long end() {
     return stream.offset();
   }
 
-  /** The IDs it goes under. */
+  /** The stream's replication IDs. */
   ReplicationHistory history() {
     return replication.history();
   }
 
-  /** Replicas must ask again, for a stream that is about to become another server's. */
+  /**
+   * Disconnects our replicas so that they resync, because the stream is about to come from another
+   * server.
+   */
   void dismissReplicas() {
     replication.closeReplicas();
   }
 
-  /** From here on it is a master's. */
+  /** Switches to the replica role: from now on the stream comes from a master. */
   void handOver() {
     requests.demoted();
     clients.roleChanged();
 
-    // Inside a transaction: what it did so far is a master's no more, and goes to nobody.
+    // If demoted inside a transaction, its writes so far can no longer be propagated.
     Effects effects = dataset.effects;
     if (effects.count() > 0) {
       condition.diverged();
@@ -83,7 +87,7 @@ final class StreamOwnership {
     dataset.keyspace.expiryMode(ExpiryMode.HIDE);
   }
 
-  /** From here on it is ours, under an ID of its own. */
+  /** Switches to the master role: from now on we produce the stream, under a new replication ID. */
   void takeOver() {
 
     stream.publish();
@@ -95,9 +99,11 @@ final class StreamOwnership {
     if (!condition.matchesHistory()
         || keyspace.skipped().isAllowed()
         || keyspace.hasLocalWrites()) {
-      // The dataset is no part of the history so far: nobody may continue from that.
+      // The dataset does not match the old history, so partial resyncs from that history must be
+      // refused.
       keyspace.localWrites(false);
-      // Inside a transaction: the base has what it has written so far, and the former AOF must not.
+      // Inside a transaction, the new base includes the writes so far; they must not reach the old
+      // AOF.
       dataset.effects.truncate(0);
       startNewHistory();
     } else {
@@ -106,7 +112,10 @@ final class StreamOwnership {
     }
   }
 
-  /** The stream continues no earlier one, and a base of the dataset replaces the AOF. */
+  /**
+   * Starts an unrelated replication history, and replaces the AOF with a base of the current
+   * dataset.
+   */
   void startNewHistory() {
     replication.history(ReplicationHistory.startingWith(newId()));
     replication.closeReplicas();
@@ -117,7 +126,7 @@ final class StreamOwnership {
     return ReplicationId.random(environment.newRandom());
   }
 
-  /** The master goes on under its present ID, and continues these others. */
+  /** Adopts the master's current replication ID and its predecessors. */
   void follow(ReplicationHistory masters) {
     ReplicationHistory followed = replication.history().adopt(masters, stream.offset());
     if (!followed.equals(replication.history())) {
@@ -125,7 +134,7 @@ final class StreamOwnership {
     }
   }
 
-  /** The stream goes under other IDs from here on: replicas are to ask again under those. */
+  /** Changes the replication IDs, and disconnects replicas so that they resync with the new IDs. */
   private void rename(ReplicationHistory changed) {
     replication.history(changed);
     keeper.historyChanged(changed);
@@ -133,14 +142,14 @@ final class StreamOwnership {
   }
 
   /**
-   * What a master is to be asked for.
+   * The position to request from a master in PSYNC.
    *
-   * @param mayLack whether the dataset may go on without what was there before its stream began
+   * @param mayLack whether the dataset may keep lacking the keys from before replication started
    */
   MasterLink.Position wanted(boolean mayLack) {
     long here = stream.offset();
     ReplicationHistory history = replication.history();
-    // What is incomplete is made whole as soon as it is to be.
+    // An incomplete dataset needs a full sync once repl-sync-less is turned off.
     boolean lacking = condition.lacksKeys() && !mayLack;
     return new MasterLink.Position(
         history.nameOfStream(here),
@@ -148,7 +157,7 @@ final class StreamOwnership {
         history.isNothing(here) || condition.isDiverged() || condition.lacksWrite() || lacking);
   }
 
-  /** What a replica of ours is to be asked for that is to be the master: by the ID it follows. */
+  /** The position for PSYNC FAILOVER to one of our replicas, using the ID that it replicates. */
   MasterLink.Position wantedOfReplica() {
     return new MasterLink.Position(replication.history().id(), stream.offset(), false);
   }

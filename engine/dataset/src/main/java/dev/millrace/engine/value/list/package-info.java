@@ -1,4 +1,4 @@
-/** Lists, with their RDB forms. */
+/** The list type and its RDB encodings. */
 @NullMarked
 package dev.millrace.engine.value.list;
 

@@ -5,7 +5,7 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Dict;
 
 /**
- * A member of a large set as a block of its own:
+ * Layout of one member of a large set, stored in its own off-heap block:
  *
  * <pre>
  *   | length, 1 byte, or 0xFF and 4 bytes | bytes |
@@ -38,7 +38,7 @@ public final class MemberItem {
     return item;
   }
 
-  /** How long an item is for a member of this length. */
+  /** Returns the item size in bytes for a member of the given length. */
   public static long bytes(int length) {
     return (length < LONG ? 1 : 5) + (long) length;
   }

@@ -9,8 +9,8 @@ import dev.millrace.engine.struct.EntryVisitor;
 import dev.millrace.engine.value.ItemTable;
 
 /**
- * A set that belongs to no key: the result of a union before it is replied or stored, or what has
- * been seen already. {@link SetType#store} makes it a key's value.
+ * A temporary set that is not stored under a key, used for the result of a union or to detect
+ * duplicates. {@link SetType#store} turns it into a key's value.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,12 +32,12 @@ public final class MemberSet implements AutoCloseable {
     table.create(0);
   }
 
-  /** Makes room for members that are known to come, so that the table need not grow in steps. */
+  /** Presizes the table for the expected number of members, to avoid repeated resizing. */
   public void expect(long members) {
     table.dict.reserve(members);
   }
 
-  /** Adds an element's text; false when it is there already. */
+  /** Adds the element as a string; returns false if it is already present. */
   public boolean add(Element member) {
     long address = textOf(member);
     int length = member.length();
@@ -52,7 +52,7 @@ public final class MemberSet implements AutoCloseable {
     return true;
   }
 
-  /** Removes an element's text; false when it is not there. */
+  /** Removes the element; returns false if it is not present. */
   public boolean remove(Element member) {
     return table.remove(textOf(member), member.length());
   }
@@ -69,7 +69,7 @@ public final class MemberSet implements AutoCloseable {
     return table.dict.size();
   }
 
-  /** Shows every member, in no order. */
+  /** Visits every member, in unspecified order. */
   public void forEach(MemberVisitor to) {
     visitor = to;
     table.dict.forEach(showItem);
@@ -80,17 +80,17 @@ public final class MemberSet implements AutoCloseable {
     visitor.visit(shown);
   }
 
-  /** Whether it never held anything but numbers, nor more of them than so many. */
+  /** Whether the set has only ever held integers, and never more than {@code atMost} at a time. */
   boolean wasNumbersOnly(long atMost) {
     return numbersOnly && largest <= atMost;
   }
 
-  /** Length of the longest member it ever had. */
+  /** Length of the longest member ever added. */
   int longest() {
     return longest;
   }
 
-  /** Says that the table belongs to an entry now. */
+  /** Starts a new empty table after ownership of the current table has passed to an entry. */
   void handedOver() {
     table.create(0);
   }

@@ -2,9 +2,9 @@ package dev.millrace.engine.value.set;
 
 import dev.millrace.engine.struct.Element;
 
-/** Is shown the members of a collection one by one; must not change the collection. */
+/** Callback for each member of a collection. It must not modify the collection. */
 @FunctionalInterface
 public interface MemberVisitor {
-  /** The element holds until the visit ends. */
+  /** The element is valid only during the call. */
   void visit(Element member);
 }

@@ -15,8 +15,8 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * The RDB forms of sets. Written are the intset as it is (11) and a plain list of members (2) for
- * all others; read is also the listpack (20) of Redis 7.2.
+ * RDB serialization of sets. An intset is written verbatim (type 11), any other set as a plain list
+ * of members (type 2). The listpack of Redis 7.2 (type 20) can also be read.
  *
  * <p>Owned by: executor thread.
  */
@@ -56,7 +56,7 @@ final class SetRdb {
         });
   }
 
-  /** A large set as {@link #save} writes it, its members as the walk meets them. */
+  /** Starts saving a large set incrementally, in the format of {@link #save} and in walk order. */
   Walk startSaving(long entry, ValueSink to) {
     to.type(PLAIN);
     to.length(type.size(entry));
@@ -123,7 +123,7 @@ final class SetRdb {
     return new ValueFormatException("a corrupt set");
   }
 
-  /** A set that is being put together. */
+  /** A partially loaded set. */
   private final class Loading {
     private final Database database;
     private final long keyAddress;
@@ -150,7 +150,8 @@ final class SetRdb {
 
     void add(long address, int length, long promised) throws ValueFormatException {
       if (entry == 0) {
-        // Too many for an intset make none, even when only numbers come.
+        // A set that exceeds the intset limit never starts as an intset, even if all members are
+        // integers.
         boolean numbers = promised <= type.numbersMax() && Decimal.isLong(address, length);
         entry = type.create(database, keyAddress, keyLength, hash, numbers, expireAt);
       }

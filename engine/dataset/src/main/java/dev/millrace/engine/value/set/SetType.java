@@ -25,12 +25,13 @@ import java.io.IOException;
 import java.util.random.RandomGenerator;
 
 /**
- * Sets. One of numbers only, up to {@code set-max-intset-entries}, is an intset; another small one
- * is a listpack of its members, up to {@code set-max-listpack-entries}; a large one is a dict of
- * {@link MemberItem}s. A set never goes back to a smaller form.
+ * The set type. A set of up to {@code set-max-intset-entries} integers is an intset; any other set
+ * of up to {@code set-max-listpack-entries} members is a listpack; a large set is a dict of {@link
+ * MemberItem}s. A set is never converted back to a more compact encoding.
  *
- * <p>A set is never empty: who removes the last member deletes the key. A method that returns an
- * entry may have moved it. Members passed in must not lie inside the set that is changed.
+ * <p>A set is never empty: the caller must delete the key after removing the last member. A method
+ * that returns an entry may have relocated it. Member arguments must not point into the set being
+ * modified.
  *
  * <p>Owned by: executor thread.
  */
@@ -39,7 +40,7 @@ public final class SetType extends PackedOrTable {
   static final int LISTPACK = 1;
   static final int TABLE = 2;
 
-  /** The most bytes that a listpack adds to a member. */
+  /** Maximum listpack overhead per member. */
   private static final int MEMBER_OVERHEAD_BYTES = 16;
 
   private static final long INTSET_MEMBERS_MAX = 1 << 27;
@@ -49,12 +50,12 @@ public final class SetType extends PackedOrTable {
   private final RandomGenerator random;
   private final ItemTable table;
 
-  /** A second one, so that one set may be looked up in while another is walked. */
+  /** A second table view, which allows lookups in one set while iterating over another. */
   private final ItemTable walked;
 
   private final SetRdb rdb;
 
-  /** Room for the text of a number. */
+  /** Scratch buffer for formatting an integer. */
   private final long text;
 
   private final Element shown = new Element();
@@ -137,7 +138,7 @@ public final class SetType extends PackedOrTable {
     }
   }
 
-  /** Shows every member: numbers of an intset in ascending order, others in none. */
+  /** Visits every member: in ascending order for an intset, otherwise in unspecified order. */
   public void forEach(long entry, MemberVisitor to) {
     switch (Entry.encoding(entry)) {
       case INTSET -> {
@@ -169,8 +170,8 @@ public final class SetType extends PackedOrTable {
   }
 
   /**
-   * One step of a scan that meets every member present throughout it at least once; a small set is
-   * shown in one step.
+   * Runs one scan step. A full scan visits every member that is present for its whole duration at
+   * least once. A small set is scanned in a single step.
    *
    * @return the next cursor, 0 at the end
    */
@@ -184,7 +185,7 @@ public final class SetType extends PackedOrTable {
     return walked.dict.scan(cursor, showItem);
   }
 
-  /** Draws a member at random, every one with about the same chance. */
+  /** Picks a random member, approximately uniformly. */
   public void random(long entry, Element member) {
     switch (Entry.encoding(entry)) {
       case INTSET -> {
@@ -203,7 +204,9 @@ public final class SetType extends PackedOrTable {
     }
   }
 
-  /** Shows so many different members drawn at random, or all when there are not more. */
+  /**
+   * Visits {@code count} distinct random members, or all members if the set has no more than that.
+   */
   public void sample(long entry, long count, MemberVisitor to) {
     long size = size(entry);
     if (count >= size) {
@@ -224,10 +227,11 @@ public final class SetType extends PackedOrTable {
     }
   }
 
-  // Changing
+  // Writing
 
   /**
-   * A new set under a key that is absent, still empty; the member it is made for must follow.
+   * Creates an empty set under a key that does not exist. The caller must then add the given
+   * member.
    *
    * @return the entry
    */
@@ -256,7 +260,7 @@ public final class SetType extends PackedOrTable {
   }
 
   /**
-   * Adds a member; {@link #changed} tells whether it is new.
+   * Adds a member; {@link #changed} reports whether it was new.
    *
    * @return the entry
    */
@@ -321,14 +325,14 @@ public final class SetType extends PackedOrTable {
     return Intset.count(set) > numbersMax() ? convertIntset(database, grown, hash, 0) : grown;
   }
 
-  /** How many members an intset may have. */
+  /** Maximum number of members in an intset. */
   long numbersMax() {
     return Math.min(settings.setMaxIntsetEntries(), INTSET_MEMBERS_MAX);
   }
 
   /**
-   * Removes a member; {@link #changed} tells whether it was there. Who removes the last one deletes
-   * the key.
+   * Removes a member; {@link #changed} reports whether it was present. The caller must delete the
+   * key if the set becomes empty.
    *
    * @return the entry
    */
@@ -355,7 +359,9 @@ public final class SetType extends PackedOrTable {
     }
   }
 
-  /** As {@link #remove(Database, long, long, long, int)}; the member may lie inside the set. */
+  /**
+   * Like {@link #remove(Database, long, long, long, int)}, but the member may point into the set.
+   */
   public long remove(Database database, long entry, long hash, Element member) {
     if (!member.isInteger()) {
       return remove(database, entry, hash, member.address(), member.length());
@@ -399,19 +405,19 @@ public final class SetType extends PackedOrTable {
     return packed.shrink(database, entry, hash, Listpack.bytes(lp));
   }
 
-  /** What the last {@link #add} or {@link #remove} did: whether the set is another now. */
+  /** Whether the last {@link #add} or {@link #remove} modified the set. */
   public boolean changed() {
     return changed;
   }
 
-  /** A set that belongs to no key. */
+  /** Creates a temporary set that is not stored under a key. */
   public MemberSet collect() {
     return new MemberSet(memory);
   }
 
   /**
-   * Makes a collected set that is not empty the value of a key, in place of whatever it held, and
-   * takes it out of {@code from}.
+   * Moves the members of {@code from}, which must not be empty, to a key, replacing any existing
+   * value.
    *
    * @return the entry
    */
@@ -445,7 +451,8 @@ public final class SetType extends PackedOrTable {
   // Conversions
 
   /**
-   * Turns an intset into a listpack when it fits one with a member of this length, else a table.
+   * Converts an intset to a listpack, or to a table if a listpack could not also hold a member of
+   * the given length.
    */
   private long convertIntset(Database database, long entry, long hash, int memberLength) {
     long set = Packed.address(entry);
@@ -497,7 +504,7 @@ public final class SetType extends PackedOrTable {
     return converted;
   }
 
-  /** A set of these numbers under a key that is absent, in the form the settings ask for. */
+  /** Stores an intset under a new key, converting it if it exceeds the configured limit. */
   long adoptIntset(
       Database database, long keyAddress, int keyLength, long hash, long set, long expireAt) {
     long entry =
@@ -514,13 +521,15 @@ public final class SetType extends PackedOrTable {
     return Intset.count(set) > numbersMax() ? convertIntset(database, entry, hash, 0) : entry;
   }
 
-  /** Writes the text of a number to where it may stay until the next call here. */
+  /**
+   * Formats an integer into the scratch buffer and returns its address, valid until the next call.
+   */
   long numberText(long number) {
     Decimal.format(number, text);
     return text;
   }
 
-  // As a type of value
+  // ValueType implementation
 
   @Override
   public String name() {

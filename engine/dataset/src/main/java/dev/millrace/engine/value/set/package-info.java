@@ -1,4 +1,4 @@
-/** Sets, with their RDB forms. */
+/** The set type and its RDB encodings. */
 @NullMarked
 package dev.millrace.engine.value.set;
 

@@ -6,8 +6,8 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Tree;
 
 /**
- * A place in the order of members: right before or right after a member, which need not exist, or
- * at either end. The member's bytes must stay where they are while the place is used.
+ * A lexicographic range bound: just before or just after a member (which need not exist), or at
+ * either end of the set. The member's bytes must not move while the bound is in use.
  *
  * <p>Owned by: executor thread.
  */
@@ -17,22 +17,22 @@ public final class MemberPlace implements Tree.Target {
   private int whenEqual;
   private int end;
 
-  /** Before all members. */
+  /** Sets the bound before all members. */
   public void start() {
     end = -1;
   }
 
-  /** After all members. */
+  /** Sets the bound after all members. */
   public void end() {
     end = 1;
   }
 
-  /** Right before a member. */
+  /** Sets the bound just before a member. */
   public void before(long memberAddress, int memberLength) {
     set(memberAddress, memberLength, -1);
   }
 
-  /** Right after a member. */
+  /** Sets the bound just after a member. */
   public void after(long memberAddress, int memberLength) {
     set(memberAddress, memberLength, 1);
   }
@@ -44,7 +44,6 @@ public final class MemberPlace implements Tree.Target {
     whenEqual = equal;
   }
 
-  /** Whether this is the same place as another, or one behind it. */
   public boolean isAtOrAfter(MemberPlace other) {
     if (end != 0 || other.end != 0) {
       return end > other.end || end == other.end;
@@ -62,7 +61,9 @@ public final class MemberPlace implements Tree.Target {
     return order == 0 ? whenEqual : order;
   }
 
-  /** Negative or positive as the place is before or after a member. */
+  /**
+   * Returns a negative value if this bound is before the member, a positive value if it is after.
+   */
   int compareTo(Element member) {
     if (end != 0) {
       return end;
@@ -80,7 +81,7 @@ public final class MemberPlace implements Tree.Target {
     int digits = element.length();
     long rest = number;
     int order = 0;
-    // From the last digit to the first, so that the first difference is what stays.
+    // Iterate from the last digit to the first, so that the leftmost difference wins.
     for (int i = digits - 1; i >= 0; i--) {
       long tens = rest / 10;
       int c = i == 0 && number < 0 ? '-' : '0' + (int) Math.abs(rest - tens * 10);

@@ -8,7 +8,7 @@ import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.value.set.MemberItem;
 
 /**
- * A member of a large sorted set as a block of its own:
+ * Layout of one member of a large sorted set, stored in its own off-heap block:
  *
  * <pre>
  *   | score, 8 bytes | member as a {@link MemberItem} |
@@ -31,7 +31,7 @@ final class ScoredItem {
         }
       };
 
-  /** The order of items of one score: that of their members' bytes. */
+  /** Orders items with equal scores by their member bytes. */
   static final Tree.Order ORDER = ScoredItem::compare;
 
   private static final int MEMBER = 8;
@@ -77,7 +77,7 @@ final class ScoredItem {
     return a == b ? 0 : Memory.compare(address(a), length(a), address(b), length(b));
   }
 
-  /** A score as a number that is ordered as scores are; both zeros are the same. */
+  /** Maps a score to a long with the same sort order; -0 and +0 map to the same value. */
   static long prefix(double score) {
     // Adding zero turns minus zero into zero.
     long bits = Double.doubleToRawLongBits(score + 0.0);

@@ -2,9 +2,9 @@ package dev.millrace.engine.value.sortedset;
 
 import dev.millrace.engine.struct.Element;
 
-/** Is shown the members of a sorted set one by one. */
+/** Callback for each member of a sorted set. */
 @FunctionalInterface
 public interface ScoredMemberVisitor {
-  /** Takes one member, which holds during the call only, and its score. */
+  /** The member is valid only during the call. */
   void visit(Element member, double score);
 }

@@ -7,14 +7,16 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
 
 /**
- * The small form of sorted sets: a listpack of members, each followed by its score, in the order of
- * scores and then of members. A score that is a whole number is kept as one, another as the text
- * that reads back as the same double; so it is Redis's form.
+ * The compact encoding of sorted sets: a listpack of member/score pairs, ordered by score and then
+ * by member. As in Redis, an integral score is stored as an integer, and any other score as text
+ * that round-trips to the same double.
  *
  * <p>Owned by: executor thread.
  */
 final class ScoredPack {
-  /** Redis keeps a double as a number up to half of what a long can be, rounded to a double. */
+  /**
+   * Largest score that Redis stores as an integer: half of the maximum long, rounded to a double.
+   */
   private static final double WHOLE_MAX = 0x1p62;
 
   private final SlabAllocator memory;
@@ -34,7 +36,7 @@ final class ScoredPack {
     return Listpack.find(lp, Listpack.first(lp), address, length, 1);
   }
 
-  /** Position of the member of a rank. */
+  /** Position of the member with the given rank. */
   static int at(long lp, long rank) {
     return Listpack.seek(lp, 2 * rank);
   }
@@ -85,7 +87,7 @@ final class ScoredPack {
     return low;
   }
 
-  /** Number of members before a place, those below a rank being so for certain. */
+  /** Counts the members before a bound. The first {@code from} members are known to precede it. */
   long countBefore(long lp, MemberPlace place, long from) {
     long rank = from;
     for (int pos = at(lp, from); pos != 0; pos = next(lp, pos)) {
@@ -98,12 +100,15 @@ final class ScoredPack {
     return rank;
   }
 
-  /** By how many bytes a member with its score would lengthen a listpack. */
+  /** Returns the encoded size in bytes of a member/score pair. */
   int pairBytes(double score, long address, int length) {
     return pairBytes(score, isWhole(score), address, length);
   }
 
-  /** As {@link #pairBytes}, the score as a number, which has no -0, or as text. */
+  /**
+   * Like {@link #pairBytes}; {@code asNumber} encodes the score as an integer (losing -0) instead
+   * of text.
+   */
   int pairBytes(double score, boolean asNumber, long address, int length) {
     int memberBytes = Listpack.encodedBytes(address, length);
     if (asNumber) {
@@ -115,17 +120,23 @@ final class ScoredPack {
     return memberBytes + scoreBytes;
   }
 
-  /** Puts a member that is absent where it belongs; there must be room. */
+  /** Inserts a new member in sort order. The caller must have reserved the space. */
   void insert(long lp, double score, long address, int length) {
     insertAt(lp, position(lp, score, address, length), score, address, length);
   }
 
-  /** Puts a member with its score before a position, or at the end; there must be room. */
+  /**
+   * Inserts a member and its score before {@code pos}, which may be the end. The caller must have
+   * reserved the space.
+   */
   void insertAt(long lp, int pos, double score, long address, int length) {
     insertAt(lp, pos, score, isWhole(score), address, length);
   }
 
-  /** As {@link #insertAt}, the score as a number, which has no -0, or as text. */
+  /**
+   * Like {@link #insertAt}; {@code asNumber} encodes the score as an integer (losing -0) instead of
+   * text.
+   */
   void insertAt(long lp, int pos, double score, boolean asNumber, long address, int length) {
     Listpack.insert(lp, pos, address, length);
     int at = pos + Listpack.elementBytes(lp, pos);
@@ -158,12 +169,12 @@ final class ScoredPack {
     return Math.abs(score) <= WHOLE_MAX && score == (long) score;
   }
 
-  /** Takes consecutive members out. */
+  /** Removes a range of consecutive members. */
   static void remove(long lp, long firstRank, long members) {
     Listpack.remove(lp, at(lp, firstRank), (int) (2 * members));
   }
 
-  /** Whether a listpack has members and scores in pairs, and no member twice. */
+  /** Whether the listpack consists of member/score pairs with no duplicate members. */
   boolean isSoundPairs(long lp) {
     if ((Listpack.count(lp) & 1) != 0) {
       return false;

@@ -14,15 +14,15 @@ import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.value.ItemTable;
 
 /**
- * The large form of sorted sets: items found by member through a dict and by score through a tree,
- * taken up from the inline value of one entry after another.
+ * The encoding of large sorted sets: a dict indexes the items by member, and a tree by score. This
+ * object is a reusable view of the state stored in an entry's inline value:
  *
  * <pre>
  *   0                            56
  *   | state of the {@link ItemTable} | state of the tree |
  * </pre>
  *
- * <p>{@link #open} an entry, then work; after a change {@link #store} it again.
+ * <p>Call {@link #open} before use and {@link #store} after a modification.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,7 +32,7 @@ final class ScoredTable {
 
   private static final int TREE = ItemTable.STATE_BYTES;
 
-  /** About how many slots of the tree are freed with one node. */
+  /** Approximate number of tree slots freed per node. */
   private static final int SLOTS_PER_NODE = 32;
 
   private static final EntryVisitor NOTHING = item -> {};
@@ -53,19 +53,19 @@ final class ScoredTable {
     this.tree = new Tree(memory, ScoredItem.ORDER);
   }
 
-  /** Takes up the table of an entry. */
+  /** Points this view at the entry's table. */
   void open(long entry) {
     items.open(entry);
     tree.load(Entry.inlineAddress(entry) + TREE);
   }
 
-  /** Begins a table that belongs to no entry yet. */
+  /** Creates a table that is not yet attached to an entry. */
   void create(long members) {
     items.create(members);
     tree.create();
   }
 
-  /** Puts the table away into its entry's inline value, which is {@link #STATE_BYTES} long. */
+  /** Writes the table state to the entry's inline value, which is {@link #STATE_BYTES} long. */
   void store(long entry) {
     items.store(entry);
     tree.store(Entry.inlineAddress(entry) + TREE);
@@ -76,7 +76,7 @@ final class ScoredTable {
     return items.find(address, length);
   }
 
-  /** Adds a member that is absent. Whatever fails, the table is whole. */
+  /** Adds a new member. The table stays consistent on failure. */
   void insert(double score, long address, int length) {
     insert(ScoredItem.create(memory, score, address, length), Memory.hash(address, length));
   }
@@ -97,29 +97,29 @@ final class ScoredTable {
     }
   }
 
-  /** Adds a member that is absent to the dict only, until {@link #order}. */
+  /** Adds a new member to the dict only; {@link #order} adds it to the tree later. */
   void insertUnordered(double score, long address, int length) {
     last = ScoredItem.create(memory, score, address, length);
     items.insert(last, Memory.hash(address, length));
   }
 
-  /** As above; the member is an element of another value. */
+  /** Adds an element of another value to the dict only. */
   void insertUnordered(double score, Element member) {
     last = ScoredItem.create(memory, score, member);
     items.insert(last, ScoredItem.KEYS.hash(last));
   }
 
-  /** The item that came by the last {@link #insertUnordered}. */
+  /** The item created by the last {@link #insertUnordered}. */
   long last() {
     return last;
   }
 
-  /** Takes an item out that is not in the tree yet, and frees it. */
+  /** Removes and frees an item that is not in the tree yet. */
   void removeUnordered(long item) {
     removeFromDict(item);
   }
 
-  /** Puts all items into the tree that came by {@link #insertUnordered}. */
+  /** Inserts all items added by {@link #insertUnordered} into the tree. */
   void order() {
     dict.forEach(putInOrder);
   }
@@ -128,7 +128,6 @@ final class ScoredTable {
     tree.insert(ScoredItem.prefix(ScoredItem.score(item)), item);
   }
 
-  /** Gives an item another score. */
   void changeScore(long item, double score) {
     long before = ScoredItem.prefix(ScoredItem.score(item));
     long after = ScoredItem.prefix(score);
@@ -140,13 +139,13 @@ final class ScoredTable {
     ScoredItem.score(item, score);
   }
 
-  /** Takes an item out and frees it. */
+  /** Removes and frees an item. */
   void remove(long item) {
     tree.remove(ScoredItem.prefix(ScoredItem.score(item)), item);
     removeFromDict(item);
   }
 
-  /** Takes the items of consecutive ranks out and frees them. */
+  /** Removes and frees the items in a rank range. */
   void removeRange(long firstRank, long members) {
     tree.removeRange(firstRank, members, removeFromDict);
   }
@@ -159,19 +158,19 @@ final class ScoredTable {
     return tree.rank(ScoredItem.prefix(ScoredItem.score(item)), item);
   }
 
-  /** Frees items, dict and tree, which no entry refers to. */
+  /** Frees the items, dict and tree of a table that is not attached to an entry. */
   void discard() {
     tree.close();
     items.discard();
   }
 
-  /** What an entry's tree takes besides its {@link #items}. */
+  /** Memory used by the entry's tree, excluding its {@link #items}. */
   long treeBytes(long entry) {
     tree.load(Entry.inlineAddress(entry) + TREE);
     return tree.memoryBytes();
   }
 
-  /** Frees about so many nodes of a tree that is out of reach; false when none was left. */
+  /** Frees about {@code effort} nodes of an unreachable tree; returns false if none were left. */
   boolean freeSomeOfTree(long entry, int effort) {
     long state = Entry.inlineAddress(entry) + TREE;
     if (Memory.getLong(state) == 0) {
@@ -184,8 +183,9 @@ final class ScoredTable {
   }
 
   /**
-   * One step of the compaction of an entry's table; returns whether more are needed. Items are
-   * moved by way of the tree, because an item is found faster in the dict than in the tree.
+   * Runs one compaction step on the entry's table; returns whether more steps are needed. Items are
+   * moved while traversing the tree, because the remaining lookup is faster in the dict than in the
+   * tree.
    */
   boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
     open(entry);

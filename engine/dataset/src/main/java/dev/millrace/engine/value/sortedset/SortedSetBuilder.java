@@ -7,11 +7,11 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
 
 /**
- * Collects members with scores, in any order, that are to become a sorted set or to be read in
- * order and dropped: the result of ZUNION and the like, a set that is being loaded.
+ * Accumulates scored members in any order, either to store them as a sorted set or to read them in
+ * order and discard them. Used for loading and for the results of ZUNION and related commands.
  *
- * <p>Use: {@link #begin}; {@link #find}, {@link #add} and {@link #changeScore}; then {@link #order}
- * and at last {@link #store} or {@link #discard}, without which memory is lost.
+ * <p>Call {@link #begin}; then {@link #find}, {@link #add} and {@link #changeScore}; then {@link
+ * #order}. Finish with {@link #store} or {@link #discard}, or memory leaks.
  *
  * <p>Owned by: executor thread.
  */
@@ -31,7 +31,7 @@ public final class SortedSetBuilder {
     this.memory = memory;
   }
 
-  /** Begins with no members, of which about so many may come. */
+  /** Starts an empty set, presized for about {@code members} members. */
   public void begin(long members) {
     table.create(members);
     number = memory.allocate(Decimal.MAX_LENGTH);
@@ -44,7 +44,7 @@ public final class SortedSetBuilder {
     return table.dict.size();
   }
 
-  /** A handle of a member that was added, good until the end, or 0. */
+  /** Returns the member's handle, valid until the build ends, or 0 if it was not added. */
   public long find(long address, int length) {
     return table.find(address, length);
   }
@@ -68,37 +68,37 @@ public final class SortedSetBuilder {
     return ScoredItem.score(member);
   }
 
-  /** Changes a score; not after {@link #order}. */
+  /** Changes a score. Must not be called after {@link #order}. */
   public void changeScore(long member, double score) {
     assert table.tree.size() == 0 : "the members are in order already";
     ScoredItem.score(member, score);
   }
 
-  /** Adds a member that is absent. */
+  /** Adds a member, which must not be present yet. */
   public void add(double score, long address, int length) {
     table.insertUnordered(score, address, length);
     longest = Math.max(longest, length);
     memberBytes += length;
   }
 
-  /** Adds a member that is absent. */
+  /** Adds a member, which must not be present yet. */
   public void add(double score, Element member) {
     table.insertUnordered(score, member);
     longest = Math.max(longest, member.length());
     memberBytes += member.length();
   }
 
-  /** Removes a member by its handle; not after {@link #order}. */
+  /** Removes a member by its handle. Must not be called after {@link #order}. */
   public void remove(long member) {
     assert table.tree.size() == 0 : "the members are in order already";
     table.removeUnordered(member);
   }
 
   /**
-   * Adds a member that is absent, as if to a sorted set that grows one by one and is small as long
-   * as it can be: there a score of -0 is kept as 0.
+   * Adds a new member, emulating insertion into a growing sorted set: while the set would still fit
+   * in a listpack, a score of -0 is stored as 0.
    *
-   * @param expected how many members are known to come in all, 0 when that is not known
+   * @param expected the final number of members, or 0 if unknown
    */
   public void addToGrowing(double score, Element member, long expected) {
     boolean small =
@@ -109,19 +109,22 @@ public final class SortedSetBuilder {
     add(small && score == 0 ? 0 : score, member);
   }
 
-  /** Puts the members in order. Nothing is added or changed afterwards. */
+  /** Sorts the members. No additions or changes are allowed afterwards. */
   public void order() {
     table.order();
   }
 
-  /** Puts a cursor on the member of a rank, once they are in order; false when there is none. */
+  /**
+   * Positions the cursor at a rank; returns false if it is out of range. The members must be
+   * sorted.
+   */
   public boolean at(long rank, SortedSetCursor cursor) {
     return table.tree.select(rank, cursor.onTree());
   }
 
   /**
-   * Makes a key hold the members, whatever it held before; there must be at least one, and they
-   * must be in order. They are small or large as the settings say.
+   * Stores the members under a key, replacing any existing value. The set must be non-empty and
+   * sorted. The configured limits determine the encoding.
    *
    * @return the entry
    */
@@ -131,8 +134,8 @@ public final class SortedSetBuilder {
   }
 
   /**
-   * As {@link #store}, of members that were small before: then no member is too long, and a score
-   * of -0 is kept.
+   * Like {@link #store}. If {@code wereSmall}, the members came from a compact encoding, so the
+   * member length limit is ignored and a score of -0 is preserved.
    */
   long store(
       Database database,
@@ -171,7 +174,7 @@ public final class SortedSetBuilder {
     return ScoredPack.isWhole(score) && !(keepsMinusZero && minusZero);
   }
 
-  /** Drops everything. */
+  /** Frees all members and buffers. */
   public void discard() {
     memory.free(number);
     table.discard();

@@ -5,9 +5,9 @@ import dev.millrace.engine.struct.Listpack;
 import dev.millrace.engine.struct.TreeCursor;
 
 /**
- * Goes over the members of a sorted set in order, either way. Made by {@link SortedSetType#cursor},
- * set by {@link SortedSetType#at} as often as wanted; a change of the set makes it worthless until
- * it is set again.
+ * A reusable bidirectional cursor over a sorted set, created by {@link SortedSetType#cursor} and
+ * positioned by {@link SortedSetType#at}. Modifying the set invalidates the cursor until it is
+ * positioned again.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,20 +22,20 @@ public final class SortedSetCursor {
     this.pack = pack;
   }
 
-  /** Puts the cursor on a member of a listpack, or on none (0). */
+  /** Positions the cursor on a listpack member; position 0 means no member. */
   boolean onListpack(long listpack, int position) {
     lp = listpack;
     pos = position;
     return pos != 0;
   }
 
-  /** The cursor to be put on a slot of a tree. */
+  /** Switches to tree mode and returns the tree cursor for the caller to position. */
   TreeCursor onTree() {
     lp = 0;
     return slot;
   }
 
-  /** Goes to the next member; false when there is none. */
+  /** Moves to the next member; returns false if there is none. */
   public boolean next() {
     if (lp == 0) {
       return slot.next();
@@ -44,7 +44,7 @@ public final class SortedSetCursor {
     return pos != 0;
   }
 
-  /** Goes to the member before; false when there is none. */
+  /** Moves to the previous member; returns false if there is none. */
   public boolean previous() {
     if (lp == 0) {
       return slot.previous();
@@ -54,12 +54,12 @@ public final class SortedSetCursor {
     return pos != 0;
   }
 
-  /** Goes one member on, or one back. */
+  /** Moves one member forward or backward. */
   public boolean step(boolean back) {
     return back ? previous() : next();
   }
 
-  /** The member; it holds until the cursor moves. */
+  /** The current member, valid until the cursor moves. */
   public Element member() {
     if (lp == 0) {
       long item = slot.item();

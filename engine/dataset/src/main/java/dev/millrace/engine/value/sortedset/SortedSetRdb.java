@@ -19,8 +19,9 @@ import dev.millrace.engine.value.ZiplistReader;
 import java.io.IOException;
 
 /**
- * Sorted sets in RDB: as a listpack (17) or as members with binary scores (5), highest first, both
- * as Redis 7.0 writes them; also read are members with scores as text (3) and a ziplist (12).
+ * RDB serialization of sorted sets. Like Redis 7.0, writes a listpack (type 17) or members with
+ * binary scores in descending order (type 5). Also reads text scores (type 3) and ziplists (type
+ * 12).
  *
  * <p>Owned by: executor thread.
  */
@@ -30,20 +31,22 @@ final class SortedSetRdb {
   private static final int ZIPLIST = 12;
   private static final int LISTPACK = 17;
 
-  /** Lengths of a text score that stand for what has no digits. */
+  /** Special length bytes that encode NaN and the infinities in text scores. */
   private static final int NAN = 253;
 
   private static final int INFINITE = 254;
   private static final int MINUS_INFINITE = 255;
 
-  /** Up to so many members are compared one by one to find a repeated one. */
+  /** Maximum size for which duplicates are detected by pairwise comparison. */
   private static final int COMPARED_MAX = 128;
 
   private final SortedSetType type;
   private final SlabAllocator memory;
   private final DictWalks walks;
 
-  /** Its own, since a snapshot saves sorted sets in the midst of a change of another. */
+  /**
+   * A separate view, because a snapshot may save one sorted set while another is being modified.
+   */
   private final ScoredTable saved;
 
   private final TreeCursor slot = new TreeCursor();
@@ -79,7 +82,9 @@ final class SortedSetRdb {
     }
   }
 
-  /** As a large one is written by {@link #save}, but in no order. */
+  /**
+   * Starts saving a large sorted set incrementally, in the format of {@link #save} but unordered.
+   */
   Walk startSaving(long entry, ValueSink to) {
     to.type(BINARY_SCORES);
     to.length(ItemTable.size(entry));
@@ -135,7 +140,7 @@ final class SortedSetRdb {
       if (builder.find(address, length) != 0) {
         throw repeated();
       }
-      // The member's bytes are gone once the score is read.
+      // Add the member first: reading the score invalidates the member's bytes.
       builder.add(0, address, length);
       long member = builder.last();
       double score = binary ? Double.longBitsToDouble(from.eightBytes()) : textScore(from);

@@ -23,16 +23,17 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Sorted sets: members, each with a score, in the order of scores and among equal scores of the
- * members' bytes. A small one is a listpack of member, score, member, score ({@link ScoredPack},
- * {@link Packed}); a large one is a dict and a tree with counts over the same items ({@link
- * ScoredTable}), so that ranks cost a descent. The bounds are {@code zset-max-listpack-entries} and
- * {@code zset-max-listpack-value}; a sorted set that became large stays so.
+ * The sorted set type: members ordered by score, then by their bytes. A small sorted set is a
+ * listpack of member/score pairs ({@link ScoredPack}, {@link Packed}). A large one is a dict plus a
+ * counted tree over the same items ({@link ScoredTable}), so a rank lookup takes one tree descent.
+ * The limits are {@code zset-max-listpack-entries} and {@code zset-max-listpack-value}; a large
+ * sorted set is never converted back.
  *
- * <p>A sorted set is never empty: who removes the last member deletes the key. A method that
- * returns an entry may have moved it. Members passed in must not lie inside the sorted set.
+ * <p>A sorted set is never empty: the caller must delete the key after removing the last member. A
+ * method that returns an entry may have relocated it. Member arguments must not point into the
+ * sorted set.
  *
- * <p>Ranks count from 0 for the lowest score. Owned by: executor thread.
+ * <p>Rank 0 has the lowest score. Owned by: executor thread.
  */
 public final class SortedSetType extends PackedOrTable {
   static final int LISTPACK = 0;
@@ -69,7 +70,7 @@ public final class SortedSetType extends PackedOrTable {
     return isTable(entry) ? ItemTable.size(entry) : ScoredPack.size(Packed.address(entry));
   }
 
-  /** Whether a member is there; {@link #score()} then tells its score. */
+  /** Whether the member exists; if so, {@link #score()} returns its score. */
   public boolean find(long entry, long address, int length) {
     if (isTable(entry)) {
       table.open(entry);
@@ -134,10 +135,10 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /**
-   * Number of members before a place in the order of members, in a sorted set whose members have
-   * one and the same score. Where scores differ the answer means little, as in Redis.
+   * Counts the members before a lexicographic bound. As in Redis, the result is meaningful only if
+   * all members have the same score.
    *
-   * @param from that many are known to be before it
+   * @param from number of members already known to precede the bound
    */
   public long countBefore(long entry, MemberPlace place, long from) {
     if (!isTable(entry)) {
@@ -147,12 +148,12 @@ public final class SortedSetType extends PackedOrTable {
     return Math.max(from, table.tree.countBefore(place));
   }
 
-  /** A cursor for sorted sets of this type. */
+  /** Creates an unpositioned cursor. */
   public SortedSetCursor cursor() {
     return new SortedSetCursor(pack);
   }
 
-  /** Puts a cursor on the member of a rank; false when there is none. */
+  /** Positions the cursor at a rank; returns false if it is out of range. */
   public boolean at(long entry, long rank, SortedSetCursor cursor) {
     if (isTable(entry)) {
       table.open(entry);
@@ -162,7 +163,7 @@ public final class SortedSetType extends PackedOrTable {
     return cursor.onListpack(lp, rank < 0 ? 0 : ScoredPack.at(lp, rank));
   }
 
-  /** Shows every member: of a small sorted set in order, of a large one in none. */
+  /** Visits every member: in sort order for a listpack, otherwise in unspecified order. */
   public void forEach(long entry, ScoredMemberVisitor to) {
     if (isTable(entry)) {
       visitor = to;
@@ -187,8 +188,8 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /**
-   * One step of a scan that meets every member present throughout it at least once; a small sorted
-   * set is shown in one step.
+   * Runs one scan step. A full scan visits every member that is present for its whole duration at
+   * least once. A small sorted set is scanned in a single step.
    *
    * @return the next cursor, 0 at the end
    */
@@ -202,12 +203,12 @@ public final class SortedSetType extends PackedOrTable {
     return table.dict.scan(cursor, showItem);
   }
 
-  // Changing
+  // Writing
 
   /**
-   * A new sorted set without members under a key that is absent; at least one member must follow.
+   * Creates an empty sorted set under a key that does not exist. The caller must then add a member.
    *
-   * @param firstLength length of the first member to come, which decides the form it begins in
+   * @param firstLength length of the first member, which determines the initial encoding
    * @return the entry
    */
   public long create(
@@ -221,7 +222,7 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /**
-   * Adds a member that is absent.
+   * Adds a member, which must not be present yet.
    *
    * @return the entry
    */
@@ -250,7 +251,7 @@ public final class SortedSetType extends PackedOrTable {
     return current;
   }
 
-  /** Whether a listpack of so many members, the longest so long, is what the settings allow. */
+  /** Whether a sorted set of these dimensions is within the configured listpack limits. */
   boolean fits(long members, long longest, long bytes) {
     return members <= settings.zsetMaxListpackEntries()
         && longest <= settings.zsetMaxListpackValue()
@@ -258,7 +259,7 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /**
-   * Gives a member that is there another score.
+   * Updates the score of an existing member.
    *
    * @return the entry
    */
@@ -284,7 +285,7 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /**
-   * Removes a member that is there. Who removes the last one deletes the key.
+   * Removes an existing member. The caller must delete the key if the set becomes empty.
    *
    * @return the entry
    */
@@ -302,7 +303,7 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /**
-   * Removes the members of consecutive ranks. Who removes all deletes the key instead.
+   * Removes the members in a rank range. To remove all members, delete the key instead.
    *
    * @return the entry
    */
@@ -319,7 +320,7 @@ public final class SortedSetType extends PackedOrTable {
     return packed.shrink(database, entry, hash, Listpack.bytes(lp));
   }
 
-  /** Turns a small sorted set into a large one, which stays open. */
+  /** Converts a listpack to a table and leaves the table open. */
   private long convert(Database database, long entry, long hash) {
     database.aboutToChange(hash);
     fill(table, Packed.address(entry));
@@ -328,7 +329,9 @@ public final class SortedSetType extends PackedOrTable {
     return converted;
   }
 
-  /** Makes a table of what a listpack holds. False, and no table, when a member is there twice. */
+  /**
+   * Builds a table from a listpack. On a duplicate member, discards the table and returns false.
+   */
   boolean fill(ScoredTable into, long lp) {
     into.create(ScoredPack.size(lp));
     for (int pos = Listpack.first(lp); pos != 0; pos = ScoredPack.next(lp, pos)) {
@@ -346,12 +349,11 @@ public final class SortedSetType extends PackedOrTable {
     return true;
   }
 
-  /** A collector of members that become a sorted set in the end. */
   public SortedSetBuilder builder() {
     return new SortedSetBuilder(this, new ScoredTable(memory, walks), pack, memory);
   }
 
-  /** Makes a key hold a table, which is its own from then on. */
+  /** Stores a table under a key, which takes ownership of it. */
   long put(
       Database database,
       long keyAddress,
@@ -373,7 +375,7 @@ public final class SortedSetType extends PackedOrTable {
     return entry;
   }
 
-  /** Makes a key hold a listpack's copy. */
+  /** Stores a copy of a listpack under a key. */
   long put(Database database, long keyAddress, int keyLength, long hash, long lp, long expireAt) {
     return packed.create(
         database,
@@ -387,12 +389,11 @@ public final class SortedSetType extends PackedOrTable {
         expireAt);
   }
 
-  /** Whether a sorted set is small. */
   public boolean isListpack(long entry) {
     return !isTable(entry);
   }
 
-  /** Whether a small sorted set keeps this score as a whole number. */
+  /** Whether the listpack encoding stores this score as an integer. */
   public static boolean isKeptAsNumber(double score) {
     return ScoredPack.isWhole(score);
   }
@@ -415,7 +416,7 @@ public final class SortedSetType extends PackedOrTable {
     return settings;
   }
 
-  // As a type of value
+  // ValueType implementation
 
   @Override
   public String name() {

@@ -1,4 +1,4 @@
-/** Sorted sets, with their RDB forms. */
+/** The sorted set type and its RDB encodings. */
 @NullMarked
 package dev.millrace.engine.value.sortedset;
 

@@ -9,9 +9,10 @@ import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.struct.TreeCursor;
 
 /**
- * Blocks in the order of the IDs they begin with (two longs, time and number): a stream's nodes, or
- * what is pending in a group or with a consumer. One object is pointed by {@link #open} at any of
- * the trees that are kept off-heap; what changes one is written back at once.
+ * A tree of blocks ordered by the stream ID at the start of each block (two longs: milliseconds and
+ * sequence). It holds a stream's nodes, or the pending entries of a group or consumer. This object
+ * is a reusable view: {@link #open} points it at an off-heap tree, and changes are written back
+ * immediately.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,7 +23,9 @@ final class IdTree {
   private long stream;
   private long state;
 
-  /** The second half of the ID looked for; the first is the tree's order prefix. */
+  /**
+   * Search key for the sequence part of an ID; the milliseconds part is the tree's order prefix.
+   */
   private static final class Sought implements Tree.Target {
     long sequence;
 
@@ -51,10 +54,10 @@ final class IdTree {
   }
 
   /**
-   * Turns to one of the stored trees.
+   * Points this view at a stored tree.
    *
-   * @param ofStream the stream whose memory it counts to
-   * @param atState where the tree is stored
+   * @param ofStream the stream that the tree's memory is accounted to
+   * @param atState address of the tree state
    */
   IdTree open(long ofStream, long atState) {
     stream = ofStream;
@@ -101,17 +104,17 @@ final class IdTree {
     return cursor.previous() ? cursor.item() : 0;
   }
 
-  /** The block after the one answered last, or 0; only when nothing changed the tree since. */
+  /** The block after the last one returned, or 0. The tree must not have changed in between. */
   long next() {
     return cursor.next() ? cursor.item() : 0;
   }
 
-  /** The block before the one answered last, or 0; only when nothing changed the tree since. */
+  /** The block before the last one returned, or 0. The tree must not have changed in between. */
   long previous() {
     return cursor.previous() ? cursor.item() : 0;
   }
 
-  /** Adds a block; false when one with that ID is there. */
+  /** Adds a block; returns false if its ID already exists. */
   boolean insert(long block) {
     long before = tree.memoryBytes();
     boolean added = tree.insert(prefix(millisOf(block)), block);
@@ -119,7 +122,7 @@ final class IdTree {
     return added;
   }
 
-  /** Takes a block out, which is the caller's to free. */
+  /** Removes a block. The caller must free it. */
   void remove(long block) {
     long before = tree.memoryBytes();
     boolean removed = tree.remove(prefix(millisOf(block)), block);
@@ -128,8 +131,8 @@ final class IdTree {
   }
 
   /**
-   * Puts the new address of a moved block in the place of the one that {@link #first}, {@link
-   * #find}'s siblings or {@link #next} answered last.
+   * Records the new address of the block last returned by a cursor method such as {@link #first} or
+   * {@link #next}. {@link #find} does not move the cursor.
    */
   void moved(long newBlock) {
     tree.replace(cursor.rank(), newBlock);
@@ -137,7 +140,7 @@ final class IdTree {
   }
 
   /**
-   * Frees a part of the tree and of what is in it; it is good for nothing else afterwards.
+   * Frees part of the tree and its blocks. Afterwards the tree may only be freed further.
    *
    * @return whether more remains
    */

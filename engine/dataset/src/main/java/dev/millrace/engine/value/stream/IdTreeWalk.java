@@ -8,17 +8,17 @@ import dev.millrace.engine.value.SliceSink;
 import dev.millrace.engine.value.ValueSink;
 
 /**
- * A walk over the blocks that an {@link IdTree} has at one instant, in the order of their IDs,
- * while the tree goes on changing.
+ * Iterates in ID order over a point-in-time snapshot of an {@link IdTree} while the tree keeps
+ * changing. A block is <em>owed</em> if it belongs to the snapshot and has not been saved yet.
  *
- * <p>Each ID ahead of the walk at which the tree has changed since the cut has a <em>note</em>: the
- * ID, and the address of a block with the content of the cut, or 0 if nothing is owed there. The
- * walk merges the notes with the tree, and frees each note as it passes it.
+ * <p>Each unvisited ID that has changed since the snapshot point has a <em>note</em>: the ID, and
+ * the address of a block with the original content, or 0 if there is nothing to save. The walk
+ * merges the notes with the tree, and frees each note as it passes it.
  *
  * <p>Owned by: executor thread.
  */
 final class IdTreeWalk implements Walk {
-  /** Writes one block in RDB's form. */
+  /** Writes one block in RDB format. */
   @FunctionalInterface
   interface Form {
     void save(long block, ValueSink to);
@@ -37,16 +37,16 @@ final class IdTreeWalk implements Walk {
   private final StreamId passed = new StreamId();
   private boolean begun;
 
-  /** Where the tree is stored. It is read only while it {@link #unchanged has owed blocks}. */
+  /** Address of the tree state. Read only while {@link #unchanged} is nonzero. */
   private long state;
 
-  /** How many owed blocks the tree still has as they were at the cut. */
+  /** Number of unsaved blocks in the tree that are unchanged since the snapshot point. */
   private long unchanged;
 
-  /** Where the tree of notes is stored; 0 before the first note. */
+  /** Address of the notes tree; 0 until the first note is added. */
   private long notes;
 
-  /** Makes the cut of a tree that is not empty, and leaves a gap for its blocks. */
+  /** Starts a snapshot of a non-empty tree, and reserves a gap in the output for its blocks. */
   IdTreeWalk(StreamWalks walks, long state, SliceSink sink, Form form) {
     this.walks = walks;
     this.memory = walks.memory;
@@ -63,7 +63,7 @@ final class IdTreeWalk implements Walk {
     state = newState;
   }
 
-  /** A block has entered the tree. */
+  /** Called after a block is inserted into the tree. */
   void added(long block) {
     if (isOwed(block)) {
       note(block, 0);
@@ -80,9 +80,7 @@ final class IdTreeWalk implements Walk {
     }
   }
 
-  /**
-   * Saves a large block that is about to be changed; copies of those would cost too much memory.
-   */
+  /** Saves a large block before it is modified, because copying it would use too much memory. */
   void saveNow(long block) {
     if (isOwed(block)) {
       place(block);
@@ -92,7 +90,7 @@ final class IdTreeWalk implements Walk {
     }
   }
 
-  /** Takes over a block that has left the tree if it is still owed; returns whether it did. */
+  /** Takes ownership of a removed block if it still has to be saved; returns whether it did. */
   boolean adopt(long block) {
     if (!isOwed(block)) {
       return false;
@@ -155,8 +153,8 @@ final class IdTreeWalk implements Walk {
         }
         form.save(owed, sink);
       }
-      // A block that was saved out of turn has a place of its own, so what follows it needs one
-      // too.
+      // After a block that was saved out of order, the next block must set its output position
+      // again.
       placed = owed != 0;
       left -= owed == 0 ? NOTE_BYTES : memory.accountedBytesOf(owed);
       pass(noted ? note : block);

@@ -9,10 +9,10 @@ import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.struct.TreeCursor;
 
 /**
- * Blocks in the order of the names they carry, bytes compared unsigned: a stream's groups, or a
- * group's consumers. Such a block begins with the length of its name and the name's place in the
- * block, an int each. One object is pointed by {@link #open} at any of the trees that are kept
- * off-heap; what changes one is written back at once.
+ * A tree of blocks ordered by name (unsigned byte comparison): a stream's groups, or a group's
+ * consumers. Each block starts with two ints, the length of its name and the name's offset in the
+ * block. This object is a reusable view: {@link #open} points it at an off-heap tree, and changes
+ * are written back immediately.
  *
  * <p>Owned by: executor thread.
  */
@@ -41,7 +41,7 @@ final class NameTree {
                 Memory.compare(nameOf(item), lengthOf(item), nameOf(other), lengthOf(other)));
   }
 
-  /** Writes the beginning of a block whose name starts so far from the block's start. */
+  /** Writes the block header and copies the name to {@code offset} within the block. */
   static void name(long block, int offset, long address, int length) {
     Memory.putInt(block, length);
     Memory.putInt(block + 4, offset);
@@ -56,7 +56,9 @@ final class NameTree {
     return Memory.getInt(block);
   }
 
-  /** The first eight bytes, so that most names are told apart by a number. */
+  /**
+   * Packs the first eight bytes into a long, so that most names need only an integer comparison.
+   */
   private static long prefix(long address, int length) {
     long prefix = 0;
     for (int i = 0; i < 8; i++) {
@@ -65,7 +67,7 @@ final class NameTree {
     return prefix ^ Long.MIN_VALUE;
   }
 
-  /** Turns to one of the stored trees, whose memory counts to {@code ofStream}. */
+  /** Points this view at a stored tree, whose memory is accounted to {@code ofStream}. */
   NameTree open(long ofStream, long atState) {
     stream = ofStream;
     state = atState;
@@ -100,7 +102,9 @@ final class NameTree {
     return tree.last(cursor) ? cursor.item() : 0;
   }
 
-  /** The block after this one, which may have been opened long before other trees were. */
+  /**
+   * The successor of a block, or 0. Seeks by name, so other trees may have been opened in between.
+   */
   long after(long block) {
     sought.address = nameOf(block);
     sought.length = lengthOf(block);
@@ -117,7 +121,7 @@ final class NameTree {
     stored(before);
   }
 
-  /** Takes a block out, which is the caller's to free. */
+  /** Removes a block. The caller must free it. */
   void remove(long block) {
     long before = tree.memoryBytes();
     boolean removed = tree.remove(prefix(nameOf(block), lengthOf(block)), block);
@@ -125,7 +129,7 @@ final class NameTree {
     stored(before);
   }
 
-  /** Frees a part of the tree and of what is in it; whether more remains. */
+  /** Frees part of the tree and its blocks; returns whether more remains. */
   boolean freeSome(long effort, EntryVisitor free) {
     boolean more = tree.freeSome(effort, free);
     if (!more) {

@@ -1,9 +1,9 @@
 package dev.millrace.engine.value.stream;
 
 /**
- * How many nodes Redis's compressed radix tree has over the IDs of a stream's nodes, which XINFO
- * STREAM tells: a node where IDs part, one for each run of bytes without a choice, one for each
- * end. It is kept up to date by the difference one ID makes, which its neighbours tell.
+ * Computes how many nodes Redis's compressed radix tree would have for the IDs of a stream's nodes,
+ * as reported by XINFO STREAM: one per branch point, one per non-branching run of bytes, and one
+ * per leaf. The count is updated incrementally from the neighbours of each added or removed ID.
  */
 final class RadixShape {
   private static final int ID_BYTES = 16;
@@ -12,17 +12,17 @@ final class RadixShape {
   private final StreamId high = new StreamId();
 
   /**
-   * How many radix nodes more there are with an ID than without it.
+   * Returns the number of radix nodes that inserting an ID adds.
    *
-   * @param others the IDs without that one
+   * @param others all IDs except the given one
    */
   int difference(IdTree others, long millis, long sequence) {
     long before = others.floor(millis, sequence);
     long behind = others.ceiling(millis, sequence);
     if (before == 0 && behind == 0) {
-      return 1; // a run and an end, where an empty root was
+      return 1; // a run and a leaf replace the empty root
     }
-    // Where the ID parts from its nearest neighbour.
+    // Depth at which the ID branches off from its nearest neighbour.
     int depth = Math.max(shared(before, millis, sequence), shared(behind, millis, sequence));
     range(depth, millis, sequence);
     long first = others.ceiling(low.millis, low.sequence);
@@ -33,7 +33,7 @@ final class RadixShape {
     int lower =
         first == last ? ID_BYTES : shared(first, IdTree.millisOf(last), IdTree.sequenceOf(last));
     if (lower == depth) {
-      return added; // others part there already
+      return added; // the branch node already exists
     }
     int upper =
         Math.max(shared(outerBefore, millis, sequence), shared(outerBehind, millis, sequence));
@@ -45,7 +45,10 @@ final class RadixShape {
     return to > from ? 1 : 0;
   }
 
-  /** Sets the bounds of the IDs that begin with so many bytes of this one. */
+  /**
+   * Sets the bounds of the range of IDs that share their first {@code bytes} bytes with the given
+   * ID.
+   */
   private void range(int bytes, long millis, long sequence) {
     long keptOfMillis = bytes >= 8 ? -1 : bytes == 0 ? 0 : -1L << (64 - 8 * bytes);
     long keptOfSequence = bytes <= 8 ? 0 : -1L << (128 - 8 * bytes);
@@ -53,7 +56,9 @@ final class RadixShape {
     high.set(millis | ~keptOfMillis, sequence | ~keptOfSequence);
   }
 
-  /** How many bytes a block's ID begins with that this ID begins with too; -1 for no block. */
+  /**
+   * Length in bytes of the common prefix of the block's ID and the given ID; -1 if the block is 0.
+   */
   private static int shared(long block, long millis, long sequence) {
     if (block == 0) {
       return -1;

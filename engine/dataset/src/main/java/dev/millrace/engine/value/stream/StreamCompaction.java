@@ -14,7 +14,7 @@ import dev.millrace.engine.struct.Relocation;
  * <p>Owned by: executor thread.
  */
 final class StreamCompaction {
-  // The parts of the cursor, in order.
+  // Compaction phases, in order.
   private static final int HEAD = 0;
   private static final int NODES = 1;
   private static final int GROUPS = 2;
@@ -24,8 +24,9 @@ final class StreamCompaction {
   private static final int TREES_OF_CONSUMERS = 6;
 
   /**
-   * Each pending entry refers to its consumer, and all must follow it in one step. A consumer with
-   * more stays in place; its block is less than 2 % of what it holds.
+   * Moving a consumer means updating the pointer in each of its pending entries within one step. A
+   * consumer with more pending entries than this is not moved; its block is less than 2 % of its
+   * memory.
    */
   private static final int FOLLOWING_MAX = 128;
 
@@ -101,7 +102,7 @@ final class StreamCompaction {
     }
   }
 
-  /** Opened for no stream, because a move does not change how much memory a stream has. */
+  /** Opens the tree without memory accounting, because moving a block does not change its size. */
   private IdTree pendingOf(long consumer) {
     return ofConsumer.open(0, consumer + StreamConsumer.PENDING);
   }
@@ -114,7 +115,7 @@ final class StreamCompaction {
     if (!mover.shouldMove(pending)) {
       return pending;
     }
-    // The search reads the entry, so it comes before the move.
+    // Search before moving, because the search reads the entry.
     IdTree tree = pendingOf(consumer);
     long found = tree.ceiling(StreamPending.millis(pending), StreamPending.sequence(pending));
     assert found == pending : "a pending entry that its consumer does not have";

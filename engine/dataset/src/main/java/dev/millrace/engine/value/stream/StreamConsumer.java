@@ -4,8 +4,8 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.struct.Tree;
 
 /**
- * A consumer of a group: when it was last heard of, and what it has not acknowledged. One block;
- * its address names the consumer during a command.
+ * Layout of a consumer in a consumer group: its activity times and its unacknowledged entries. It
+ * is a single block, whose address identifies the consumer during a command.
  *
  * <pre>
  *   0 int length of the name   4 int where the name begins   8 long seen, Unix milliseconds
@@ -41,22 +41,22 @@ public final class StreamConsumer {
     return NameTree.lengthOf(consumer);
   }
 
-  /** When a command last named it, in Unix milliseconds. */
+  /** When a command last used this consumer, in Unix milliseconds. */
   public static long seenMillis(long consumer) {
     return Memory.getLong(consumer + SEEN);
   }
 
-  /** Notes when a command named it. */
+  /** Sets the consumer's seen time. */
   public static void seen(long consumer, long millis) {
     Memory.putLong(consumer + SEEN, millis);
   }
 
-  /** How many entries it has not acknowledged. */
+  /** Number of entries that the consumer has not acknowledged. */
   public static long pending(long consumer) {
     return IdTree.size(consumer + PENDING);
   }
 
-  /** When it last received an entry, in Unix milliseconds, or {@link #NEVER}. */
+  /** When the consumer last received an entry, in Unix milliseconds, or {@link #NEVER}. */
   public static long activeMillis(long consumer) {
     return Memory.getLong(consumer + ACTIVE);
   }
@@ -65,7 +65,7 @@ public final class StreamConsumer {
     Memory.putLong(consumer + ACTIVE, millis);
   }
 
-  /** Whether it exists only to hold {@link StreamPending#isReleased released} entries. */
+  /** Whether the consumer exists only to hold {@link StreamPending#isReleased released} entries. */
   public static boolean isPlaceholder(long consumer) {
     return nameLength(consumer) == 0 && seenMillis(consumer) == 0;
   }

@@ -5,7 +5,8 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
 
 /**
- * Walks over the entries of a stream in a range of IDs, either way, without the deleted ones.
+ * Iterates forward or backward over the entries of a stream in an ID range, skipping deleted
+ * entries.
  *
  * <pre>
  *   cursor.forward(stream, from, to);
@@ -17,8 +18,8 @@ import dev.millrace.engine.struct.Listpack;
  *   }
  * </pre>
  *
- * <p>Made once and used again and again. A change of the stream ends its use; groups and what is
- * pending may change meanwhile. Owned by: executor thread.
+ * <p>The cursor is reusable. Modifying the stream's entries invalidates it; modifying groups or
+ * pending entries does not. Owned by: executor thread.
  */
 public final class StreamCursor {
   private final IdTree nodes;
@@ -35,10 +36,13 @@ public final class StreamCursor {
   private int firstName;
   private int firstEntry;
 
-  /** Forward: the next entry. Backward: the last element of the one before. 0: the node is done. */
+  /**
+   * Position of the next entry (forward) or of the previous entry's last element (backward); 0 at
+   * the end of the node.
+   */
   private int at;
 
-  /** Whether {@link #next} stopped on an entry, which is not passed yet. */
+  /** Whether the cursor is still on the entry returned by {@link #next}. */
   private boolean onEntry;
 
   private long millis;
@@ -47,7 +51,7 @@ public final class StreamCursor {
   private boolean sameFields;
   private int fields;
 
-  /** Fields that {@link #read} has not passed. */
+  /** Number of fields that {@link #read} has not consumed yet. */
   private int left;
 
   private int name;
@@ -57,7 +61,7 @@ public final class StreamCursor {
     nodes = new IdTree(memory);
   }
 
-  /** Before the first entry of a range, both ends of which belong to it. */
+  /** Positions the cursor before the first entry of an inclusive range. */
   public void forward(
       long stream, long fromMillis, long fromSequence, long toMillis, long toSequence) {
     range(fromMillis, fromSequence, toMillis, toSequence);
@@ -70,7 +74,7 @@ public final class StreamCursor {
     enter();
   }
 
-  /** Behind the last entry of a range. */
+  /** Positions the cursor after the last entry of an inclusive range. */
   public void backward(
       long stream, long fromMillis, long fromSequence, long toMillis, long toSequence) {
     range(fromMillis, fromSequence, toMillis, toSequence);
@@ -80,7 +84,7 @@ public final class StreamCursor {
     enter();
   }
 
-  /** Before the entry with this ID. */
+  /** Restricts the range to one ID and positions the cursor before it. */
   public void exactly(long stream, long idMillis, long idSequence) {
     forward(stream, idMillis, idSequence, idMillis, idSequence);
   }
@@ -119,7 +123,7 @@ public final class StreamCursor {
     return element.integer();
   }
 
-  /** Goes to the next entry of the range, if there is one. */
+  /** Moves to the next entry in the range; returns false if there is none. */
   public boolean next() {
     if (onEntry && !backward) {
       passEntry();
@@ -132,7 +136,8 @@ public final class StreamCursor {
         continue;
       }
       boolean deleted = backward ? stepBackward() : readHead(at);
-      // A deleted entry's ID may be above those behind it: XSETID can set the last ID back.
+      // A deleted entry may have a higher ID than later entries, because XSETID can lower the last
+      // ID.
       if (!deleted && (backward ? isBefore() : isBehind())) {
         node = 0;
         return false;
@@ -156,7 +161,7 @@ public final class StreamCursor {
     return StreamId.compare(millis, sequence, toMillis, toSequence) > 0;
   }
 
-  /** Reads the entry before {@link #at}, which is the last element of it; whether it is deleted. */
+  /** Reads the entry whose last element is {@link #at}; returns whether it is deleted. */
   private boolean stepBackward() {
     int pos = at;
     for (long parts = integer(at); parts > 0; parts--) {
@@ -170,7 +175,7 @@ public final class StreamCursor {
     at = skip(value, left * (sameFields ? 1 : 2) + 1);
   }
 
-  /** Reads what stands before an entry's fields; whether it is deleted. */
+  /** Reads an entry's header; returns whether the entry is deleted. */
   private boolean readHead(int pos) {
     flagsPosition = pos;
     long flags = integer(pos);
@@ -220,12 +225,12 @@ public final class StreamCursor {
     value = Listpack.next(lp, value);
   }
 
-  /** The node of the entry. */
+  /** The node that contains the current entry. */
   long node() {
     return node;
   }
 
-  /** Where in its node's listpack the entry begins. */
+  /** Start position of the current entry in its node's listpack. */
   int flagsPosition() {
     return flagsPosition;
   }

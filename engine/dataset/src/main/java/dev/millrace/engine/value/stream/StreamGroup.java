@@ -4,22 +4,22 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.struct.Tree;
 
 /**
- * A consumer group of a stream: how far it has read, what was read and not acknowledged, and its
- * consumers. One block; its address names the group during a command.
+ * Layout of a consumer group: its read position, pending entries and consumers. It is a single
+ * block, whose address identifies the group during a command.
  *
  * <pre>
- *   0 int length of the name    4 int where the name begins
+ *   0 int name length           4 int name offset
  *   8 last ID delivered        24 long entries read, or -1
  *  32 tree of pending entries by ID
  *  64 tree of consumers by name
- *  96 {@link StreamIdleIndex}, only if the name begins behind it
+ *  96 {@link StreamIdleIndex}, only if the name offset is 128
  *  96 or 128 name
  * </pre>
  *
  * <p>Owned by: executor thread.
  */
 public final class StreamGroup {
-  /** How many entries were read, when that cannot be told. */
+  /** Value of the entries-read counter when it cannot be determined. */
   public static final long UNKNOWN = -1;
 
   static final int PENDING = 32;
@@ -83,7 +83,7 @@ public final class StreamGroup {
     return NameTree.size(group + CONSUMERS);
   }
 
-  /** How many entries the group has still to read, or {@link #NO_LAG}. */
+  /** Number of entries that the group has not read yet, or {@link #NO_LAG}. */
   public static long lag(long stream, long group) {
     long added = StreamHead.added(stream);
     if (added == 0) {
@@ -96,18 +96,20 @@ public final class StreamGroup {
     return read == UNKNOWN ? NO_LAG : added - read;
   }
 
-  /** What {@link #lag} answers when it cannot be told; a lag itself may be negative. */
+  /**
+   * Returned by {@link #lag} when the lag is unknown. Not -1, because a real lag may be negative.
+   */
   public static final long NO_LAG = Long.MIN_VALUE;
 
   /**
-   * Notes that an entry above the last one was delivered: the last ID is its, and the count of
-   * entries read goes on where it can.
+   * Records the delivery of a new entry: advances the last delivered ID and, where possible, the
+   * entries-read counter.
    */
   public static void delivered(long stream, long group, long millis, long sequence) {
     long read = entriesRead(group);
     if (read != UNKNOWN && !StreamHead.hasGapsFrom(stream, millis, sequence)) {
       entriesRead(group, read + 1);
-    } else if (StreamHead.added(stream) != 0) { // XSETID may have brought it to where it wraps
+    } else if (StreamHead.added(stream) != 0) { // XSETID may have set the counter so high that it wrapped around
       entriesRead(group, StreamHead.addedUpTo(stream, millis, sequence));
     }
     last(group, millis, sequence);

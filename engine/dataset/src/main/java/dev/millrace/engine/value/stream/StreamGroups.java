@@ -5,9 +5,8 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Tree;
 
 /**
- * The consumer groups of streams: finds, makes and deletes groups, consumers and pending entries,
- * each of which is named by the address of its block. Call {@link StreamType#forWriting} before a
- * change.
+ * Finds, creates and deletes consumer groups, consumers and pending entries, each identified by the
+ * address of its block. Call {@link StreamType#forWriting} before any modification.
  *
  * <p>Owned by: executor thread.
  */
@@ -50,7 +49,7 @@ public final class StreamGroups {
     return groupsOf(stream).after(group);
   }
 
-  /** A new group, whose name must be absent. */
+  /** Creates a group. The name must not exist yet. */
   public long create(
       long stream,
       long nameAddress,
@@ -68,9 +67,9 @@ public final class StreamGroups {
   }
 
   /**
-   * Gives a group its {@link StreamIdleIndex} unless it has one.
+   * Builds the group's {@link StreamIdleIndex} if it has none.
    *
-   * @return the group, which moves to a larger block when it gets the index
+   * @return the group, which moves to a larger block when the index is added
    */
   public long indexed(long stream, long group) {
     if (StreamGroup.isIndexed(group)) {
@@ -98,7 +97,7 @@ public final class StreamGroups {
     }
   }
 
-  /** Takes a group out of its stream: what is left of it is freed by {@link #freeSome}. */
+  /** Unlinks a group from its stream; {@link #freeSome} frees its contents. */
   void remove(long stream, long group) {
     groupsOf(stream).remove(group);
   }
@@ -137,7 +136,7 @@ public final class StreamGroups {
     return consumersOf(stream, group).after(consumer);
   }
 
-  /** A new consumer, whose name must be absent. */
+  /** Creates a consumer. The name must not exist yet. */
   public long createConsumer(
       long stream, long group, long nameAddress, int nameLength, long seenMillis) {
     long consumer = memory.allocate(StreamConsumer.NAME + (long) nameLength);
@@ -153,7 +152,7 @@ public final class StreamGroups {
     return consumer != 0 ? consumer : createConsumer(stream, group, group, 0, 0);
   }
 
-  /** Deletes a consumer with all it has not acknowledged. */
+  /** Deletes a consumer and its pending entries. */
   public void deleteConsumer(long stream, long group, long consumer) {
     IdTree mine = others.open(stream, consumer + StreamConsumer.PENDING);
     for (long pending = mine.last(); pending != 0; pending = mine.last()) {
@@ -169,7 +168,7 @@ public final class StreamGroups {
 
   // Pending entries
 
-  /** What is pending under this ID, or 0. */
+  /** The pending entry with this ID, or 0. */
   public long findPending(long stream, long group, long millis, long sequence) {
     return ids.open(stream, group + StreamGroup.PENDING).find(millis, sequence);
   }
@@ -179,14 +178,14 @@ public final class StreamGroups {
     return ids.open(stream, group + StreamGroup.PENDING).ceiling(millis, sequence);
   }
 
-  /** The first entry pending with a consumer at or after an ID, or 0. */
+  /** The consumer's first pending entry at or after an ID, or 0. */
   public long consumersPendingFrom(long stream, long consumer, long millis, long sequence) {
     return ids.open(stream, consumer + StreamConsumer.PENDING).ceiling(millis, sequence);
   }
 
   /**
-   * The entry that pends after the one a {@code …From} call or this one answered last, or 0; only
-   * when nothing here was called in between.
+   * Continues the iteration started by a {@code …From} method; returns 0 at the end. No other
+   * method of this class may be called in between.
    */
   public long nextPending() {
     return ids.next();
@@ -197,7 +196,7 @@ public final class StreamGroups {
     return ids.open(stream, group + StreamGroup.PENDING).last();
   }
 
-  /** Adds a pending entry that nobody has yet; none with its ID may be there. */
+  /** Creates a pending entry with no consumer. The ID must not be pending already. */
   public long createPending(long stream, long group, long millis, long sequence) {
     long pending = memory.allocate(StreamPending.BYTES);
     StreamPending.create(pending, millis, sequence);
@@ -209,8 +208,8 @@ public final class StreamGroups {
   }
 
   /**
-   * Records the delivery of a pending entry to a consumer, who may have it already. A call does not
-   * disturb {@link #nextPending} if the consumer stays the same.
+   * Records the delivery of a pending entry to a consumer, which may already own it. Does not
+   * invalidate {@link #nextPending} if the consumer is unchanged.
    */
   public void deliver(
       long stream, long group, long pending, long consumer, long atMillis, long deliveries) {
@@ -221,7 +220,7 @@ public final class StreamGroups {
     idle.add(stream, group, pending);
   }
 
-  /** Gives a pending entry to a consumer without updating the group's index. */
+  /** Assigns a pending entry to a consumer without updating the group's index. */
   void assign(long stream, long pending, long consumer) {
     long before = StreamPending.consumer(pending);
     if (before == consumer) {
@@ -236,7 +235,7 @@ public final class StreamGroups {
     walks.added(consumer + StreamConsumer.PENDING, pending);
   }
 
-  /** Ends the pending of an entry: acknowledged, or no longer there. */
+  /** Removes a pending entry that was acknowledged or whose stream entry no longer exists. */
   public void deletePending(long stream, long group, long pending) {
     aboutToRemove(group, pending);
     idle.remove(stream, group, pending);
@@ -256,10 +255,10 @@ public final class StreamGroups {
     }
   }
 
-  // The end
+  // Freeing and copying
 
   /**
-   * Frees a part of a stream's groups; the stream is out of reach.
+   * Incrementally frees the groups of an unreachable stream.
    *
    * @return whether more remains
    */
@@ -276,7 +275,7 @@ public final class StreamGroups {
   }
 
   /**
-   * Frees a part of what a group holds, but not its block; the group is out of reach.
+   * Incrementally frees the contents of an unreachable group, but not the group's own block.
    *
    * @return whether more remains
    */
@@ -289,7 +288,7 @@ public final class StreamGroups {
     if (consumer == 0) {
       return false;
     }
-    // What pended with it is free already: only the tree is left.
+    // The consumer's pending entries are already freed; only its tree remains.
     if (!ids.open(stream, consumer + StreamConsumer.PENDING).freeSome(effort, item -> {})) {
       consumersOf(stream, group).remove(consumer);
       memory.free(consumer);
@@ -297,12 +296,12 @@ public final class StreamGroups {
     return true;
   }
 
-  /** About how many frees a group takes. */
+  /** Approximate number of deallocations needed to free a group. */
   static long freeEffort(long group) {
     return 2 * StreamGroup.pending(group) + StreamGroup.consumers(group);
   }
 
-  /** Copies a group with all it has into another stream, where its name is absent. */
+  /** Deep-copies a group to another stream, which must have no group of that name. */
   void copy(long stream, long group, long to) {
     long copy =
         create(
@@ -343,7 +342,9 @@ public final class StreamGroups {
     }
   }
 
-  /** Memory is accounted as a group leaves its stream with all it has. */
+  /**
+   * Total memory of a group and its contents, for accounting when it is removed from its stream.
+   */
   long usedBytes(long stream, long group) {
     long bytes = memory.accountedBytesOf(group) + Memory.getLong(group + StreamGroup.PENDING + 16);
     bytes += Memory.getLong(group + StreamGroup.CONSUMERS + 16) + StreamIdleIndex.usedBytes(group);

@@ -4,18 +4,18 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.struct.Tree;
 
 /**
- * What a stream is beside its entries: one block, whose address is the entry's inline value, and by
- * which a stream is named here.
+ * Layout of a stream's header block. Its address is the inline value of the key's entry, and
+ * identifies the stream in this package.
  *
  * <pre>
  *   0 long entries            8 last ID            24 first ID            40 largest ID deleted
- *  56 long entries ever added                      64 long bytes outside the entry, this block too
+ *  56 long entries ever added                      64 long external bytes, including this block
  *  72 tree of nodes by ID   104 tree of groups by name
- * 136 long nodes a radix tree of the nodes' IDs would have, which XINFO tells
- * 144 long its {@link StreamProducers}, or 0
+ * 136 long node count of the equivalent radix tree, for XINFO
+ * 144 long address of {@link StreamProducers}, or 0
  * </pre>
  *
- * <p>An ID is two longs, time and number. Owned by: executor thread.
+ * <p>An ID is two longs: milliseconds and sequence. Owned by: executor thread.
  */
 public final class StreamHead {
   static final int BYTES = 152;
@@ -29,12 +29,12 @@ public final class StreamHead {
   private static final int USED = 64;
   private static final int RADIX = GROUPS + Tree.STATE_BYTES;
 
-  /** Where the address of the idempotency state is. */
+  /** Offset of the pointer to the idempotency state. */
   static final int PRODUCERS = RADIX + Long.BYTES;
 
   private StreamHead() {}
 
-  /** Writes the head of a stream in which nothing ever was. */
+  /** Initializes the header of a new, empty stream. */
   static void create(long stream) {
     Memory.fill(stream, BYTES, (byte) 0);
     Memory.putLong(stream + RADIX, 1);
@@ -57,13 +57,13 @@ public final class StreamHead {
     return Memory.getLong(stream + LAST + 8);
   }
 
-  /** Sets the last ID ever given. */
+  /** Sets the last generated ID. */
   public static void last(long stream, long millis, long sequence) {
     Memory.putLong(stream + LAST, millis);
     Memory.putLong(stream + LAST + 8, sequence);
   }
 
-  /** The last ID ever given, whether that entry is still there or not. */
+  /** Reads the last generated ID, even if that entry has been deleted. */
   public static void last(long stream, StreamId into) {
     into.set(lastMillis(stream), lastSequence(stream));
   }
@@ -89,18 +89,18 @@ public final class StreamHead {
     return Memory.getLong(stream + DELETED + 8);
   }
 
-  /** Sets the largest ID that was deleted from amidst the stream. */
+  /** Sets the largest ID deleted from the middle of the stream. */
   public static void deleted(long stream, long millis, long sequence) {
     Memory.putLong(stream + DELETED, millis);
     Memory.putLong(stream + DELETED + 8, sequence);
   }
 
-  /** Entries added since the stream exists. */
+  /** Number of entries added over the stream's lifetime. */
   public static long added(long stream) {
     return Memory.getLong(stream + ADDED);
   }
 
-  /** Sets how many entries were added since the stream exists. */
+  /** Sets the number of entries added over the stream's lifetime. */
   public static void added(long stream, long entries) {
     Memory.putLong(stream + ADDED, entries);
   }
@@ -115,7 +115,7 @@ public final class StreamHead {
     return Memory.getLong(stream + GROUPS + 8);
   }
 
-  /** How many nodes Redis's radix tree of the same listpacks has. */
+  /** Number of nodes that Redis's radix tree would have for the same listpacks. */
   public static long radixNodes(long stream) {
     return Memory.getLong(stream + RADIX);
   }
@@ -129,7 +129,10 @@ public final class StreamHead {
     return Memory.getLong(stream + USED);
   }
 
-  /** Counts memory to a stream; to none (0) what has left its stream already. */
+  /**
+   * Adjusts a stream's memory accounting. Pass stream 0 for blocks already detached from their
+   * stream.
+   */
   static void use(long stream, long bytes) {
     if (stream == 0) {
       return;
@@ -137,7 +140,7 @@ public final class StreamHead {
     Memory.putLong(stream + USED, Memory.getLong(stream + USED) + bytes);
   }
 
-  /** Whether an entry was deleted at or after an ID: then counting on from there is not exact. */
+  /** Whether an entry at or after the ID was deleted, which makes counting from that ID inexact. */
   static boolean hasGapsFrom(long stream, long millis, long sequence) {
     long deletedMillis = deletedMillis(stream);
     long deletedSequence = deletedSequence(stream);
@@ -150,8 +153,8 @@ public final class StreamHead {
   }
 
   /**
-   * How many entries had been added when the one with this ID was, itself included, as far as that
-   * can be told without looking at the entries; else {@link StreamGroup#UNKNOWN}.
+   * Returns the number of entries ever added up to and including this ID, or {@link
+   * StreamGroup#UNKNOWN} if the header alone does not determine it.
    */
   static long addedUpTo(long stream, long millis, long sequence) {
     long added = added(stream);

@@ -1,19 +1,19 @@
 package dev.millrace.engine.value.stream;
 
 /**
- * The ID of a stream's entry: a time in milliseconds and a number within it, both unsigned 64-bit.
- * A place to read and compute IDs in, made once and used again and again.
+ * A mutable, reusable stream entry ID: a millisecond timestamp and a sequence number, both unsigned
+ * 64-bit.
  *
  * <p>Owned by: executor thread.
  */
 public final class StreamId {
-  /** All bits: the largest value of either half. */
+  /** The maximum unsigned value of either part. */
   public static final long MAX = -1;
 
-  /** Its time. */
+  /** Timestamp in milliseconds. */
   public long millis;
 
-  /** Its number within that time. */
+  /** Sequence number within the millisecond. */
   public long sequence;
 
   public StreamId() {}
@@ -33,12 +33,12 @@ public final class StreamId {
     set(other.millis, other.sequence);
   }
 
-  /** Makes it 0-0, before every entry. */
+  /** Sets the ID to 0-0, which precedes every entry. */
   public void setMin() {
     set(0, 0);
   }
 
-  /** Makes it the last ID there is. */
+  /** Sets the ID to the maximum. */
   public void setMax() {
     set(MAX, MAX);
   }
@@ -59,7 +59,7 @@ public final class StreamId {
     return compare(millis, sequence, other.millis, other.sequence);
   }
 
-  /** Goes to the next ID; false, and unchanged, when it is the last. */
+  /** Advances to the next ID; at the maximum, returns false and leaves it unchanged. */
   public boolean increment() {
     if (isMax()) {
       return false;
@@ -71,7 +71,7 @@ public final class StreamId {
     return true;
   }
 
-  /** Goes to the ID before; false, and unchanged, when it is the first. */
+  /** Steps to the previous ID; at 0-0, returns false and leaves it unchanged. */
   public boolean decrement() {
     if (isMin()) {
       return false;

@@ -8,10 +8,10 @@ import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.struct.TreeCursor;
 
 /**
- * A group's pending entries in the order in which {@code XREADGROUP CLAIM} takes them: released
- * entries in the order of their release, then the others by delivery time and ID. A group gets the
- * index when it first needs it ({@link StreamGroups#indexed}); for any other group, changes do
- * nothing here. The index is neither saved nor copied.
+ * Indexes a group's pending entries in the order in which {@code XREADGROUP CLAIM} claims them:
+ * released entries in release order, then the rest by delivery time and ID. The index is built on
+ * first use ({@link StreamGroups#indexed}); updates are no-ops for a group without an index. It is
+ * neither saved nor copied.
  *
  * <p>Owned by: executor thread.
  */
@@ -40,19 +40,19 @@ public final class StreamIdleIndex {
         : Math.max(0, stored);
   }
 
-  /** The pending entry at a position, counted from the one idle the longest; or 0. */
+  /** The pending entry at a position, or 0. Position 0 has been idle the longest. */
   public long at(long group, long position) {
     return open(group).select(position, cursor) ? cursor.item() : 0;
   }
 
-  /** The rank that puts an entry behind all released entries of the group. */
+  /** The rank that sorts after all released entries of the group. */
   public long nextReleaseRank(long group) {
     open(group).seek(0, Tree.BEFORE_ALL, cursor);
     long last = cursor.previous() ? StreamPending.storedMillis(cursor.item()) : -1;
     return Math.min(last + 1, StreamPending.RELEASE_RANKS - 1);
   }
 
-  /** Adds an entry that has its consumer and delivery time, unless it is in the index already. */
+  /** Adds an entry unless it is already indexed. Its consumer and delivery time must be set. */
   public void add(long stream, long group, long pending) {
     if (StreamGroup.isIndexed(group)) {
       open(group).insert(order(pending), pending);
@@ -73,7 +73,7 @@ public final class StreamIdleIndex {
     return StreamGroup.isIndexed(group) ? open(group).rank(order(pending), pending) : -1;
   }
 
-  /** Follows the entry at a position to its new address. */
+  /** Updates the address of the entry at a position after it has moved. */
   void moved(long group, long position, long pending) {
     open(group).replace(position, pending);
     store(0, group);

@@ -4,9 +4,10 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
 
 /**
- * Whether a sound listpack from a client is the node of a stream: every number where one belongs,
- * every count right, IDs ascending, but for deleted entries, whose IDs XSETID can leave above those
- * behind them. What passes can be walked either way without leaving it.
+ * Validates that a well-formed listpack from a client is a stream node: integers where expected,
+ * correct counts and ascending IDs. Deleted entries are exempt from the order check, because XSETID
+ * can leave their IDs above those of later entries. A valid node can be traversed in both
+ * directions without going out of bounds.
  *
  * <p>Owned by: one thread.
  */
@@ -20,18 +21,18 @@ final class StreamNodeCheck {
   private boolean failed;
   private boolean anyNode;
 
-  /** Begins with another stream, whose nodes come in order. */
+  /** Resets the state for a new stream, whose nodes must be checked in order. */
   void begin() {
     previous.set(0, 0);
     anyNode = false;
   }
 
-  /** Whether no entry that was seen, and is not deleted, lies beyond this ID. */
+  /** Whether this ID is at least that of every live entry checked so far. */
   boolean isLast(long millis, long sequence) {
     return !anyNode || previous.compareTo(millis, sequence) <= 0;
   }
 
-  /** Whether the listpack is a node of that ID, behind all nodes before. */
+  /** Whether the listpack is a valid node with this ID that sorts after all previous nodes. */
   boolean isNode(long listpack, long millis, long sequence) {
     if (anyNode && previous.compareTo(millis, sequence) >= 0) {
       return false;
@@ -64,7 +65,7 @@ final class StreamNodeCheck {
       }
       live--;
       if (id.compareTo(previous) <= 0) {
-        return false; // 0-0 is no entry's ID
+        return false; // also rejects the invalid ID 0-0
       }
       previous.set(id);
     }
@@ -88,7 +89,7 @@ final class StreamNodeCheck {
     return !failed && at != 0 && integer() == parts && !failed;
   }
 
-  /** Reads a number and passes it. */
+  /** Reads an integer and advances past it. */
   private long integer() {
     if (failed || at == 0) {
       failed = true;

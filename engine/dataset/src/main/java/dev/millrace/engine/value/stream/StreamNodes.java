@@ -8,21 +8,21 @@ import dev.millrace.engine.struct.Listpack;
 import dev.millrace.engine.value.EncodingLimits;
 
 /**
- * The nodes that hold a stream's entries: blocks of an ID and a listpack, which has Redis's form
- * byte for byte.
+ * The nodes that hold a stream's entries. Each is a block containing an ID and a listpack that is
+ * byte-for-byte in Redis's format.
  *
  * <pre>
- *   node      | time | number | listpack |          16 bytes of ID: of the first entry it had
+ *   node      | millis | sequence | listpack |      16-byte ID of the node's original first entry
  *   listpack  | master entry | entry | entry | ...
  *   master    | entries | entries deleted | n | field 1 | ... | field n | 0 |
- *   entry     | flags | time less master's | number less master's | content | parts |
- *   content   with SAME_FIELDS: | value 1 | ... | value n |     of the master's fields
+ *   entry     | flags | millis delta | sequence delta | content | parts |    deltas from the node ID
+ *   content   with SAME_FIELDS: | value 1 | ... | value n |     for the master's fields
  *             else:             | n | field 1 | value 1 | ... | field n | value n |
- *   parts     how many elements the entry has before it, to walk backwards
+ *   parts     number of preceding elements in the entry, for reverse traversal
  * </pre>
  *
- * <p>A deleted entry stays, marked, until its node is taken out whole or, in a long stream, {@link
- * #purge purged}. Owned by: executor thread.
+ * <p>A deleted entry remains as a tombstone until its whole node is removed or, in a long stream,
+ * {@link #purge purged}. Owned by: executor thread.
  */
 final class StreamNodes {
   /** Bytes of the ID before the listpack. */
@@ -31,12 +31,15 @@ final class StreamNodes {
   static final int DELETED = 1;
   static final int SAME_FIELDS = 2;
 
-  /** The most that the texts of one entry may be, and the limit of a node without another. */
+  /**
+   * Maximum total size of an entry's fields and values; also the node size limit if none is
+   * configured.
+   */
   static final long TEXT_BYTES_MAX = 1L << 30;
 
   private static final int ENTRY_HEAD = 3;
 
-  /** A stream of fewer nodes keeps its deleted entries, and so the very bytes that Redis has. */
+  /** A stream with fewer nodes keeps its tombstones, and so stays byte-identical to Redis. */
   private static final int PURGED_NODES_MIN = 64;
 
   private final SlabAllocator memory;
@@ -57,7 +60,7 @@ final class StreamNodes {
     return node + ID_BYTES;
   }
 
-  /** The stream's nodes, to look among; good until another stream's are asked for. */
+  /** Opens the stream's node tree. The view is valid until another stream is opened. */
   IdTree of(long stream) {
     return nodes.open(stream, stream + StreamHead.NODES);
   }
@@ -78,12 +81,12 @@ final class StreamNodes {
     walks.aboutToChangeNode(stream + StreamHead.NODES, node);
   }
 
-  /** Adds an entry, whose ID is above every other's. */
+  /** Appends an entry, whose ID must be greater than all existing IDs. */
   void append(long stream, long millis, long sequence, StreamFields fields) {
     of(stream);
     long node = nodes.last();
     boolean sameFields = true;
-    // A node can have this ID though all its entries are deleted: XSETID can set the last ID back.
+    // A node may already have this ID, from a deleted entry, because XSETID can lower the last ID.
     if (node == 0 || (isFull(node, textBytes(fields)) && nodes.find(millis, sequence) == 0)) {
       node = create(stream, millis, sequence, fields);
     } else {
@@ -154,7 +157,9 @@ final class StreamNodes {
     return ENTRY_HEAD + (sameFields ? fields.fields() : 2 * fields.fields() + 1);
   }
 
-  /** A new node of one entry, written but for that entry, for which there is room. */
+  /**
+   * Creates a node with its master entry and space for the first entry, which the caller writes.
+   */
   private long create(long stream, long millis, long sequence, StreamFields fields) {
     int bytes =
         Listpack.EMPTY_BYTES
@@ -187,7 +192,7 @@ final class StreamNodes {
     return node;
   }
 
-  /** Takes in a new node; {@link #of} must be on its stream. */
+  /** Inserts a new node. The stream must have been opened with {@link #of}. */
   boolean link(long stream, long node) {
     int more = shape.difference(nodes, IdTree.millisOf(node), IdTree.sequenceOf(node));
     if (!nodes.insert(node)) {
@@ -199,7 +204,7 @@ final class StreamNodes {
     return true;
   }
 
-  /** Counts one entry more in the last node, and makes room for it; returns the node. */
+  /** Increments the last node's entry count and reserves space for the entry; returns the node. */
   private long count(long stream, long node, int entryBytes) {
     long lp = listpack(node);
     int first = Listpack.first(lp);
@@ -226,7 +231,7 @@ final class StreamNodes {
   }
 
   /**
-   * Gives the node that {@link #nodes} answered last room for a listpack of that length.
+   * Resizes the node last returned by {@link #nodes} to hold a listpack of the given size.
    *
    * @return the node, which may have moved
    */
@@ -240,7 +245,7 @@ final class StreamNodes {
     return resized;
   }
 
-  /** Marks one entry of a node as deleted, or takes the node out when it was the last one in it. */
+  /** Marks an entry as deleted, or removes the node if this was its last live entry. */
   void delete(long stream, long inNode, int flagsPosition) {
     of(stream);
     long millis = IdTree.millisOf(inNode);
@@ -261,8 +266,8 @@ final class StreamNodes {
   }
 
   /**
-   * Purges the node that {@link #nodes} answered last if a third of its entries are deleted. The
-   * last node is left alone, because its deleted entries count towards where the next one begins.
+   * Purges the node last returned by {@link #nodes} if a third of its entries are deleted. The tail
+   * node is skipped, because its tombstones count toward the limit that starts a new node.
    */
   private void purgeIfSparse(long stream, long node) {
     long lp = listpack(node);
@@ -286,7 +291,7 @@ final class StreamNodes {
     for (long i = integer(lp, fieldsPosition) + 2; i > 0; i--) {
       firstEntry = Listpack.next(lp, firstEntry);
     }
-    // From the end, so that the positions still to be visited stay as they are.
+    // Iterate backward, so that removals do not shift the unvisited positions.
     int entry = entryEndingAt(lp, Listpack.last(lp));
     if ((integer(lp, entry) & DELETED) != 0) {
       blankLastEntry(lp, entry);
@@ -302,7 +307,7 @@ final class StreamNodes {
     Listpack.replace(lp, deletedPosition, deleted);
   }
 
-  /** Replaces each field and value of the last entry by 0, which is as short as an element gets. */
+  /** Replaces each field and value of the last entry with 0, the smallest possible element. */
   private void blankLastEntry(long lp, int flagsPosition) {
     int head = (integer(lp, flagsPosition) & SAME_FIELDS) != 0 ? ENTRY_HEAD : ENTRY_HEAD + 1;
     int position = Listpack.last(lp);
@@ -312,7 +317,7 @@ final class StreamNodes {
     }
   }
 
-  /** The position of an entry's flags, from that of its last element. */
+  /** Returns the position of an entry's flags, given the position of its last element. */
   private int entryEndingAt(long lp, int partsPosition) {
     int position = partsPosition;
     for (long parts = integer(lp, partsPosition); parts > 0; parts--) {
@@ -326,7 +331,7 @@ final class StreamNodes {
     Listpack.replace(lp, flagsPosition, integer(lp, flagsPosition) | DELETED);
   }
 
-  /** Turns that many of a node's entries into deleted ones in its counts. */
+  /** Moves {@code deleted} entries from the node's live count to its deleted count. */
   void recount(long stream, long node, long deleted) {
     long lp = listpack(node);
     int first = Listpack.first(lp);
@@ -338,7 +343,7 @@ final class StreamNodes {
     Listpack.replace(listpack(at), Listpack.next(listpack(at), first), gone);
   }
 
-  /** Takes a node out and frees it; {@link #of} must be on its stream. */
+  /** Removes and frees a node. The stream must have been opened with {@link #of}. */
   void remove(long stream, long node) {
     nodes.remove(node);
     int fewer = shape.difference(nodes, IdTree.millisOf(node), IdTree.sequenceOf(node));
@@ -347,7 +352,7 @@ final class StreamNodes {
     walks.freeNode(stream + StreamHead.NODES, node);
   }
 
-  /** Frees nodes of a stream that is out of reach; whether more remain. */
+  /** Frees some nodes of an unreachable stream; returns whether more remain. */
   boolean freeSome(long stream, long effort, EntryVisitor free) {
     return of(stream).freeSome(effort, free);
   }

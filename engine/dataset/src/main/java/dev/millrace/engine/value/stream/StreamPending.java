@@ -3,8 +3,8 @@ package dev.millrace.engine.value.stream;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * An entry that was delivered to a consumer and not acknowledged. One block, which is both in its
- * group's tree and in its consumer's.
+ * Layout of a pending entry: one that was delivered to a consumer but not acknowledged. The group's
+ * tree and the consumer's tree share the same block.
  *
  * <pre>
  *   0 ID   16 long delivered, Unix milliseconds   24 long deliveries   32 long consumer, or 0
@@ -15,7 +15,9 @@ import dev.millrace.engine.memory.Memory;
 public final class StreamPending {
   static final int BYTES = 40;
 
-  /** No entry was delivered before this time, in 1987, so lower values are free to be ranks. */
+  /**
+   * A timestamp in 1987. No real delivery time is earlier, so lower values encode release ranks.
+   */
   static final long RELEASE_RANKS = 1L << 39;
 
   private static final int DELIVERED = 16;
@@ -38,7 +40,7 @@ public final class StreamPending {
     return IdTree.sequenceOf(pending);
   }
 
-  /** When it was delivered last, in Unix milliseconds; 0 if it is released. */
+  /** The last delivery time in Unix milliseconds; 0 if the entry is released. */
   public static long deliveredMillis(long pending) {
     return isReleased(pending) ? 0 : storedMillis(pending);
   }
@@ -48,18 +50,18 @@ public final class StreamPending {
     return Memory.getLong(pending + DELIVERED);
   }
 
-  /** How often it was delivered. */
+  /** The delivery count. */
   public static long deliveries(long pending) {
     return Memory.getLong(pending + DELIVERIES);
   }
 
-  /** Notes a delivery. */
+  /** Records a delivery. */
   static void delivered(long pending, long atMillis, long deliveries) {
     Memory.putLong(pending + DELIVERED, atMillis);
     Memory.putLong(pending + DELIVERIES, deliveries);
   }
 
-  /** Who has it; 0 for nobody yet. */
+  /** The owning consumer, or 0 if not yet assigned. */
   public static long consumer(long pending) {
     return Memory.getLong(pending + CONSUMER);
   }
@@ -69,9 +71,9 @@ public final class StreamPending {
   }
 
   /**
-   * Whether XNACK has released it. Redis 7.0 requires an owner for every pending entry, so a
-   * released one belongs to the consumer with the empty name. In the place of the delivery time it
-   * has its rank in the order of release, which so reaches replicas and RDB files.
+   * Whether XNACK has released the entry. Redis 7.0 requires an owner for every pending entry, so a
+   * released entry belongs to the consumer with the empty name. Its delivery time field holds its
+   * rank in release order, so that the order is replicated and saved to RDB files.
    */
   public static boolean isReleased(long pending) {
     return isReleaseRank(storedMillis(pending))
@@ -84,7 +86,10 @@ public final class StreamPending {
     return millis >= 0 && millis < RELEASE_RANKS;
   }
 
-  /** The delivery count after one more delivery. The maximum marks a fatal entry, and stays. */
+  /**
+   * The delivery count after one more delivery. Saturates at the maximum, which marks a fatal
+   * entry.
+   */
   public static long nextDeliveries(long pending) {
     long deliveries = deliveries(pending);
     return deliveries == Long.MAX_VALUE ? deliveries : deliveries + 1;

@@ -6,8 +6,8 @@ import dev.millrace.engine.struct.Tree;
 import dev.millrace.engine.value.EncodingLimits;
 
 /**
- * What makes {@code XADD IDMP} idempotent: for each producer of a stream, the idempotent IDs of its
- * latest entries. A stream that never uses the feature has none of these blocks.
+ * Deduplication state for {@code XADD IDMP}: for each producer of a stream, the idempotent IDs of
+ * its latest entries. These blocks are allocated only if the stream uses the feature.
  *
  * <pre>
  * state     0 long duration in seconds   8 long records per producer   (0: as configured)
@@ -78,7 +78,7 @@ public final class StreamProducers {
     return state(stream);
   }
 
-  /** For how many seconds a record is kept. */
+  /** Record retention time in seconds. */
   public long durationSeconds(long stream) {
     long own = figure(stream, DURATION);
     return own == 0 ? settings.streamIdmpDuration() : own;
@@ -100,7 +100,7 @@ public final class StreamProducers {
     return figure(stream, DUPLICATES);
   }
 
-  /** Sets what {@link #added} and {@link #duplicates} return. */
+  /** Sets the {@link #added} and {@link #duplicates} counters. */
   public void counters(long stream, long added, long duplicates) {
     figure(stream, ADDED, added);
     figure(stream, DUPLICATES, duplicates);
@@ -168,12 +168,12 @@ public final class StreamProducers {
     return Memory.getLong(record + NEXT);
   }
 
-  /** The first half of the ID of a record's entry. */
+  /** The milliseconds part of the record's entry ID. */
   public static long millis(long record) {
     return Memory.getLong(record + ID);
   }
 
-  /** The second half of the ID of a record's entry. */
+  /** The sequence part of the record's entry ID. */
   public static long sequence(long record) {
     return Memory.getLong(record + ID + Long.BYTES);
   }
@@ -186,7 +186,7 @@ public final class StreamProducers {
 
   /** Records that a producer's idempotent ID belongs to the entry {@code id}. */
   public void add(long stream, long name, int nameLength, long key, int keyLength, StreamId id) {
-    // A master has let the earlier record expire, and with it all older ones.
+    // If a record exists, the master has already expired it, along with all older records.
     while (find(stream, name, nameLength, key, keyLength) != 0) {
       dropOldest(stream, producers(stream).find(name, nameLength));
     }
@@ -211,7 +211,9 @@ public final class StreamProducers {
     }
   }
 
-  /** Drops the expired records of one producer, and those of a few others in turn. */
+  /**
+   * Drops the expired records of one producer, and of a few other producers in round-robin order.
+   */
   public void expire(long stream, long name, int nameLength, long nowMillis) {
     long named = exist(stream) ? producers(stream).find(name, nameLength) : 0;
     if (named != 0) {
@@ -252,7 +254,7 @@ public final class StreamProducers {
     }
   }
 
-  /** Copies everything to a stream that has nothing yet. */
+  /** Copies the idempotency state to a stream that has none. */
   void copy(long stream, long to) {
     if (!exist(stream)) {
       return;

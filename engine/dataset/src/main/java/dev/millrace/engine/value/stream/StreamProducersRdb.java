@@ -109,7 +109,7 @@ final class StreamProducersRdb {
     }
   }
 
-  /** Reads the end of a stream that Redis 8.6 or later wrote. */
+  /** Reads the idempotency section that Redis 8.6 and later write at the end of a stream. */
   void load(ValueSource from, long stream) throws IOException {
     long duration = from.length();
     long size = from.length();

@@ -9,10 +9,10 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Reads the RDB forms of streams: nodes as they are, the head, the groups. These are Redis 7.0's
- * second form, which {@link StreamSaving} writes, the first (5.0), the third (7.2, whose consumers
- * have a time more), the fourth (Redis 8.6, which also tells by which IDs producers send each entry
- * once) and the fifth (Redis 8.8, where entries may be pending for nobody).
+ * Loads streams from RDB: the nodes verbatim, then the header and the groups. Supports format 1
+ * (Redis 5.0), 2 (7.0, which {@link StreamSaving} writes), 3 (7.2, adds the consumer's active
+ * time), 4 (8.6, adds the idempotent IDs of producers) and 5 (8.8, allows pending entries without a
+ * consumer).
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
@@ -39,7 +39,9 @@ final class StreamRdb {
     this.cursor = new StreamCursor(memory);
   }
 
-  /** Fills the empty stream; what came of it when this throws is the caller's to free. */
+  /**
+   * Loads into an empty stream. If this throws, the caller must free the partially loaded stream.
+   */
   void load(int rdbType, ValueSource from, long stream) throws IOException {
     long live = loadNodes(from, stream);
     long length = from.length();

@@ -9,16 +9,19 @@ import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.WalkSequence;
 
 /**
- * Writes streams in {@link StreamRdb#SECOND_FORM}: at once, or with the nodes and the pending lists
- * in slices. Groups, consumers and idempotency records are always written at once.
+ * Writes streams in {@link StreamRdb#SECOND_FORM}, either in one step or with the nodes and pending
+ * lists saved incrementally in slices. Groups, consumers and idempotency records are always written
+ * in one step.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
 final class StreamSaving {
-  /** A walk over a tree of at most this many pending entries would cost more than their copy. */
+  /**
+   * Up to this many pending entries are written immediately, which is cheaper than starting a walk.
+   */
   private static final int PENDING_AT_ONCE = 8;
 
-  /** How the blocks of the stream's trees are written. */
+  /** Strategy for writing the blocks of one of the stream's trees. */
   @FunctionalInterface
   private interface Trees {
     void save(long state, IdTreeWalk.Form form, int blocksAtOnce);

@@ -3,8 +3,8 @@ package dev.millrace.engine.value.stream;
 import dev.millrace.engine.struct.Listpack;
 
 /**
- * Takes the oldest entries of a stream out: whole nodes as far as that goes, then, unless an
- * approximation is enough, entries of the next node one by one. Cuts exactly where Redis does.
+ * Removes the oldest entries of a stream: first whole nodes and then, for an exact trim, individual
+ * entries of the next node. Stops at exactly the same entry as Redis.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,7 +22,7 @@ final class StreamTrim {
     this.nodes = nodes;
   }
 
-  /** Leaves at most so many entries, or some more with {@code approximately}. */
+  /** Trims the stream to {@code entries} entries; an approximate trim may leave more. */
   long toLength(long ofStream, long entries, boolean approximately, long limit) {
     stream = ofStream;
     byLength = true;
@@ -30,7 +30,7 @@ final class StreamTrim {
     return run(approximately, limit);
   }
 
-  /** Leaves no entry before this ID, or some with {@code approximately}. */
+  /** Removes the entries before an ID; an approximate trim may leave some of them. */
   long toId(long ofStream, long fromMillis, long fromSequence, boolean approximately, long limit) {
     stream = ofStream;
     byLength = false;
@@ -87,7 +87,7 @@ final class StreamTrim {
     entry.set(IdTree.millisOf(node) + byTime, IdTree.sequenceOf(node) + byNumber);
   }
 
-  /** Marks entries of one node as deleted, from its first on; returns how many. */
+  /** Marks the leading entries of a node as deleted; returns their number. */
   private long within(long node) {
     nodes.aboutToChange(stream, node);
     long lp = StreamNodes.listpack(node);

@@ -19,9 +19,9 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Streams: entries in nodes (see {@link StreamNodes}) in a tree by ID, and consumer groups (see
- * {@link StreamGroups}). The key's entry holds the address of the stream's {@link StreamHead},
- * which moves only between commands and names the stream here.
+ * The stream type: a tree of nodes ordered by ID (see {@link StreamNodes}), and consumer groups
+ * (see {@link StreamGroups}). The key's entry holds the address of the {@link StreamHead}. That
+ * address identifies the stream and changes only between commands.
  *
  * <p>Owned by: executor thread.
  */
@@ -43,7 +43,7 @@ public final class StreamType implements StoredType, ValueLoader {
   private final StreamCompaction compaction;
   private final EntryVisitor free;
 
-  /** Streams in that memory, with nodes of the lengths the settings say. */
+  /** Creates the type; {@code settings} supplies the node size limits. */
   public StreamType(SlabAllocator memory, EncodingLimits settings, LazyFree lazyFree) {
     this.memory = memory;
     this.lazyFree = lazyFree;
@@ -60,18 +60,18 @@ public final class StreamType implements StoredType, ValueLoader {
     this.free = memory::free;
   }
 
-  /** The stream of an entry of that type, to read it. */
+  /** Returns the stream stored in a keyspace entry, for reading. */
   public static long of(long entry) {
     return Memory.getLong(Entry.inlineAddress(entry));
   }
 
-  /** The stream of an entry that is about to be changed. */
+  /** Returns the stream stored in a keyspace entry, and prepares the key for modification. */
   public long forWriting(Database database, long entry, long hash) {
     database.aboutToChange(hash);
     return of(entry);
   }
 
-  /** Makes an absent key an empty stream, and returns the stream. */
+  /** Creates an empty stream under a new key, and returns the stream. */
   public long create(Database database, long keyAddress, int keyLength, long hash) {
     long stream = createHead();
     put(database, keyAddress, keyLength, hash, stream, Database.NO_EXPIRY);
@@ -106,7 +106,7 @@ public final class StreamType implements StoredType, ValueLoader {
     return entry;
   }
 
-  /** A cursor over entries, for one kind of use. */
+  /** Creates a reusable cursor. Each use site needs its own. */
   public StreamCursor newCursor() {
     return new StreamCursor(memory);
   }
@@ -161,7 +161,7 @@ public final class StreamType implements StoredType, ValueLoader {
     return cursor.next();
   }
 
-  /** Reads the ID of the last entry that is there; 0-0 without any. */
+  /** Reads the ID of the last live entry, or 0-0 if there is none. */
   public void lastEntry(long stream, StreamId into) {
     cursor.backward(stream, 0, 0, StreamId.MAX, StreamId.MAX);
     if (cursor.next()) {
@@ -171,7 +171,7 @@ public final class StreamType implements StoredType, ValueLoader {
     }
   }
 
-  /** Reads the ID of the oldest entry, deleted or not; the last ID there is without any. */
+  /** Reads the ID of the oldest entry, deleted or not, or the maximum ID if there is none. */
   public void oldestEntry(long stream, StreamId into) {
     long node = nodes.of(stream).first();
     if (node == 0) {
@@ -182,9 +182,9 @@ public final class StreamType implements StoredType, ValueLoader {
   }
 
   /**
-   * Deletes an entry from amidst the stream. Call {@link #entriesDeleted} once after the last one.
+   * Deletes an entry by ID. Call {@link #entriesDeleted} once after a batch of deletions.
    *
-   * @return false when there is none with this ID
+   * @return false if no entry has this ID
    */
   public boolean delete(long stream, long millis, long sequence) {
     cursor.exactly(stream, millis, sequence);
@@ -200,7 +200,7 @@ public final class StreamType implements StoredType, ValueLoader {
     return true;
   }
 
-  /** Finds the first entry anew, after entries were deleted. */
+  /** Recomputes the first entry ID after deletions. */
   public void entriesDeleted(long stream) {
     if (StreamHead.length(stream) == 0) {
       StreamHead.first(stream, 0, 0);
@@ -213,11 +213,11 @@ public final class StreamType implements StoredType, ValueLoader {
   }
 
   /**
-   * Takes the oldest entries out until so many are left.
+   * Removes the oldest entries until {@code entries} remain.
    *
-   * @param approximately whether only whole nodes go, so that some more entries may be left
-   * @param limit the most entries to take out, or 0
-   * @return how many were taken out
+   * @param approximately remove only whole nodes, which may leave extra entries
+   * @param limit maximum number of entries to remove, or 0 for no limit
+   * @return the number of entries removed
    */
   public long trimToLength(long stream, long entries, boolean approximately, long limit) {
     return trimmed(stream, trim.toLength(stream, entries, approximately, limit));
@@ -235,7 +235,7 @@ public final class StreamType implements StoredType, ValueLoader {
     return removed;
   }
 
-  /** Destroys a group; one that takes long to free is freed in slices. */
+  /** Destroys a group. A large group is freed incrementally. */
   public void destroyGroup(long stream, long group) {
     long bytes = groups.usedBytes(stream, group);
     groups.remove(stream, group);
@@ -253,7 +253,7 @@ public final class StreamType implements StoredType, ValueLoader {
     return true;
   }
 
-  // What the keyspace asks
+  // StoredType implementation
 
   @Override
   public String name() {
@@ -379,7 +379,7 @@ public final class StreamType implements StoredType, ValueLoader {
       loaded = true;
     } finally {
       while (!loaded && freeSomeOf(stream, LazyFree.EAGER_EFFORT)) {
-        // what is left of a stream that could not be read
+        // free the partially loaded stream
       }
     }
     return put(database, keyAddress, keyLength, hash, stream, expireAtMillis);

@@ -10,9 +10,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams that a snapshot is saving in slices. Each large {@link IdTree} of such a stream has
- * an {@link IdTreeWalk}, which is found by the address of the tree's state and hears of every
- * change of the tree. The stream is neither compacted nor freed meanwhile, so those addresses hold.
+ * Tracks the streams that a snapshot is saving incrementally. Each large {@link IdTree} of such a
+ * stream has an {@link IdTreeWalk}, which is keyed by the address of the tree's state and notified
+ * of every change to the tree. The addresses stay valid because the stream is neither compacted nor
+ * freed during the save.
  *
  * <p>Owned by: executor thread.
  */
@@ -25,7 +26,7 @@ final class StreamWalks {
 
   private final Map<Long, IdTreeWalk> trees = new HashMap<>();
 
-  /** For each stream that is being saved, what waits for the end of that. */
+  /** For each stream being saved, the actions to run when the save ends. */
   private final Map<Long, List<Runnable>> streams = new HashMap<>();
 
   StreamWalks(SlabAllocator memory) {
@@ -34,7 +35,7 @@ final class StreamWalks {
     this.notes = new IdTree(memory);
   }
 
-  /** Makes the cut of one tree, which is not empty. */
+  /** Starts a snapshot of one non-empty tree. */
   Walk startTree(long state, SliceSink to, IdTreeWalk.Form form) {
     IdTreeWalk walk = new IdTreeWalk(this, state, to, form);
     trees.put(state, walk);
@@ -45,7 +46,7 @@ final class StreamWalks {
     trees.remove(state, walk);
   }
 
-  /** The stream is being saved until the walk over its trees, which is returned, has ended. */
+  /** Marks the stream as being saved until the returned walk ends. */
   Walk startStream(long stream, Walk ofTrees) {
     List<Runnable> waiting = new ArrayList<>();
     streams.put(stream, waiting);
@@ -73,7 +74,7 @@ final class StreamWalks {
     return !streams.isEmpty() && streams.containsKey(stream);
   }
 
-  /** Runs an action once the stream is not being saved, which may be at once. */
+  /** Runs an action when the stream's save ends, or immediately if it is not being saved. */
   void whenSaved(long stream, Runnable action) {
     List<Runnable> waiting = streams.get(stream);
     if (waiting == null) {
@@ -83,7 +84,7 @@ final class StreamWalks {
     }
   }
 
-  // What happens to a tree, named by its state
+  // Change notifications; a tree is identified by its state address
 
   void added(long state, long block) {
     IdTreeWalk walk = of(state);
@@ -108,7 +109,7 @@ final class StreamWalks {
     }
   }
 
-  /** Frees a node that has left its tree: now, or when it is saved. */
+  /** Frees a removed node, or defers that until the snapshot has saved it. */
   void freeNode(long state, long node) {
     IdTreeWalk walk = of(state);
     if (walk == null || !walk.adopt(node)) {

@@ -1,4 +1,4 @@
-/** Redis Streams: entries, consumer groups and pending entries, with their RDB forms. */
+/** Redis Streams: entries, consumer groups and pending entries, with their RDB encodings. */
 @NullMarked
 package dev.millrace.engine.value.stream;
 

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * CLIENT.
+ * The CLIENT command.
  *
  * <p>Owned by: executor thread.
  */
@@ -50,9 +50,9 @@ public final class ClientCommands implements CommandGroup {
   private final Predicate<String> isUser;
 
   /**
-   * The commands over these clients.
+   * Creates the commands.
    *
-   * @param isUser whether there is a user of that name
+   * @param isUser tests whether an ACL user exists
    */
   public ClientCommands(Clients clients, TrackingCommands tracking, Predicate<String> isUser) {
     this.isUser = isUser;
@@ -89,7 +89,7 @@ public final class ClientCommands implements CommandGroup {
             .subcommand(ClientDeclarations.clientNoEvict().handledBy(ClientCommands::noEvict))
             .subcommand(ClientDeclarations.clientHelp().handledBy(help()));
     if (table.mode().keepsData()) {
-      // Those of later versions: a Sentinel has what one of Redis 7.0 has.
+      // These subcommands are newer than Redis 7.0; Sentinel mode has only the 7.0 set.
       client
           .subcommand(ClientDeclarations.clientNoTouch().handledBy(ClientCommands::noTouch))
           .subcommand(ClientDeclarations.clientSetinfo().handledBy(ClientCommands::setInfo))
@@ -180,7 +180,7 @@ public final class ClientCommands implements CommandGroup {
     } else {
       throw CommandError.SYNTAX;
     }
-    // Line by line, for there may be very many.
+    // Write line by line, because there may be many clients.
     ReplyWriter reply = call.reply();
     reply.beginVerbatim("txt");
     for (Client client : shown) {
@@ -202,7 +202,7 @@ public final class ClientCommands implements CommandGroup {
     return false;
   }
 
-  /** All there are for others to see, the master among them. */
+  /** Returns all clients that have not been killed, including the master link. */
   private List<Client> present() {
     List<Client> present = new ArrayList<>(clients.size() + 1);
     MasterPeer master = clients.master();

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** What COMMAND says of CLIENT and its subcommands. */
+/** COMMAND metadata for CLIENT and its subcommands. */
 final class ClientDeclarations {
   private ClientDeclarations() {}
 
@@ -169,7 +169,7 @@ final class ClientDeclarations {
                     .multiple()));
   }
 
-  /** The filters that CLIENT KILL has gained since Redis 7.0. */
+  /** The CLIENT KILL filters added after Redis 7.0. */
   static Argument[] laterKillFilters() {
     List<Argument> filters = new ArrayList<>();
     filters.add(filter("maxage", "integer"));
@@ -186,7 +186,7 @@ final class ClientDeclarations {
     return filters.toArray(Argument[]::new);
   }
 
-  /** The filters that CLIENT LIST has gained: it now takes all those of CLIENT KILL. */
+  /** The CLIENT LIST filters added after Redis 7.0. It now accepts every CLIENT KILL filter. */
   static Argument[] laterListFilters() {
     return Stream.concat(
             Stream.of("user", "addr", "laddr", "skipme").map(name -> filter(name, "string")),

@@ -10,11 +10,11 @@ import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.tracking.Tracking;
 import dev.millrace.engine.tracking.TrackingState;
 
-/** A client as one line of CLIENT LIST, with Redis's fields in its order. */
+/** Formats a client as one line of CLIENT LIST, with the same fields and order as Redis. */
 public final class ClientDescription {
   private ClientDescription() {}
 
-  /** The line, without its end. */
+  /** Formats a client, without a line terminator. */
   public static String line(Client client, long nowMillis, RedisVersion version) {
     Connection connection = client.connection();
     return line(
@@ -26,7 +26,7 @@ public final class ClientDescription {
         Math.max(0, nowMillis - client.lastInteractionMillis()) / 1000);
   }
 
-  /** The line of the link to this server's master. */
+  /** Formats the link to this server's master. */
   static String line(MasterPeer master, long nowMillis, RedisVersion version) {
     return line(
         version,
@@ -107,7 +107,7 @@ public final class ClientDescription {
         + (version.isRedis70() ? "" : totals(client));
   }
 
-  /** The link to the master has no connection here that counts its bytes. */
+  /** Omits the traffic counters for the master link, which has no connection object. */
   private static String totals(Client client) {
     Connection connection = client.connection();
     String traffic =
@@ -117,7 +117,7 @@ public final class ClientDescription {
     return traffic + " tot-cmds=" + client.commands();
   }
 
-  /** The client's address as CLIENT LIST tells it. */
+  /** The client's address as shown in CLIENT LIST. */
   public static String address(Client client) {
     Connection connection = client.connection();
     return connection == null ? "?:0" : connection.remoteAddress();

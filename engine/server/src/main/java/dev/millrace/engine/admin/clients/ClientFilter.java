@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The conditions of CLIENT LIST and CLIENT KILL, all of which a client must meet. */
 final class ClientFilter {
-  /** What a client is to the server. */
+  /** The client type, as used by the TYPE filter. */
   enum Kind {
     NORMAL,
     MASTER,
@@ -48,7 +48,7 @@ final class ClientFilter {
     }
   }
 
-  /** A client with what the conditions need to know about its connection. */
+  /** A client and the connection attributes that the filters test. */
   private record Peer(
       Client client,
       @Nullable String user,
@@ -62,7 +62,7 @@ final class ClientFilter {
   private static final String NOT = "not-";
   private static final String FLAGS = "ABEIMNOPRSTUbcdeiortux";
 
-  /** By option, because a repeated option replaces the earlier one. */
+  /** Keyed by option name, because a repeated option replaces the earlier one. */
   private final Map<String, Predicate<Peer>> conditions = new HashMap<>();
 
   private final Call call;
@@ -86,7 +86,7 @@ final class ClientFilter {
     return filter;
   }
 
-  /** The one condition of the old form of CLIENT KILL: the address, which may be the caller's. */
+  /** The filter for the legacy {@code CLIENT KILL ip:port} form, which can match the caller. */
   static ClientFilter byAddress(Call call, String address) {
     ClientFilter filter = new ClientFilter(call, false);
     filter.conditions.put("addr", peer -> peer.address.equals(address));

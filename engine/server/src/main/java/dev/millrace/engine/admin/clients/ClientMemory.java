@@ -8,21 +8,21 @@ import dev.millrace.engine.tracking.Tracking;
 import dev.millrace.engine.tracking.TrackingState;
 
 /**
- * What memory one client takes, as CLIENT LIST tells it and {@code maxmemory-clients} counts it.
+ * Per-client memory usage, as shown in CLIENT LIST and counted by {@code maxmemory-clients}.
  *
- * <p>Arguments are not copied out of the query buffer here, so {@code argv-mem} is the index that
- * says where they lie. Buffers of the usual size are shared by all clients: of these, only the
- * bytes a client has in them count; a buffer that has grown for a client counts whole.
+ * <p>Arguments are not copied out of the query buffer, so {@code argv-mem} is the size of the index
+ * of their positions. Default-size buffers are shared by all clients, so only the bytes in use
+ * count; a buffer that has grown for one client counts in full.
  *
- * <p>Executor thread.
+ * <p>Executor thread only.
  */
 public final class ClientMemory {
-  /** About what the objects of a connection take on the Java heap: client, channel, pipeline. */
+  /** Approximate Java heap size of a connection's client, channel and pipeline objects. */
   static final long OBJECT_BYTES = 4096;
 
   private ClientMemory() {}
 
-  /** Bytes received and not carried out, those of the command under way included. */
+  /** Bytes received but not yet executed, including the current command. */
   public static long queryBytes(Client client) {
     Connection connection = client.connection();
     RequestBatch batch = client.batch();
@@ -30,7 +30,7 @@ public final class ClientMemory {
         + (batch == null ? 0 : batch.filled());
   }
 
-  /** Room for more in the buffers that {@link #queryBytes} lie in. */
+  /** Free space in the buffers that hold the {@link #queryBytes}. */
   static long queryFreeBytes(Client client) {
     Connection connection = client.connection();
     RequestBatch batch = client.batch();
@@ -38,23 +38,22 @@ public final class ClientMemory {
         + (batch == null ? 0 : batch.capacity() - batch.filled());
   }
 
-  /** The index of the arguments of what is with the executor. */
+  /** Size of the argument index of the batch held by the executor. */
   static long argumentBytes(Client client) {
     RequestBatch batch = client.batch();
     return batch == null ? 0 : batch.indexBytes();
   }
 
-  /** What MULTI has queued, and the keys watched. */
+  /** Memory used by queued MULTI commands and watched keys. */
   static long transactionBytes(Client client) {
     return client.transaction().memoryBytes() + client.watcher().memoryBytes();
   }
 
-  /** Everything. */
   public static long totalBytes(Client client) {
     return stateBytes(client) + requestBytes(client) + client.waitingBytes();
   }
 
-  /** The memory of its requests, those with the executor included. */
+  /** Memory used by the client's requests, including the batch held by the executor. */
   public static long requestBytes(Client client) {
     Connection connection = client.connection();
     RequestBatch batch = client.batch();
@@ -62,7 +61,7 @@ public final class ClientMemory {
         + (batch == null ? 0 : batch.heldBytes());
   }
 
-  /** Everything but its requests and replies. */
+  /** Memory used by the client, excluding requests and replies. */
   public static long stateBytes(Client client) {
     Subscriptions subscriptions = client.subscriptions();
     TrackingState tracking = Tracking.of(client);

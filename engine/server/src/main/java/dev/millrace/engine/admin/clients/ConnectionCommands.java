@@ -45,12 +45,12 @@ public final class ConnectionCommands implements CommandGroup {
   private final Consumer<Client> onReset;
 
   /**
-   * The commands.
+   * Creates the commands.
    *
-   * @param version the Redis release whose behaviour is kept, as HELLO tells it
-   * @param mode what the server is there for
-   * @param isReplica whether this server follows a master
-   * @param onReset ends what a client listens to and watches, for RESET
+   * @param version the emulated Redis version, reported by HELLO
+   * @param mode the server mode
+   * @param isReplica whether this server is a replica
+   * @param onReset ends the client's subscriptions and monitoring on RESET
    */
   public ConnectionCommands(
       AccessControl access,
@@ -203,7 +203,10 @@ public final class ConnectionCommands implements CommandGroup {
     call.reply().simple("RESET");
   }
 
-  /** True for a text of visible ASCII only; the empty one takes a name away. */
+  /**
+   * Whether the text has only visible ASCII characters. The empty string is valid and clears the
+   * name.
+   */
   static boolean isName(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) < '!' || text.charAt(i) > '~') {
@@ -219,9 +222,9 @@ public final class ConnectionCommands implements CommandGroup {
   }
 
   /**
-   * An argument as a name that the server remembers for a client.
+   * Validates an argument as a client or library name.
    *
-   * @param whyNot what is answered when it has characters that none may have
+   * @param whyNot the error message for invalid characters
    */
   static String name(Call call, int argument, String whyNot) {
     if (call.length(argument) > NAME_BYTES_MAX) {

@@ -11,7 +11,7 @@ import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
 
-/** What COMMAND says of the connection commands. */
+/** COMMAND metadata for the connection commands. */
 final class ConnectionDeclarations {
   private ConnectionDeclarations() {}
 

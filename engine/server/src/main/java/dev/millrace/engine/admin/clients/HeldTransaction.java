@@ -11,14 +11,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction of which some commands wait for another thread's work ({@link Waiting}): Sentinel,
- * for one, sends CONFIG REWRITE so. The transaction runs through without a stop, and its reply is
- * held back until the last of them is answered; then each answer is put where it belongs.
+ * A transaction in which some commands wait for a background thread ({@link Waiting}), as when
+ * Sentinel sends CONFIG REWRITE inside MULTI. The transaction runs without pausing. Its reply is
+ * held until all deferred replies are ready, and each is then inserted at its position.
  *
  * <p>Owned by: executor thread.
  */
 final class HeldTransaction implements Client.Blocker {
-  /** An answer that is to come, and how much of the reply stands before it. */
+  /** A placeholder for a deferred reply, with its byte position in the output. */
   private static final class Gap {
     private final Waiting waiting;
     private final long position;
@@ -37,7 +37,7 @@ final class HeldTransaction implements Client.Blocker {
   private boolean executed;
   private int unanswered;
 
-  // What was written; how much of it was copied, and how much of its first buffer.
+  // The held output, and the bytes copied from it so far: in total, and from its first buffer.
   private @Nullable ReplyBuffer held;
   private long copied;
   private int copiedOfFirst;
@@ -47,7 +47,7 @@ final class HeldTransaction implements Client.Blocker {
     this.client = client;
   }
 
-  /** That of a client whose EXEC is under way. */
+  /** Gets or creates the held transaction of a client that is running EXEC. */
   static HeldTransaction of(Clients clients, Client client) {
     if (client.blocker() instanceof HeldTransaction begun) {
       return begun;
@@ -57,18 +57,18 @@ final class HeldTransaction implements Client.Blocker {
     return begun;
   }
 
-  /** The command under way will be answered later. */
+  /** Defers the reply of the current command. */
   void add(Waiting waiting) {
     gaps.add(new Gap(waiting, client.reply().bytesPending()));
     unanswered++;
   }
 
-  /** Runs something when the transaction has. */
+  /** Schedules work to run after the transaction has executed. */
   void afterwards(Runnable work) {
     afterwards.add(work);
   }
 
-  /** One of them has its answer. */
+  /** Supplies the reply of one deferred command. */
   void answered(Waiting waiting, Consumer<Client> answer) {
     for (Gap gap : gaps) {
       if (gap.waiting == waiting) {
@@ -81,7 +81,7 @@ final class HeldTransaction implements Client.Blocker {
 
   @Override
   public void executed(long replyStart) {
-    // What was replied before EXEC is no part of this, and leaves with the round.
+    // Replies that precede EXEC are not held; they are sent at the end of this round.
     held = client.reply().take();
     outstanding(held == null ? 0 : held.chainMemoryBytes());
     copyUpTo(replyStart);
@@ -103,7 +103,9 @@ final class HeldTransaction implements Client.Blocker {
     clients.unblock(client, mark);
   }
 
-  /** Writes what is held again, up to a position in it; gives back what was written whole. */
+  /**
+   * Copies the held output up to a position back to the client, and releases fully copied buffers.
+   */
   private void copyUpTo(long position) {
     while (held != null && copied < position) {
       ReplyBuffer first = held;
@@ -120,7 +122,7 @@ final class HeldTransaction implements Client.Blocker {
     }
   }
 
-  /** It counts for the client's output limits (L7). */
+  /** Counts held bytes toward the client's output buffer limits (L7). */
   private void outstanding(long bytes) {
     Connection connection = client.connection();
     if (connection != null) {

@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a client wait for work that another thread does for it (a file to be written, a snapshot),
- * so that the executor does not (law L6). CLIENT UNBLOCK does not end such a wait. Inside a
- * transaction the other commands run meanwhile, and EXEC's reply waits ({@link HeldTransaction}).
+ * Blocks a client while another thread works for it, for example to write a file or a snapshot, so
+ * that the executor never blocks (L6). CLIENT UNBLOCK does not end this wait. Inside a transaction,
+ * the remaining commands still run and only the EXEC reply is delayed ({@link HeldTransaction}).
  *
  * <p>Owned by: executor thread.
  */
@@ -47,12 +47,14 @@ public final class Waiting implements Client.Blocker {
     return waiting;
   }
 
-  /** Says that the wait may never end, so that it is cancelled with the client's input. */
+  /** Marks the wait as possibly endless, so that it is cancelled when the client's input closes. */
   public void mayNeverEnd() {
     openEnded = true;
   }
 
-  /** Begins work that must not come into the midst of a transaction: now, or when that has run. */
+  /**
+   * Runs work that must not interleave with a transaction: immediately, or after the current EXEC.
+   */
   public void start(Runnable work) {
     if (transaction == null) {
       work.run();
@@ -76,7 +78,7 @@ public final class Waiting implements Client.Blocker {
     clients.unblock(client, mark);
   }
 
-  /** Whether nobody waits any more: it was ended, or the client is gone. */
+  /** Whether the wait has ended or the client has disconnected. */
   public boolean isOver() {
     return over;
   }

@@ -13,10 +13,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /**
- * The digest of DEBUG DIGEST: 20 bytes that are equal for equal datasets whatever the order of
- * their keys, the same as Redis computes. Each key's own digest takes in, one after the other, key,
- * type (4 bytes, highest first) and value; the mark {@code !!expire!!} is added when it expires.
- * Those of all keys are XORed together with the number of each database that is not empty.
+ * Computes DEBUG DIGEST: 20 bytes that do not depend on key order and match Redis's result. The
+ * digest of a key mixes in its name, type (4 bytes, big-endian) and value, in that order, plus the
+ * marker {@code !!expire!!} if it has a TTL. The key digests are XORed together, along with the
+ * number of each non-empty database.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,16 +28,16 @@ final class DatasetDigest {
   private final ValueDigest values = new ValueDigest(sha1);
 
   /**
-   * @param payload in which collections are looked at
+   * @param payload buffer into which collections are serialized for hashing
    */
   DatasetDigest(DumpPayload payload) {
     this.payload = payload;
   }
 
   /**
-   * Digest of everything, as 40 hexadecimal digits. What is past its expiry counts until it is
-   * deleted, so that a replica whose master has yet to do that is its equal. Takes a time that
-   * grows with the dataset.
+   * Returns the digest of the whole dataset as 40 hex digits. Expired keys count until they are
+   * deleted, so that a replica matches a master that has not deleted them yet. The time taken grows
+   * with the dataset.
    */
   String of(Keyspace keyspace) {
     ExpiryMode before = keyspace.expiryMode();
@@ -58,7 +58,7 @@ final class DatasetDigest {
         continue;
       }
       sha1.mix(all, number(i));
-      // Nothing changes meanwhile, not even by expiry, so each entry is told once.
+      // Nothing changes or expires during the scan, so each entry is visited exactly once.
       long cursor = 0;
       do {
         cursor =

@@ -3,35 +3,33 @@ package dev.millrace.engine.admin.debug;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What DEBUG does to the running server beyond its data. Called on the executor thread. */
+/** Server-level operations used by DEBUG. Called on the executor thread. */
 public interface DebugActions {
   /**
-   * Saves the dataset and loads it again.
+   * Saves and reloads the dataset.
    *
-   * @param save whether to save first; otherwise the RDB file there is loaded
-   * @param flush whether to delete what is there first
-   * @param merge whether a library of functions that is there already gives way to the file's
-   * @param ended told on the executor thread: null, or what failed
+   * @param save whether to save first; otherwise the existing RDB file is loaded
+   * @param flush whether to delete the current data before loading
+   * @param merge whether function libraries in the file replace existing ones
+   * @param ended called on the executor thread with the error, or null on success
    */
   void reload(boolean save, boolean flush, boolean merge, Consumer<@Nullable String> ended);
 
-  /** Loads the dataset from the log again; {@code ended} as for {@link #reload}. */
+  /** Reloads the dataset from the AOF; {@code ended} is called as for {@link #reload}. */
   void loadLog(Consumer<@Nullable String> ended);
 
-  /** Keys were made that are in no stream. */
+  /** Signals that keys were created without being written to the replication stream. */
   void populated();
 
-  /** Takes a new replication ID, as after a break in history. */
+  /** Generates a new replication ID, which starts a new history. */
   void changeReplicationId();
 
-  /**
-   * Stops what is done by the clock (expiry, idle clients, saves that are due), or lets it go on.
-   */
+  /** Pauses or resumes periodic tasks: expiry, idle client timeouts and scheduled saves. */
   void clockwork(boolean on);
 
-  /** Lets scripts run commands that look at the server, which else they may not; or not so. */
+  /** Sets whether scripts may run the introspection commands that are normally denied to them. */
   void unrestrictedScripts(boolean on);
 
-  /** Switches the expiry of keys nobody asks for on or off. */
+  /** Enables or disables active (background) expiry. */
   void activeExpiry(boolean on);
 }

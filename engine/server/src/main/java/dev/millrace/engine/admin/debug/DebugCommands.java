@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * DEBUG, for tests and for looking inside; {@code enable-debug-command} guards it. SLEEP, DIGEST
- * and POPULATE hold up the whole server on purpose, as in Redis: nothing else here breaks law L6.
+ * The DEBUG command, for testing and introspection; guarded by {@code enable-debug-command}. As in
+ * Redis, SLEEP, DIGEST and POPULATE deliberately block the whole server. No other subcommand
+ * violates L6.
  *
  * <p>Owned by: executor thread.
  */
@@ -114,11 +115,11 @@ public final class DebugCommands implements CommandGroup {
           "    Blocks the server for that time.");
 
   /**
-   * The command.
+   * Creates the command.
    *
-   * @param payload tells the size of a value in a dump
-   * @param rewriteAll CONFIG REWRITE of every directive
-   * @param ofCluster runs what is about the other nodes of a cluster; null without any
+   * @param payload used to measure a value's serialized size
+   * @param rewriteAll runs CONFIG REWRITE for every directive
+   * @param ofCluster handles the cluster subcommands; null outside a cluster
    */
   public DebugCommands(
       Environment environment,
@@ -183,7 +184,7 @@ public final class DebugCommands implements CommandGroup {
             + "'. Try DEBUG HELP.");
   }
 
-  /** Checked as in Redis; reply buffers are shared by all clients and never resized. */
+  /** Only validates the arguments, as Redis does. Reply buffers are shared and never resized. */
   private static void replyBuffer(Call call) {
     String time = call.text(3).toLowerCase(Locale.ROOT);
     switch (call.text(2).toLowerCase(Locale.ROOT)) {
@@ -310,7 +311,7 @@ public final class DebugCommands implements CommandGroup {
       throw BAD_RELOAD;
     }
     Waiting waiting = Waiting.begin(clients, call);
-    // With MERGE or not, keys that are there already are replaced.
+    // Existing keys are replaced whether or not MERGE is given.
     waiting.start(() ->
         actions.reload(
             !options.contains("nosave"),

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The subcommands of DEBUG that show how values and tables are kept. Our tables are none of
- * Redis's, so what has no counterpart (slots, chains) is left out of its shape.
+ * The DEBUG subcommands that show how values and tables are stored. Our hash tables differ from
+ * Redis's, so statistics without an equivalent (slots, chains) are omitted.
  *
  * <p>Owned by: executor thread.
  */
@@ -70,7 +70,7 @@ final class DebugInsides {
     call.reply().verbatim("txt", text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** {@code LISTPACK key}: as in Redis the answer is where to look, here the server's log. */
+  /** {@code LISTPACK key}: replies as Redis does, but writes the details to the server log. */
   static void listpack(Call call) {
     long entry = entry(call);
     long elements;

@@ -4,7 +4,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
 
-/** DEBUG PROTOCOL: a value of each type of the protocol, the same that Redis answers. */
+/** DEBUG PROTOCOL: replies with the same sample value as Redis for each RESP type. */
 final class DebugProtocol {
   private static final CommandError UNKNOWN =
       new CommandError(

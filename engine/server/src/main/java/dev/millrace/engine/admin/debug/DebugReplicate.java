@@ -9,10 +9,12 @@ import dev.millrace.engine.command.Effects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code DEBUG REPLICATE command [argument …]}: replicas get a command that is not run here.
+ * {@code DEBUG REPLICATE command [argument …]}: sends a command to replicas without running it
+ * locally.
  *
- * <p>Here the log is the stream, so a start runs the command too. What a start could not read, or
- * what would act on the server instead of its data, is therefore refused; Redis sends anything.
+ * <p>The AOF is the replication stream, so the command is also replayed at startup. Unlike Redis,
+ * we therefore reject commands that could not be replayed or that act on the server instead of its
+ * data.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,7 +24,7 @@ final class DebugReplicate {
 
   private @Nullable CommandTable commands;
 
-  /** Says which commands there are. */
+  /** Sets the table used to look up the replicated command. */
   void commands(CommandTable all) {
     commands = all;
   }

@@ -16,15 +16,15 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * The digest of a dataset out of its RDB, whatever the order of its keys: that of DEBUG DIGEST; and
- * to find what differs, those of {@value #PARTS} parts of it and of the keys of some parts, which
- * take in more: when keys and fields expire, and the groups of streams. A key's part is the low
- * bits of its CRC-32C.
+ * Computes the order-independent DEBUG DIGEST of a dataset from its RDB. To locate differences, it
+ * also computes a digest for each of {@value #PARTS} partitions, and for each key in selected
+ * partitions. These finer digests also cover key and field expiry times and consumer groups. A
+ * key's partition is the low bits of its CRC-32C.
  *
- * <p>Owned by: one thread; read by any when it is done.
+ * <p>Owned by: one thread; any thread may read the finished result.
  */
 public final class RdbDigest implements RdbVisitor {
-  /** How many parts a dataset has. */
+  /** Number of partitions. */
   public static final int PARTS = 4096;
 
   private static final byte[] NOTHING = new byte[Sha1Mix.BYTES];
@@ -38,9 +38,9 @@ public final class RdbDigest implements RdbVisitor {
   private long keys;
 
   /**
-   * One key of some database.
+   * A key qualified by its database.
    *
-   * @param name its bytes
+   * @param name the key's bytes
    */
   public record Key(int database, byte[] name) implements Comparable<Key> {
     @Override
@@ -67,9 +67,9 @@ public final class RdbDigest implements RdbVisitor {
   /**
    * Reads a whole RDB.
    *
-   * @param databaseCount how many databases there are
-   * @param wantedParts parts whose keys' digests are wanted too
-   * @throws IOException when it cannot be read, or is damaged
+   * @param databaseCount the number of databases
+   * @param wantedParts partitions for which per-key digests are also computed
+   * @throws IOException if the RDB is unreadable or corrupt
    */
   public static RdbDigest of(ReadableByteChannel rdb, int databaseCount, Set<Integer> wantedParts)
       throws IOException {
@@ -80,12 +80,12 @@ public final class RdbDigest implements RdbVisitor {
     return digest;
   }
 
-  /** How many keys there are. */
+  /** Number of keys. */
   public long keys() {
     return keys;
   }
 
-  /** The digest of all, as 40 hexadecimal digits: what DEBUG DIGEST answers. */
+  /** The digest of the whole dataset as 40 hex digits, as returned by DEBUG DIGEST. */
   public String all() {
     byte[] all = new byte[Sha1Mix.BYTES];
     databases.forEach((database, ofKeys) -> {
@@ -95,14 +95,14 @@ public final class RdbDigest implements RdbVisitor {
     return HexFormat.of().formatHex(all);
   }
 
-  /** The digests of the parts that are not empty, in order. */
+  /** The digests of the non-empty partitions, in order. */
   public Map<Integer, String> parts() {
     Map<Integer, String> told = new TreeMap<>();
     parts.forEach((part, digest) -> told.put(part, HexFormat.of().formatHex(digest)));
     return told;
   }
 
-  /** The digests of the keys of a part that was asked for, in order of database and key. */
+  /** The per-key digests of a requested partition, ordered by database and key. */
   public Map<Key, String> keysOf(int part) {
     return keysOf.getOrDefault(part, Map.of());
   }

@@ -5,8 +5,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * The two ways in which a digest of {@value #BYTES} bytes takes more in: one for what comes in an
- * order, one for what has none.
+ * Order-dependent and order-independent ways to add data to a {@value #BYTES}-byte digest.
  *
  * <p>Owned by: one thread.
  */
@@ -23,31 +22,31 @@ final class Sha1Mix {
     }
   }
 
-  /** Takes in something whose place among the others does not count. */
+  /** Adds data to the digest; the order of calls does not matter. */
   void xor(byte[] digest, byte[] with) {
     combine(digest, sha1.digest(with));
   }
 
-  /** Takes in another digest whose parts were taken in by {@link #xor} alone. */
+  /** Merges in another digest that was built with {@link #xor} only. */
   static void combine(byte[] digest, byte[] other) {
     for (int i = 0; i < BYTES; i++) {
       digest[i] ^= other[i];
     }
   }
 
-  /** As {@link #xor(byte[], byte[])}, of something off-heap, of any length. */
+  /** Like {@link #xor(byte[], byte[])}, for off-heap data. */
   void xor(byte[] digest, long address, long bytes) {
     sha1.update(Memory.view(address, Math.toIntExact(bytes)));
     combine(digest, sha1.digest());
   }
 
-  /** Takes in something that comes after what was taken in before. */
+  /** Adds data to the digest; the order of calls matters. */
   void mix(byte[] digest, byte[] with) {
     xor(digest, with);
     mixed(digest);
   }
 
-  /** As {@link #mix(byte[], byte[])}, of something off-heap, of any length. */
+  /** Like {@link #mix(byte[], byte[])}, for off-heap data. */
   void mix(byte[] digest, long address, long bytes) {
     xor(digest, address, bytes);
     mixed(digest);

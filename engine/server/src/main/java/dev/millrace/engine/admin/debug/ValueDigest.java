@@ -15,25 +15,23 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The digest of a collection, from the form in which it would be dumped: that form is one for all
- * servers, while each keeps its collections in its own way. The order of elements counts for lists
- * and streams only.
+ * Computes the digest of a collection from its RDB serialization, which, unlike the in-memory
+ * layout, is the same on all servers. Element order matters only for lists and streams.
  *
  * <ul>
  *   <li>list: each element is mixed in, first to last;
  *   <li>set: each member is XORed in;
- *   <li>sorted set, hash: each member is mixed with its score ({@code %.17g}), each field with its
- *       value, and for a field that expires {@code !!hexpire!!}; these digests are XORed in;
+ *   <li>sorted set, hash: each member is mixed with its score ({@code %.17g}), and each field with
+ *       its value and, if it expires, {@code !!hexpire!!}; these digests are XORed in;
  *   <li>stream: each entry's ID is mixed in as {@code ms.seq}, then its fields and values.
  * </ul>
  *
- * <p>What that leaves out, when fields expire and the groups of a stream, can be told apart from
- * it.
+ * <p>Field expiry times and consumer groups go into a separate digest.
  *
  * <p>Owned by: executor thread.
  */
 final class ValueDigest {
-  /** Redis's object type of every module's values. */
+  /** Redis's object type for all module values. */
   static final int MODULE_OBJECT = 5;
 
   private static final byte[] FIELD_EXPIRES = "!!hexpire!!".getBytes(StandardCharsets.US_ASCII);
@@ -47,7 +45,7 @@ final class ValueDigest {
   private final Sha1Mix sha1;
   private final Element element = new Element();
 
-  // What no digest of Redis's takes in, of the value at hand.
+  // Digest of the parts of the current value that Redis's digest ignores.
   private final byte[] beside = new byte[Sha1Mix.BYTES];
 
   ValueDigest(Sha1Mix sha1) {
@@ -55,15 +53,15 @@ final class ValueDigest {
   }
 
   /**
-   * The digest of what {@link #value} left out of the last value: when its fields expire, its
-   * groups, their consumers and what is pending. When a consumer was last seen is no part of it:
-   * each server has its own idea of that.
+   * The digest of the data that the last {@link #value} call left out: field expiry times, consumer
+   * groups, consumers and pending entries. Consumer seen times are excluded, because they differ
+   * between servers.
    */
   byte[] beside() {
     return beside.clone();
   }
 
-  /** Takes in a value that is not a string. */
+  /** Adds a non-string value to the digest. */
   void value(byte[] digest, int rdbType, ValueSource from) throws IOException {
     Arrays.fill(beside, (byte) 0);
     switch (rdbType) {
@@ -92,9 +90,9 @@ final class ValueDigest {
   }
 
   /**
-   * The type of value that DEBUG DIGEST takes in, of what an RDB says.
+   * Maps an RDB type to the object type that DEBUG DIGEST hashes.
    *
-   * @throws IOException when there is no digest of such values
+   * @throws IOException if the type is not supported
    */
   static int typeOf(int rdbType) throws IOException {
     return switch (rdbType) {
@@ -124,7 +122,7 @@ final class ValueDigest {
     }
   }
 
-  /** A module's value: its type's ID, then parts of a kind each, until the kind is 0. */
+  /** A module value is a type ID followed by tagged fields, terminated by tag 0. */
   private void module(byte[] digest, ValueSource from) throws IOException {
     from.number();
     for (int kind = (int) from.length(); kind != 0; kind = (int) from.length()) {
@@ -159,7 +157,9 @@ final class ValueDigest {
     }
   }
 
-  /** Fields say when they expire by what they add to the first that does, and 1; 0 for never. */
+  /**
+   * A field's expiry is stored as its offset from the earliest expiry plus 1; 0 means no expiry.
+   */
   private void hash(byte[] digest, ValueSource from, long firstExpiry) throws IOException {
     for (long fields = from.length(); fields > 0; fields--) {
       long later = firstExpiry == NO_EXPIRY ? 0 : from.length();
@@ -215,10 +215,10 @@ final class ValueDigest {
   }
 
   /**
-   * Takes in a pair.
+   * Adds a pair to the digest.
    *
-   * @param one the digest of both, which is changed
-   * @param firstAlone that of the first one, which is changed too
+   * @param one digest of both elements; modified in place
+   * @param firstAlone digest of the first element only; modified in place
    */
   private void endPair(byte[] digest, byte[] one, byte[] firstAlone, long expiry) {
     if (expiry != NO_EXPIRY) {
@@ -229,7 +229,7 @@ final class ValueDigest {
     sha1.xor(digest, one);
   }
 
-  /** Nodes of a stream: the ID they begin with, big-endian, and a listpack. */
+  /** Each stream node is a big-endian master ID followed by a listpack. */
   private void stream(byte[] digest, ValueSource from) throws IOException {
     for (long nodes = from.length(); nodes > 0; nodes--) {
       from.string();
@@ -241,9 +241,12 @@ final class ValueDigest {
     }
   }
 
-  /** What follows a stream's nodes: its counters, then its groups, which have no order. */
+  /**
+   * Hashes the rest of a stream after its nodes: the counters, then the groups regardless of order.
+   */
   private void groups(int rdbType, ValueSource from) throws IOException {
-    // Length and last ID; then the first one, the last deleted one, and how many were added.
+    // Length and last ID; newer formats add the first ID, the max deleted ID and the entries-added
+    // count.
     mixNumbers(beside, from, rdbType == 15 ? 3 : 8);
     byte[] all = new byte[Sha1Mix.BYTES];
     for (long groups = from.length(); groups > 0; groups--) {
@@ -281,9 +284,8 @@ final class ValueDigest {
   }
 
   /**
-   * Master entry: live count, deleted count, number of fields, fields, 0. Each entry: flags, ms and
-   * seq as differences, number of fields unless they are the master's, fields (with names) or
-   * values, how many elements that were.
+   * Master entry: live count, deleted count, field count, fields, 0. Each entry: flags, ms and seq
+   * deltas, either the values alone or a field count with field/value pairs, and an element count.
    */
   private void streamNode(byte[] digest, long lp, long ms, long seq) {
     int at = Listpack.first(lp);
@@ -357,7 +359,7 @@ final class ValueDigest {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Takes in a string, which may be longer than the heap bears. */
+  /** Mixes in a string without copying it, because it may not fit on the heap. */
   private void mix(byte[] digest, ValueSource from) throws IOException {
     from.string();
     sha1.mix(digest, from.address(), from.bytes());

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The sections of INFO that count commands: their calls, errors and latency.
+ * The INFO sections with command statistics: calls, errors and latency.
  *
  * <p>Owned by: executor thread.
  */

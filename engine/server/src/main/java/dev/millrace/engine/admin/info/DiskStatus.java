@@ -1,14 +1,14 @@
 package dev.millrace.engine.admin.info;
 
 /**
- * How well the disk keeps up with the AOF, for INFO.
+ * AOF disk health and lag, for INFO.
  *
- * @param unwrittenBytes what a crash of the process would lose
- * @param unsyncedBytes what a power failure would lose
- * @param durableLagMillis the age of the oldest of those bytes
- * @param badFiles how many files were found missing or corrupt
- * @param needsRepair whether a restart needs one of them
- * @param doubts how many commands were loaded although a power cut may have corrupted them
+ * @param unwrittenBytes bytes that a process crash would lose
+ * @param unsyncedBytes bytes that a power failure would lose
+ * @param durableLagMillis age of the oldest unsynced byte
+ * @param badFiles number of files found missing or corrupt
+ * @param needsRepair whether a restart would need a bad file
+ * @param doubts number of commands loaded although a power cut may have corrupted them
  */
 public record DiskStatus(
     long unwrittenBytes,
@@ -20,16 +20,16 @@ public record DiskStatus(
     boolean needsRepair,
     int doubts) {
   /**
-   * The fsyncs of segments.
+   * Segment fsync statistics.
    *
-   * @param currentNanos how long the one in progress has taken so far
-   * @param delayed how many have taken more than two seconds
+   * @param currentNanos elapsed time of the fsync in progress
+   * @param delayed number of fsyncs that took more than two seconds
    */
   public record Fsyncs(boolean inProgress, long currentNanos, long lastNanos, long delayed) {
-    /** Before the first. */
+    /** The state before the first fsync. */
     public static final Fsyncs NONE = new Fsyncs(false, 0, 0, 0);
   }
 
-  /** The times during which writers had to wait for the disk. */
+  /** Statistics of write stalls, during which writers wait for the disk. */
   public record Stalls(long count, long currentNanos, long totalNanos) {}
 }

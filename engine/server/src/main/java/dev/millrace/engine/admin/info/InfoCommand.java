@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * INFO: the sections asked for, in the order they were given to it. {@code default} stands for
- * those shown when none is named, {@code all} and {@code everything} for all.
+ * The INFO command. Prints the requested sections in registration order. {@code default} selects
+ * the sections shown without arguments; {@code all} and {@code everything} select every section.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,7 +20,7 @@ public final class InfoCommand implements CommandGroup {
   private final Supplier<List<InfoSection>> sections;
   private final InfoWriter out = new InfoWriter();
 
-  /** The command over these sections, which are asked for when it runs. */
+  /** Creates the command. The supplier is called on every INFO. */
   public InfoCommand(Supplier<List<InfoSection>> sections) {
     this.sections = sections;
   }

@@ -2,33 +2,32 @@ package dev.millrace.engine.admin.info;
 
 /** One section of INFO. Called on the executor thread. */
 public interface InfoSection {
-  /** Its name in lower case, by which it is asked for. */
+  /** The lower-case name by which clients request the section. */
   String name();
 
-  /** Its heading. */
+  /** The heading printed above the section. */
   String heading();
 
-  /** True when INFO shows it without being asked for it. */
+  /** Whether INFO without arguments includes this section. */
   default boolean isDefault() {
     return true;
   }
 
-  /** Writes its fields. */
+  /** Writes the section's fields. */
   void write(InfoWriter out);
 
-  /** The fields of a section. */
+  /** Writes the fields of a section. */
   @FunctionalInterface
   interface Fields {
-    /** Writes them. */
     void write(InfoWriter out);
   }
 
-  /** A section of these fields. */
+  /** Creates a section that is shown by default. */
   static InfoSection of(String heading, Fields fields) {
     return of(heading, true, fields);
   }
 
-  /** A section of these fields. */
+  /** Creates a section whose name is its heading in lower case. */
   static InfoSection of(String heading, boolean isDefault, Fields fields) {
     String name = heading.toLowerCase(java.util.Locale.ROOT);
     return new InfoSection() {

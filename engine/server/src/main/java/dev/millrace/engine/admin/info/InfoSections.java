@@ -7,8 +7,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Puts the sections of INFO, which the subsystems bring, into Redis 7.0's order. A field whose
- * subject does not exist here, such as a fork, is 0, so that a reader of INFO still finds it.
+ * Sorts the INFO sections supplied by the subsystems into Redis 7.0's order. Fields that do not
+ * apply to Millrace, such as fork statistics, are reported as 0 so that INFO parsers still find
+ * them.
  */
 public final class InfoSections {
   private static final List<String> WITH_DATA =

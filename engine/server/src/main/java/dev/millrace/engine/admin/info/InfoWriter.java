@@ -23,39 +23,39 @@ public final class InfoWriter {
     section.write(this);
   }
 
-  /** A number. */
+  /** Writes an integer field. */
   public void field(String name, long value) {
     text.append(name).append(':').append(value).append("\r\n");
   }
 
-  /** A text; its chars are bytes. */
+  /** Writes a string field, one byte per char. */
   public void field(String name, String value) {
     text.append(name).append(':').append(value).append("\r\n");
   }
 
-  /** A yes or no as 1 or 0. */
+  /** Writes a boolean field as 1 or 0. */
   public void field(String name, boolean value) {
     field(name, value ? 1 : 0);
   }
 
-  /** A number with two digits after the point. */
+  /** Writes a number with two decimal places. */
   public void decimal(String name, double value) {
     field(name, fixed(value, 2));
   }
 
-  /** A percentage with two digits after the point. */
+  /** Writes a percentage with two decimal places. */
   public void percent(String name, long part, long whole) {
     field(name, fixed(whole == 0 ? 0 : part * 100.0 / whole, 2) + "%");
   }
 
-  /** Bytes, and in a second field the same for people. */
+  /** Writes a byte count and its {@code _human} companion field. */
   public void memory(String name, long bytes) {
     field(name, bytes);
     text.append(name);
     field("_human", human(bytes));
   }
 
-  /** Bytes as people read them: {@code 943.32K}. */
+  /** Formats a byte count in human-readable form, such as {@code 943.32K}. */
   public static String human(long bytes) {
     String units = "KMGTP";
     if (bytes < 1024) {
@@ -71,8 +71,8 @@ public final class InfoWriter {
   }
 
   /**
-   * A number with 1 to 6 digits after the point. Only rare cases need the slow {@code
-   * String.format}.
+   * Formats a number with 1 to 6 decimal places, avoiding the slow {@code String.format} except in
+   * rare cases.
    */
   static String fixed(double value, int digits) {
     long unit = Math.powExact(10L, digits);

@@ -32,7 +32,7 @@ public record KeyspaceInfo(Keyspace keyspace, RedisVersion version) {
     }
   }
 
-  /** Left out when it is 0, for scripts that read {@code avg_ttl} to the end of the line. */
+  /** Omitted when 0, because some scripts parse {@code avg_ttl} up to the end of the line. */
   private String subexpiry(Database database) {
     long hashes = database.withExpiringFields();
     return version.isRedis70() || hashes == 0 ? "" : ",subexpiry=" + hashes;

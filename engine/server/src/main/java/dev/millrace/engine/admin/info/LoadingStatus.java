@@ -1,13 +1,13 @@
 package dev.millrace.engine.admin.info;
 
 /**
- * A dataset that is being loaded from a master; the figures are those of the last one when none is.
+ * Progress of the current, or else the last, load of a dataset from a master.
  *
- * @param blocking whether clients are refused meanwhile
- * @param async whether clients are served the old one meanwhile
- * @param startedMillis when it began, in milliseconds since the epoch
- * @param totalBytes length of the RDB, -1 when it is not known
- * @param loadedBytes how much of it was read
+ * @param blocking whether commands are rejected during the load
+ * @param async whether the old dataset is served during the load
+ * @param startedMillis start time in Unix milliseconds
+ * @param totalBytes size of the RDB, or -1 if unknown
+ * @param loadedBytes bytes read so far
  */
 public record LoadingStatus(
     boolean blocking, boolean async, long startedMillis, long totalBytes, long loadedBytes) {}

@@ -3,9 +3,9 @@ package dev.millrace.engine.admin.info;
 import java.util.function.LongSupplier;
 
 /**
- * The memory the data and its service use, and the most there ever was when somebody looked. Call
- * {@link #look} now and then. The Java heap is not in it: like the code it is the program's, is
- * told apart, and what is in use of it says more about the last collection than about the data.
+ * Tracks used memory and its sampled peak. Call {@link #look} periodically. The Java heap is
+ * reported separately: like code, it is program overhead, and its usage depends more on the last GC
+ * than on the data.
  *
  * <p>Owned by: executor thread.
  */
@@ -15,13 +15,12 @@ public final class MemoryPeak {
   private long peakBytes;
   private long peakMillis;
 
-  /** Watches {@code memory}. */
   public MemoryPeak(MemoryStatus memory, LongSupplier clockMillis) {
     this.clockMillis = clockMillis;
     this.memory = memory;
   }
 
-  /** Dataset, buffers, and scripts. */
+  /** Memory used by the dataset, buffers and scripts. */
   public long usedBytes() {
     return memory.datasetBytes()
         + memory.streamBytes()
@@ -31,7 +30,7 @@ public final class MemoryPeak {
         + memory.scripts().functionBytes();
   }
 
-  /** Notes a new peak. */
+  /** Samples used memory and updates the peak. */
   public void look() {
     long used = usedBytes();
     if (used > peakBytes) {
@@ -40,7 +39,7 @@ public final class MemoryPeak {
     }
   }
 
-  /** The most seen. */
+  /** The highest usage sampled, including the current usage. */
   public long peakBytes() {
     look();
     return peakBytes;

@@ -1,9 +1,6 @@
 package dev.millrace.engine.admin.info;
 
-/**
- * What memory is used for, in bytes, as INFO and MEMORY STATS tell it. Asked on the executor
- * thread.
- */
+/** Memory usage in bytes, for INFO and MEMORY STATS. Called on the executor thread. */
 public interface MemoryStatus {
   /** Off-heap memory of keys, values and their tables. */
   long datasetBytes();
@@ -19,7 +16,7 @@ public interface MemoryStatus {
   /** Memory set aside for the replication backlog. */
   long streamBytes();
 
-  /** Memory of connections and what waits in their buffers, replicas not counted. */
+  /** Memory of client connections and their buffers, excluding replicas. */
   long clientBytes();
 
   /** The part of {@link #clientBytes} that {@code maxmemory} does not count. */
@@ -38,7 +35,7 @@ public interface MemoryStatus {
   /** The memory of the machine, or of the container. */
   long machineBytes();
 
-  /** Memory of the process that is in RAM now. */
+  /** The current resident set size (RSS) of the process. */
   long residentBytes();
 
   /** Number of entries that are deleted and not freed yet. */

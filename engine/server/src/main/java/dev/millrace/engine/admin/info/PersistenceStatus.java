@@ -1,67 +1,68 @@
 package dev.millrace.engine.admin.info;
 
 /**
- * What INFO PERSISTENCE tells. Asked on the executor thread. Durations are -1 when there is none.
+ * Supplies the values for INFO PERSISTENCE. Called on the executor thread. A duration is -1 if not
+ * available.
  */
 public interface PersistenceStatus {
   /** Whether a save is under way, to the RDB file or for replicas. */
   boolean isSaving();
 
-  /** When the dataset was last saved whole, in milliseconds since the epoch. */
+  /** Time of the last complete save, in Unix milliseconds. */
   long lastSaveMillis();
 
   /** Whether the last save succeeded. */
   boolean lastSaveOk();
 
-  /** Saves that failed since the last that succeeded. */
+  /** Number of consecutive failed saves. */
   long saveFailuresInARow();
 
-  /** The same for bases. */
+  /** Number of consecutive failures to write an AOF base. */
   long baseFailuresInARow();
 
   /** Duration of the last save. */
   long lastSaveDurationMillis();
 
-  /** When the save under way began. */
+  /** Start time of the current save. */
   long saveStartedMillis();
 
-  /** Keys that the save or base under way has taken up; 0 when there is none. */
+  /** Keys processed by the current save or AOF base write; 0 if none is running. */
   long keysProcessed();
 
-  /** Changes that the last save does not hold. */
+  /** Number of changes since the last save. */
   long changesSinceSave();
 
-  /** Keys of the file that was loaded last. */
+  /** Number of keys loaded from the most recently loaded file. */
   long lastLoadKeys();
 
-  /** Keys of that file that were left out because they had expired. */
+  /** Number of expired keys skipped during the last load. */
   long lastLoadKeysExpired();
 
   /** Number of saves since the start. */
   long saves();
 
-  /** Whether the log is on. */
+  /** Whether the AOF is enabled. */
   boolean isLogOn();
 
-  /** Whether a base is being taken. */
+  /** Whether an AOF base is being written. */
   boolean isTakingBase();
 
-  /** Whether a base will be taken after the snapshot under way. */
+  /** Whether an AOF base will be written after the current snapshot. */
   boolean isBaseScheduled();
 
-  /** Duration of the last base. */
+  /** Time taken to write the last AOF base. */
   long lastBaseDurationMillis();
 
-  /** When the base under way began. */
+  /** Start time of the current AOF base write. */
   long baseStartedMillis();
 
-  /** Whether the last base succeeded. */
+  /** Whether the last AOF base was written successfully. */
   boolean lastBaseOk();
 
-  /** Number of bases since the start. */
+  /** Number of AOF bases since startup. */
   long bases();
 
-  /** Whether the log takes writes. */
+  /** Whether the AOF is accepting writes. */
   boolean lastLogWriteOk();
 
   /** Bytes that a restart would read: base and segments after it. */
@@ -70,6 +71,6 @@ public interface PersistenceStatus {
   /** Bytes of the newest base. */
   long baseBytes();
 
-  /** How well the disk keeps up. */
+  /** AOF disk health and lag. */
   DiskStatus disk();
 }

@@ -14,7 +14,7 @@ public final class ProcessFigures {
   private static final long RUSAGE_BYTES = 256;
   private static final SystemCall GETRUSAGE = SystemCall.returningInt("getrusage");
 
-  /** Whose figures. */
+  /** The {@code who} argument of getrusage(2). */
   public enum Who {
     PROCESS(0),
     CHILDREN(-1),
@@ -28,9 +28,9 @@ public final class ProcessFigures {
   }
 
   /**
-   * Figures of one moment.
+   * One sample of resource usage.
    *
-   * @param residentPeakBytes the most memory the process ever had in RAM
+   * @param residentPeakBytes peak resident set size of the process
    */
   public record Usage(long userMicros, long systemMicros, long residentPeakBytes) {}
 

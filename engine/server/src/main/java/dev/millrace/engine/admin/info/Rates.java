@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * How fast some counters grow: the mean over the last 16 samples of a tenth of a second.
+ * Computes per-second rates of counters, averaged over the last 16 samples of 100 ms each.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,7 +19,7 @@ public final class Rates implements Periodic {
   private long lastMillis;
   private int next;
 
-  /** Watches these counters; a counter that was set back counts from there. */
+  /** Tracks the given counters. After a counter is reset, its new value becomes the baseline. */
   public Rates(LongSupplier... counters) {
     this.counters = List.of(counters);
     this.perSecond = new long[counters.length][SAMPLES];
@@ -32,7 +32,7 @@ public final class Rates implements Periodic {
     if (lastMillis != 0 && elapsed <= 0) {
       return;
     }
-    // A tick of an idle server stands for all the samples since the one before.
+    // An idle server ticks less often, so fill in every sample since the previous tick.
     int count = lastMillis == 0 ? 0 : Math.clamp(elapsed / SAMPLE_MILLIS, 1, SAMPLES);
     for (int i = 0; i < last.length; i++) {
       long now = counters.get(i).getAsLong();
@@ -45,7 +45,7 @@ public final class Rates implements Periodic {
     lastMillis = nowMillis;
   }
 
-  /** The mean growth per second of the counter that was given as number {@code index}. */
+  /** The mean per-second rate of the counter at {@code index} in the constructor's arguments. */
   public long perSecond(int index) {
     long sum = 0;
     for (long sample : perSecond[index]) {

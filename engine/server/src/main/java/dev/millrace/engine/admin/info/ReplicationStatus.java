@@ -2,36 +2,39 @@ package dev.millrace.engine.admin.info;
 
 import java.util.List;
 
-/** What INFO REPLICATION tells. Asked on the executor thread. */
+/** Supplies the values for INFO REPLICATION. Called on the executor thread. */
 public interface ReplicationStatus {
-  /** The field that says how many IDs {@code MILLRACE HISTORY} lists; a stock server lacks it. */
+  /**
+   * The INFO field with the number of IDs in {@code MILLRACE HISTORY}. Redis and Valkey do not have
+   * it.
+   */
   String IDS_FIELD = "master_replids_known";
 
   /** Whether this server follows a master. */
   boolean isReplica();
 
-  /** Fields between the role and the connected replicas that only a replica has. */
+  /** Writes the replica-only fields, which appear between the role and the connected replicas. */
   void writeMaster(InfoWriter out);
 
-  /** One connected replica each, as the fields after {@code slaveN:}. */
+  /** The value of the {@code slaveN} field for each connected replica. */
   List<String> replicas();
 
   /** How many replicas count for {@code min-replicas-to-write}; -1 while that is off. */
   int goodReplicas();
 
-  /** How far a failover has come, by INFO's word. */
+  /** The value of {@code master_failover_state}. */
   String failoverState();
 
   /** The replication ID. */
   String id();
 
-  /** The older ID, or 40 zeros. */
+  /** The previous replication ID, or 40 zeros. */
   String secondId();
 
-  /** Bytes of the stream so far. */
+  /** The current replication offset. */
   long offset();
 
-  /** Up to which offset the older ID is valid, or -1. */
+  /** The offset up to which the previous replication ID is valid, or -1. */
   long secondOffset();
 
   /** First byte that the backlog holds, counted from 1; 0 without a backlog. */
@@ -40,6 +43,6 @@ public interface ReplicationStatus {
   /** Bytes that the backlog holds. */
   long backlogBytes();
 
-  /** What else is to be said of the log as a source for replicas, after Redis's own fields. */
+  /** Writes the extra fields about serving replicas from the AOF, which follow Redis's fields. */
   void writeLog(InfoWriter out);
 }

@@ -1,15 +1,15 @@
 package dev.millrace.engine.admin.info;
 
 /**
- * What scripts and functions take, as INFO and MEMORY STATS tell it.
+ * Memory used by scripts and functions, for INFO and MEMORY STATS.
  *
- * @param scripts number of scripts that are kept
- * @param scriptBytes bytes of their sources and of what finds them
- * @param scriptLuaBytes bytes of the Lua state they are compiled in
+ * @param scripts number of cached scripts
+ * @param scriptBytes size of the script sources and their index
+ * @param scriptLuaBytes size of the Lua state for scripts
  * @param libraries number of libraries
- * @param functions number of functions in them
- * @param functionBytes bytes of the libraries' sources and of what finds the functions
- * @param functionLuaBytes bytes of the Lua state the libraries are compiled in
+ * @param functions number of functions in all libraries
+ * @param functionBytes size of the library sources and the function index
+ * @param functionLuaBytes size of the Lua state for libraries
  */
 public record ScriptMemory(
     int scripts,
@@ -19,6 +19,6 @@ public record ScriptMemory(
     int functions,
     long functionBytes,
     long functionLuaBytes) {
-  /** Nothing. */
+  /** No scripts or functions. */
   public static final ScriptMemory NONE = new ScriptMemory(0, 0, 0, 0, 0, 0, 0);
 }

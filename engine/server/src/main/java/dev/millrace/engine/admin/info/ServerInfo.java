@@ -11,12 +11,12 @@ import java.util.function.LongSupplier;
 public record ServerInfo(Config config, ServerStatus server, LongSupplier clockMillis) {
   private static final long LRU_CLOCK_MAX = (1 << 24) - 1;
 
-  /** Read once, at the first INFO, because it takes several files of /proc. */
+  /** Initialized lazily on the first INFO, because it reads several files in /proc. */
   private static final class ThisProcess {
     static final long ID = ProcessHandle.current().pid();
     static final String EXECUTABLE = ProcessHandle.current().info().command().orElse("");
 
-    /** As uname has it. */
+    /** Formatted like the output of uname. */
     static final String SYSTEM =
         String.join(
             " ",

@@ -2,24 +2,24 @@ package dev.millrace.engine.admin.info;
 
 import java.util.Map;
 
-/** What INFO tells of the server that only the server knows. Asked on the executor thread. */
+/** Supplies server-level values for INFO. Called on the executor thread. */
 public interface ServerStatus {
-  /** The Redis release whose behaviour is kept. */
+  /** The emulated Redis version. */
   String redisVersion();
 
-  /** Our own version. */
+  /** The Millrace version. */
   String version();
 
-  /** Who waits to hear how the process gets on: systemd, upstart or no. */
+  /** The process supervisor: systemd, upstart or no. */
   String supervisor();
 
-  /** 40 hexadecimal digits drawn at the start of the process. */
+  /** 40 random hex digits, generated at process startup. */
   String runId();
 
   /** When the server started, in milliseconds since the epoch. */
   long startedMillis();
 
-  /** The port it listens on. */
+  /** The listening port. */
   int port();
 
   /** The system interface the I/O threads use: io_uring, epoll or nio. */
@@ -28,13 +28,15 @@ public interface ServerStatus {
   /** The engine of the TLS port: boringssl, java or none. */
   String tlsEngine();
 
-  /** Why that engine was chosen. */
+  /** Why the TLS engine was chosen. */
   String tlsEngineReason();
 
   /** The seconds until certificates expire, by INFO field; empty without TLS. */
   Map<String, Long> tlsExpiries();
 
-  /** How long a shutdown still waits for replicas, in milliseconds; -1 when there is none. */
+  /**
+   * Milliseconds that the current shutdown will still wait for replicas; -1 if not shutting down.
+   */
   long shutdownInMillis();
 
   /** Bytes received from clients. */
@@ -43,10 +45,10 @@ public interface ServerStatus {
   /** Bytes sent to clients. */
   long networkOutputBytes();
 
-  /** How often there was something to read from a client. */
+  /** Number of read events on client connections. */
   long networkReads();
 
-  /** How often a client was sent something. */
+  /** Number of write events on client connections. */
   long networkWrites();
 
   /** Bytes received from a master. */
@@ -55,27 +57,27 @@ public interface ServerStatus {
   /** Bytes sent to replicas. */
   long replicationOutputBytes();
 
-  /** Full syncs given. */
+  /** Number of full syncs served. */
   long fullSyncs();
 
-  /** Partial syncs given. */
+  /** Number of partial resyncs accepted. */
   long partialSyncs();
 
-  /** Partial syncs asked for and not given. */
+  /** Number of partial resyncs refused. */
   long partialSyncsRefused();
 
-  /** Snapshots begun since the start, or since CONFIG RESETSTAT. */
+  /** Number of snapshots started since startup or CONFIG RESETSTAT. */
   long cuts();
 
-  /** How long the last one held the executor up until it had begun, ns. */
+  /** How long starting the last snapshot blocked the executor, in nanoseconds. */
   long lastCutNanos();
 
-  /** How many connections there are with other nodes of a cluster. */
+  /** Number of cluster bus connections. */
   default int nodeConnections() {
     return 0;
   }
 
-  /** Memory of those connections. */
+  /** Memory used by cluster bus connections. */
   default long nodeConnectionBytes() {
     return 0;
   }

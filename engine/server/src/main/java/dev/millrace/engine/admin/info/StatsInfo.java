@@ -36,7 +36,6 @@ public final class StatsInfo {
   private final Config config;
   private long closedBeforeReset;
 
-  /** The section over these counters. */
   public StatsInfo(
       ServerStatus server,
       Statistics statistics,
@@ -74,7 +73,7 @@ public final class StatsInfo {
     return rates;
   }
 
-  /** CONFIG RESETSTAT of the counters of commands and keys. */
+  /** Resets the command and keyspace counters for CONFIG RESETSTAT. */
   public void reset() {
     statistics.reset();
     access.resetStatistics();
@@ -116,7 +115,7 @@ public final class StatsInfo {
     out.field("pubsub_channels", messaging.pubSub().channels());
     out.field("pubsub_patterns", messaging.pubSub().patterns());
     out.field("pubsubshard_channels", messaging.pubSub().shardChannels());
-    // Nothing is forked: the cut of a snapshot is what a fork is elsewhere.
+    // Millrace does not fork; starting a snapshot is reported as the equivalent.
     out.field("latest_fork_usec", TimeUnit.NANOSECONDS.toMicros(server.lastCutNanos()));
     out.field("total_forks", server.cuts());
     out.field("migrate_cached_sockets", statistics.migrateSockets().get());

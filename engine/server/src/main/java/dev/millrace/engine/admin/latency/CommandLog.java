@@ -13,9 +13,9 @@ import java.util.List;
  */
 final class CommandLog {
   /**
-   * One command.
+   * One logged command.
    *
-   * @param id counts from 0 and never starts again
+   * @param id starts at 0 and is never reset
    * @param value microseconds or bytes
    */
   record Entry(

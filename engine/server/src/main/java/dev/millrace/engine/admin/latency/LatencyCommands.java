@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * LATENCY.
+ * The LATENCY command.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,7 +22,6 @@ public final class LatencyCommands implements CommandGroup {
   private final LatencyMonitor monitor;
   private final CommandTable commands;
 
-  /** The commands over what {@code monitor} saw. */
   public LatencyCommands(LatencyMonitor monitor, CommandTable commands) {
     this.monitor = monitor;
     this.commands = commands;

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Draws the samples of an event, newest last: one column each, four rows high between its lowest
- * and its highest sample, and under each column its age.
+ * Draws an event's samples as an ASCII graph, newest last. Each sample is a column labelled with
+ * its age, and the four rows span the range from the lowest to the highest sample.
  */
 final class LatencyGraph {
   private static final int ROWS = 4;

@@ -1,8 +1,8 @@
 package dev.millrace.engine.admin.latency;
 
 /**
- * Counts durations from 1 to about 17 seconds in buckets of 1/32 of their power of two: a value is
- * known to about 3%.
+ * A histogram of durations up to about 17 seconds. Each power of two is split into 32 buckets,
+ * which gives a precision of about 3%.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,7 +22,7 @@ public final class LatencyHistogram {
     total++;
   }
 
-  // Values below 2^10 nanoseconds, about a microsecond, share the first buckets evenly.
+  // Values below 2^10 nanoseconds, about a microsecond, map linearly to the first buckets.
   private static int index(long nanos) {
     long value = Math.max(0, nanos);
     if (value < 1L << UNIT_BITS) {
@@ -67,12 +67,13 @@ public final class LatencyHistogram {
   /** Receives the cumulative counts of {@link #powers}. */
   @FunctionalInterface
   interface PowerVisitor {
-    /** So many durations are at most {@code micros} microseconds. */
+    /** {@code cumulative} is the number of durations of at most {@code micros} microseconds. */
     void count(long micros, long cumulative);
   }
 
   /**
-   * Tells the cumulative count at each power of two in which a duration lies; how many those are.
+   * Reports the cumulative count for each non-empty power-of-two range; returns the number of
+   * ranges.
    */
   int powers(PowerVisitor visitor) {
     int told = 0;
@@ -85,7 +86,8 @@ public final class LatencyHistogram {
       if (inRow > 0) {
         cumulative += inRow;
         told++;
-        // Redis names the end of its own bucket, a 128th beyond: monitoring joins both by name.
+        // Use Redis's bucket label, which is 1/128 higher, because monitoring tools match buckets
+        // by label.
         long power = 1L << (UNIT_BITS + row);
         visitor.count((power + power / 128 - 1) / 1000, cumulative);
       }

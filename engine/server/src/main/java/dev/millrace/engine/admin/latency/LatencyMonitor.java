@@ -15,16 +15,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches how long things take: the last 160 samples of each event that took at least {@code
- * latency-monitor-threshold}, and with {@code latency-tracking} a histogram for each command.
- * Events are few and named by the server's own code, so that all of it is bounded (L7).
+ * Records the last 160 samples of each event that took at least {@code latency-monitor-threshold}
+ * and, with {@code latency-tracking}, a histogram per command. Memory is bounded (L7) because the
+ * event names are a small fixed set.
  *
  * <p>Owned by: executor thread.
  */
 public final class LatencyMonitor implements CallObserver {
   static final int SAMPLES_MAX = 160;
 
-  /** One second's worst. */
+  /** The highest latency within one second. */
   record Sample(long unixSeconds, long millis) {}
 
   /** The samples of one event, oldest first. */
@@ -64,11 +64,10 @@ public final class LatencyMonitor implements CallObserver {
   private final Map<String, Event> events = new TreeMap<>();
   private final IdentityHashMap<Command, LatencyHistogram> histograms = new IdentityHashMap<>();
 
-  // A pipeline mostly repeats its command.
+  // Caches the last lookup, because pipelines usually repeat the same command.
   private @Nullable Command lastCommand;
   private @Nullable LatencyHistogram lastHistogram;
 
-  /** Nothing seen yet. */
   public LatencyMonitor(ServerSettings settings, LongSupplier clockMillis) {
     this.settings = settings;
     this.clockMillis = clockMillis;
@@ -96,9 +95,9 @@ public final class LatencyMonitor implements CallObserver {
   }
 
   /**
-   * Something took so long.
+   * Records the duration of an event.
    *
-   * @param event a constant, such as {@code expire-cycle}
+   * @param event a constant name, such as {@code expire-cycle}
    */
   public void took(String event, long nanos) {
     long threshold = settings.latencyMonitorThreshold.value();
@@ -109,7 +108,7 @@ public final class LatencyMonitor implements CallObserver {
     events.computeIfAbsent(event, _ -> new Event()).add(clockMillis.getAsLong() / 1000, millis);
   }
 
-  /** True when events are not watched. */
+  /** Whether event monitoring is disabled. */
   boolean isOff() {
     return settings.latencyMonitorThreshold.value() == 0;
   }
@@ -118,7 +117,7 @@ public final class LatencyMonitor implements CallObserver {
     return events;
   }
 
-  /** Forgets an event's samples; false when there were none. */
+  /** Clears an event's samples; returns false if there were none. */
   boolean forget(String event) {
     return events.remove(event) != null;
   }
@@ -127,7 +126,7 @@ public final class LatencyMonitor implements CallObserver {
     return histograms.get(command);
   }
 
-  /** CONFIG RESETSTAT: histograms begin anew. */
+  /** Clears the histograms for CONFIG RESETSTAT. */
   public void reset() {
     histograms.clear();
     lastHistogram = null;

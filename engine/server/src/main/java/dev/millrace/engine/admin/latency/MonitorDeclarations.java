@@ -9,7 +9,7 @@ import static dev.millrace.engine.command.CommandFlag.STALE;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 
-/** What COMMAND says of SLOWLOG, LATENCY and MEMORY. */
+/** COMMAND metadata for SLOWLOG, LATENCY and MEMORY. */
 public final class MonitorDeclarations {
   private MonitorDeclarations() {}
 

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Enters commands into the slow log and into Valkey's logs of large requests and replies, each with
- * a bounded part of its arguments and without secrets (L7).
+ * Records commands in the slow log and in Valkey's large-request and large-reply logs. Arguments
+ * are truncated (L7) and secrets are redacted.
  *
  * <p>Owned by: executor thread.
  */
@@ -36,7 +36,7 @@ public final class Slowlog implements CallObserver {
   private final Call call;
   private final SlowCalls allSlowCalls = new SlowCalls();
 
-  /** Empty logs of the commands that run with {@code call}. */
+  /** Creates empty logs; {@code call} supplies the reply sizes. */
   public Slowlog(Config config, LongSupplier clockMillis, Call call) {
     this.config = config;
     this.clockMillis = clockMillis;
@@ -135,7 +135,9 @@ public final class Slowlog implements CallObserver {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Writes the INFO fields about slow commands, including those whose entries are gone. */
+  /**
+   * Writes the INFO fields for slow commands, which also count entries no longer in the slow log.
+   */
   public void writeStatistics(InfoWriter out) {
     out.field("slowlog_commands_count", allSlowCalls.count());
     out.decimal("slowlog_commands_time_ms_max", allSlowCalls.longestMillis());

@@ -12,7 +12,7 @@ import java.util.Iterator;
 import java.util.Locale;
 
 /**
- * SLOWLOG, and Valkey's COMMANDLOG for the same log and those of large requests and replies.
+ * SLOWLOG, and Valkey's COMMANDLOG, which also exposes the large-request and large-reply logs.
  *
  * <p>Owned by: executor thread.
  */
@@ -23,7 +23,6 @@ public final class SlowlogCommands implements CommandGroup {
 
   private final Slowlog logs;
 
-  /** The commands over these logs. */
   public SlowlogCommands(Slowlog logs) {
     this.logs = logs;
   }
@@ -100,7 +99,7 @@ public final class SlowlogCommands implements CommandGroup {
                         "The type is SLOW, LARGE-REQUEST or LARGE-REPLY.")));
   }
 
-  /** The log that the last argument names. */
+  /** Returns the command log selected by the last argument. */
   private CommandLog named(Call call) {
     return switch (call.text(call.argc() - 1).toLowerCase(Locale.ROOT)) {
       case "slow" -> logs.slow;

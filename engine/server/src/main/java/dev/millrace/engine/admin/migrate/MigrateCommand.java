@@ -77,7 +77,7 @@ public final class MigrateCommand implements CommandGroup {
   private final Deletion deletion;
   private final boolean toNode;
 
-  // The options of the command that runs.
+  // Options of the current command.
   private boolean copies;
   private boolean replaces;
   private List<String> credentials = List.of();
@@ -85,10 +85,10 @@ public final class MigrateCommand implements CommandGroup {
   private int lastKey;
 
   /**
-   * The command.
+   * Creates the command.
    *
-   * @param network a thread that may wait for another server
-   * @param toNode whether it is a node of our cluster, to which the slot may be under way
+   * @param network runs the blocking network I/O
+   * @param toNode whether the target is a cluster node, which may be importing the slot
    */
   public MigrateCommand(
       Clients clients,
@@ -193,7 +193,7 @@ public final class MigrateCommand implements CommandGroup {
             clients.demotions());
     long[] hashes = IntStream.rangeClosed(firstKey, lastKey).mapToLong(call::keyHash).toArray();
     clients.pauses().migratingKeys().lock(call.keyspace(), hashes);
-    // A pause promises that the dataset stays as it is, and a failover relies on that.
+    // Defer the deletion during a pause: failover relies on the dataset not changing while paused.
     network.<Outcome>run(
         exchange::run,
         (outcome, _) -> clients.pauses().whenUnpaused(() -> finish(running, outcome)));
@@ -258,7 +258,7 @@ public final class MigrateCommand implements CommandGroup {
   private void finish(Running running, @Nullable Outcome outcome) {
     String refusal =
         outcome == null ? MigrateExchange.NOT_CONNECTED : deleteArrived(running, outcome);
-    // First, so that the clients that waited run before the caller's next MIGRATE.
+    // Unlock first, so that waiting clients run before the caller's next MIGRATE.
     clients.pauses().migratingKeys().unlock(clients, running.waiters());
     running
         .caller()

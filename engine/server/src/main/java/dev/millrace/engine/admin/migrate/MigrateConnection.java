@@ -7,10 +7,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection of MIGRATE. A watchdog closes it after {@value #IDLE_MILLIS} ms without use, and
- * when the target stops reading: a socket write has no timeout, and the keys would stay locked.
+ * A connection to a MIGRATE target. A watchdog closes it after {@value #IDLE_MILLIS} ms idle, or if
+ * the target stops reading; socket writes have no timeout, so the keys would otherwise stay locked.
  *
- * <p>Threads: the one that runs the exchange, and the watchdog.
+ * <p>Threads: the thread that runs the exchange, and the watchdog.
  */
 final class MigrateConnection implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MigrateConnection.class);
@@ -55,7 +55,7 @@ final class MigrateConnection implements AutoCloseable {
     allow(IDLE_MILLIS);
   }
 
-  /** Ends the idle time; false if the connection was closed meanwhile. */
+  /** Reactivates an idle connection; returns false if it has been closed. */
   synchronized boolean resume() {
     progressed();
     return state == State.OPEN;

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections that MIGRATE keeps between calls, at most {@value #KEPT_MAX}.
+ * Caches up to {@value #KEPT_MAX} MIGRATE connections between calls.
  *
  * <p>Owned by: the thread that runs MIGRATE's exchanges.
  */
@@ -41,7 +41,7 @@ public final class MigrateConnections {
     this.open = open;
   }
 
-  /** Takes the kept connection to a target; null if there is none. */
+  /** Removes and returns the cached connection to a target; null if there is none. */
   @Nullable MigrateConnection reuse(Target target) {
     MigrateConnection connection = kept.remove(target);
     return connection != null && connection.resume() ? connection : null;
@@ -61,7 +61,7 @@ public final class MigrateConnections {
     return MigrateConnection.watched(client, timeout, open::decrementAndGet);
   }
 
-  /** Keeps a connection on which no reply is outstanding. */
+  /** Caches a connection, which must have no outstanding replies. */
   void keep(Target target, MigrateConnection connection) {
     connection.idle();
     kept.put(target, connection);

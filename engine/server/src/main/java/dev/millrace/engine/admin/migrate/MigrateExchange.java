@@ -28,10 +28,10 @@ final class MigrateExchange implements AutoCloseable {
   private static final int PIPELINED_MAX = 256;
 
   /**
-   * The result.
+   * The result of the exchange.
    *
    * @param refusal the error for the caller, or null
-   * @param arrived the keys that the target has acknowledged, by their order
+   * @param arrived indexes of the keys that the target acknowledged
    */
   record Outcome(@Nullable String refusal, BitSet arrived) {}
 
@@ -115,7 +115,9 @@ final class MigrateExchange implements AutoCloseable {
     }
   }
 
-  /** Returns false if the target had closed the connection, so that a new one is to be tried. */
+  /**
+   * Returns false if the target had closed the cached connection, so the caller should reconnect.
+   */
   private boolean sendOnKept(MigrateConnection connection) {
     try {
       sendKeys(connection);

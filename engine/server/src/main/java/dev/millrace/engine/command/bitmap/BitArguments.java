@@ -8,7 +8,7 @@ import dev.millrace.engine.memory.Memory;
 import java.util.function.LongSupplier;
 
 /**
- * Reads positions of bits from a command's arguments.
+ * Parses bit offsets from command arguments.
  *
  * <p>Owned by: executor thread.
  */
@@ -23,15 +23,17 @@ final class BitArguments {
   }
 
   /**
-   * The position of a bit.
+   * Parses a bit offset.
    *
-   * @throws CommandError when it is none, or lies beyond what a string may grow to
+   * @throws CommandError if it is invalid or beyond the maximum string size
    */
   long offset(Call call, int argument) {
     return offset(call, call.address(argument), call.length(argument), 1);
   }
 
-  /** As {@link #offset(Call, int)}; {@code #3} means the third field of so many bits. */
+  /**
+   * Like {@link #offset(Call, int)}, but also accepts {@code #n}, meaning n times the field width.
+   */
   long fieldOffset(Call call, int argument, int bits) {
     long address = call.address(argument);
     int length = call.length(argument);
@@ -46,7 +48,7 @@ final class BitArguments {
       throw BAD_OFFSET;
     }
     long offset = Decimal.parse(address, length) * factor;
-    // What a master has accepted, its replica must accept too, whatever its own limit.
+    // A replica must accept any offset that its master accepted, regardless of its own limit.
     boolean isLimited = call.keyspace().expiryMode() != ExpiryMode.IGNORE;
     if (offset < 0 || (isLimited && offset >>> 3 >= valueBytesMax.getAsLong())) {
       throw BAD_OFFSET;

@@ -21,8 +21,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * BITFIELD and BITFIELD_RO: numbers of any width at any bit of a string. The arguments are read
- * twice: once to refuse the command before anything is done, then to do it.
+ * BITFIELD and BITFIELD_RO: integers of any width at any bit offset in a string. The arguments are
+ * parsed twice: first to validate them before any change, then to execute them.
  *
  * <p>Owned by: executor thread.
  */
@@ -43,7 +43,7 @@ final class BitFieldCommands implements CommandGroup {
   private final BitArguments arguments;
   private final Scratch scratch;
 
-  // What reading the arguments found out.
+  // Results of the validation pass.
   private int operations;
   private long highestBitWritten;
 
@@ -145,7 +145,7 @@ final class BitFieldCommands implements CommandGroup {
     read(call);
   }
 
-  /** Reads every argument, so that a bad one is refused before anything is done. */
+  /** Validates all arguments before anything is modified. */
   private void check(Call call) {
     operations = 0;
     highestBitWritten = NOTHING_WRITTEN;
@@ -210,7 +210,7 @@ final class BitFieldCommands implements CommandGroup {
     long entry = BitString.findForWrite(call);
     long bytes = (highestBitWritten >>> 3) + 1;
     boolean grows = BitString.length(entry) < bytes;
-    // Only the length is settled here: each operation announces the bytes that it writes.
+    // Only extend the string here; each operation prepares its own byte range for writing.
     entry = BitString.prepare(call, entry, bytes, bytes);
     long address = Entry.valueAddress(entry);
     long length = Entry.valueLength(entry);
@@ -233,7 +233,8 @@ final class BitFieldCommands implements CommandGroup {
       call.keyChanged(1);
       call.notify(KeyspaceEvents.STRING, "setbit", 1);
     }
-    // A string that grew, though nothing fitted, must grow on the replicas too.
+    // If the string grew, propagate the command even if every write overflowed, so that it grows on
+    // replicas too.
     call.changed(grows ? Math.max(1, changes) : changes);
   }
 

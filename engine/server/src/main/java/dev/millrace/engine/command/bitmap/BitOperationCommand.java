@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * BITOP: combines strings into another, each as if it went on with zeros to the longest one's end.
+ * BITOP: combines strings bitwise, zero-padding each to the length of the longest.
  *
  * <p>Owned by: executor thread.
  */
@@ -35,16 +35,19 @@ final class BitOperationCommand implements CommandGroup {
     OR,
     XOR,
     NOT,
-    /** In the first source and in no other. */
+    /** Bits set in the first source and in no other. */
     DIFF,
-    /** In another source and not in the first. */
+    /** Bits set in any other source but not in the first. */
     DIFF1,
-    /** In the first source and in another. */
+    /** Bits set in the first source and in at least one other. */
     ANDOR,
-    /** In exactly one source. */
+    /** Bits set in exactly one source. */
     ONE;
 
-    /** Whether it came with Redis 8.2, so that its result is propagated in its place. */
+    /**
+     * Whether the operation was added in Redis 8.2. If so, its result is propagated instead of the
+     * command.
+     */
     boolean isLater() {
       return compareTo(NOT) > 0;
     }
@@ -154,7 +157,7 @@ final class BitOperationCommand implements CommandGroup {
     throw CommandError.SYNTAX;
   }
 
-  /** Notes the sources' entries; returns the longest one's length. */
+  /** Looks up the source keys and returns the length of the longest value. */
   private long findSources(Call call, int count) {
     if (count > sources.length || sources.length > SOURCES_KEPT) {
       sources = new long[Math.max(16, count)];
@@ -171,7 +174,7 @@ final class BitOperationCommand implements CommandGroup {
     return longest;
   }
 
-  /** Behind the result there is room for the digits of a number, then for ONE's work. */
+  /** The result buffer is followed by scratch space for formatting an integer, and then for ONE. */
   private void combine(Kind kind, int count, long result, long length) {
     switch (kind) {
       case AND -> fold(Operation.AND, 0, count, result, length);
@@ -197,7 +200,7 @@ final class BitOperationCommand implements CommandGroup {
     long n = BitString.length(sources[first]);
     long source = BitString.address(sources[first], result + length);
     int next = first + 1;
-    // Two numbers would need the same room for their digits.
+    // Two integer-encoded sources cannot be combined directly, because they share one digit buffer.
     if (next < count && n > Decimal.MAX_LENGTH && BitString.length(sources[next]) == n) {
       combiner.combine(
           operation, source, BitString.address(sources[next++], result + length), result, n);
@@ -242,7 +245,7 @@ final class BitOperationCommand implements CommandGroup {
     }
   }
 
-  /** The result is kept as bytes even where it spells a number. */
+  /** Stores the result as raw bytes, even if it looks like an integer. */
   private static void store(Call call, long result, long length) {
     Database database = call.database();
     long hash = call.keyHash(DESTINATION);

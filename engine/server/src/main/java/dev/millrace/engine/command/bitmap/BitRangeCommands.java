@@ -25,7 +25,7 @@ final class BitRangeCommands implements CommandGroup {
 
   private final Scratch scratch;
 
-  // The range of the command that runs, in bits, both ends included; empty when first > last.
+  // The current command's inclusive bit range; empty if first > last.
   private long first;
   private long last;
 
@@ -80,10 +80,10 @@ final class BitRangeCommands implements CommandGroup {
   }
 
   /**
-   * Finds the string. Since Redis 7.4 an error in the range comes before WRONGTYPE; on a missing
-   * key it stays ignored, as in 7.0.
+   * Looks up the string. Since Redis 7.4 a range error takes precedence over WRONGTYPE. For a
+   * missing key the range is still ignored, as in 7.0.
    *
-   * @param start the argument at which the range begins
+   * @param start argument index of the range start
    */
   private static long find(Call call, int start) {
     try {
@@ -116,7 +116,7 @@ final class BitRangeCommands implements CommandGroup {
     if (call.argc() == 2) {
       range(length * 8, 0, length * 8 - 1);
     } else if (call.argc() == 3 && call.acceptsLaterOptions()) {
-      // Valkey's form, without an end.
+      // Valkey allows the end index to be omitted.
       range(length, call.longArgument(2), -1, false);
     } else if (call.argc() == 4 || call.argc() == 5) {
       long start = call.longArgument(2);
@@ -160,7 +160,7 @@ final class BitRangeCommands implements CommandGroup {
     }
     long address = BitString.address(entry, scratch.room(Decimal.MAX_LENGTH));
     long found = Bits.find(address, first, last, (int) bit);
-    // Without an end the string is taken to go on with zeros for ever.
+    // Without an explicit end, the string is treated as padded with infinitely many zeros.
     call.reply().integer(found == -1 && bit == 0 && !endGiven ? last + 1 : found);
   }
 

@@ -7,15 +7,16 @@ import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 
-/** Reads and prepares strings as bits lie in them. Stateless; executor thread. */
+/** Helpers for reading and writing strings as bitmaps. Stateless; executor thread only. */
 final class BitString {
   private BitString() {}
 
   /**
-   * Where the string's bytes are.
+   * Returns the address of the string's bytes.
    *
-   * @param entry of a string, or 0 for none
-   * @param digits room for {@link Decimal#MAX_LENGTH} bytes, where the text of a number is written
+   * @param entry a string entry, or 0 for a missing key
+   * @param digits buffer of {@link Decimal#MAX_LENGTH} bytes for formatting an integer-encoded
+   *     value
    */
   static long address(long entry, long digits) {
     if (entry == 0) {
@@ -33,10 +34,10 @@ final class BitString {
   }
 
   /**
-   * Makes the string under the command's first key one that can be written in the bytes {@code
-   * [from, to)}, creating it where there is none.
+   * Prepares bytes {@code [from, to)} of the command's first key for writing, creating the string
+   * if needed.
    *
-   * @param entry found under that key already, or 0
+   * @param entry the key's existing entry, or 0
    * @return the entry
    */
   static long prepare(Call call, long entry, long from, long to) {
@@ -47,14 +48,14 @@ final class BitString {
         : database.reserveRange(entry, hash, from, to);
   }
 
-  /** The entry under the first key, to be changed; refuses one that is no string. */
+  /** Looks up the first key for writing; throws WRONGTYPE if it is not a string. */
   static long findForWrite(Call call) {
     long entry = call.database().findForWrite(call.address(1), call.length(1), call.keyHash(1));
     StringValue.require(entry);
     return entry;
   }
 
-  /** The entry under the first key, to be read; refuses one that is no string. */
+  /** Looks up the first key for reading; throws WRONGTYPE if it is not a string. */
   static long find(Call call) {
     long entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
     StringValue.require(entry);

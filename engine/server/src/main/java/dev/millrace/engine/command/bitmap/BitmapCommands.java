@@ -6,7 +6,7 @@ import dev.millrace.engine.memory.Scratch;
 import java.util.function.LongSupplier;
 
 /**
- * All commands on bits of strings.
+ * The bitmap commands.
  *
  * <p>Owned by: executor thread.
  */
@@ -15,10 +15,10 @@ public final class BitmapCommands implements CommandGroup {
   private final Scratch scratch;
 
   /**
-   * The commands under a limit asked for at each use.
+   * Creates the commands.
    *
-   * @param valueBytesMax the setting {@code proto-max-bulk-len}: how long a string may grow
-   * @param scratch where BITOP works out its result; the caller closes it
+   * @param valueBytesMax supplies the current maximum string size, {@code proto-max-bulk-len}
+   * @param scratch buffer for BITOP results; the caller closes it
    */
   public BitmapCommands(LongSupplier valueBytesMax, Scratch scratch) {
     this.valueBytesMax = valueBytesMax;

@@ -3,8 +3,8 @@ package dev.millrace.engine.command.bitmap;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Counts and finds bits in memory, eight bytes a step. Bit 0 is the highest bit of the first byte.
- * Stateless; any thread.
+ * Counts and finds bits in memory, eight bytes at a time. Bit 0 is the most significant bit of the
+ * first byte. Stateless and thread-safe.
  */
 final class Bits {
   private Bits() {}
@@ -30,7 +30,7 @@ final class Bits {
     return count;
   }
 
-  /** How many of the bits from {@code first} to {@code last}, both included, are set. */
+  /** Counts the set bits from {@code first} to {@code last}, inclusive. */
   static long count(long address, long first, long last) {
     long firstByte = first >>> 3;
     long lastByte = last >>> 3;
@@ -41,21 +41,21 @@ final class Bits {
   }
 
   /**
-   * The first bit from {@code first} to {@code last}, both included, that is {@code bit}; -1 when
-   * there is none.
+   * Position of the first bit equal to {@code bit} from {@code first} to {@code last}, inclusive;
+   * -1 if there is none.
    */
   static long find(long address, long first, long last, int bit) {
     long skipped = bit == 1 ? 0 : -1;
     long lastByte = last >>> 3;
     long at = first >>> 3;
-    // The bits of the first byte that lie before the range count as what is not looked for.
+    // Mask the bits of the first byte that precede the range, so that they cannot match.
     int head = 0xff00 >>> (int) (first & 7) & 0xff;
     int current = Memory.getByte(address + at) & 0xff;
     current = bit == 1 ? current & ~head : current | head;
     while (current == (skipped & 0xff)) {
       at++;
       if (lastByte - at >= Long.BYTES && Memory.getLong(address + at) == skipped) {
-        // The run of such bytes ends where it differs from itself, a word further on.
+        // Find the end of the run by comparing the buffer with itself shifted by one word.
         long compared = lastByte + 1 - at - Long.BYTES;
         long same = Memory.mismatch(address + at, address + at + Long.BYTES, compared);
         at += Long.BYTES + (same < 0 ? compared : same);

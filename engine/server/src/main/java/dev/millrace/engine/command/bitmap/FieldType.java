@@ -6,11 +6,11 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Whole numbers of 1 to 64 bits, signed ({@code i8}) or not ({@code u8}, up to 63 bits). A type is
- * written as one int, the number of bits, negative when signed. Stateless; any thread.
+ * BITFIELD integer types: signed with 1 to 64 bits ({@code i8}), or unsigned with up to 63 bits
+ * ({@code u8}). A type is encoded as its bit width, negated if signed. Stateless and thread-safe.
  */
 final class FieldType {
-  /** What becomes of a number that does not fit. */
+  /** The overflow behaviour. */
   enum Overflow {
     WRAP,
     SATURATE,
@@ -25,9 +25,9 @@ final class FieldType {
   private FieldType() {}
 
   /**
-   * The type an argument names.
+   * Parses a type argument.
    *
-   * @throws CommandError when it names none
+   * @throws CommandError if it is invalid
    */
   static int parse(Call call, int argument) {
     long address = call.address(argument);
@@ -37,7 +37,7 @@ final class FieldType {
       throw BAD_TYPE;
     }
     int digits = 0;
-    // As C reads it: up to its first zero byte.
+    // Stop at the first NUL byte, as C does.
     while (digits < length - 1 && Memory.getByte(address + 1 + digits) != 0) {
       digits++;
     }
@@ -55,17 +55,17 @@ final class FieldType {
     return Math.abs(type);
   }
 
-  /** The number that the low bits of {@code raw} are in this type. */
+  /** Sign-extends or zero-extends the low bits of {@code raw} according to the type. */
   static long number(int type, long raw) {
     int unused = 64 - bits(type);
     return type < 0 ? raw << unused >> unused : raw << unused >>> unused;
   }
 
   /**
-   * Whether {@code value + increment} lies outside the type.
+   * Checks whether {@code value + increment} is within the type's range.
    *
-   * @param value in the type, or for an increment of 0 any
-   * @return -1 below, 1 above, 0 inside
+   * @param value must be in range unless the increment is 0
+   * @return -1 on underflow, 1 on overflow, otherwise 0
    */
   static int side(int type, long value, long increment) {
     long sum = value + increment;
@@ -73,18 +73,19 @@ final class FieldType {
       return increment > 0 ? 1 : -1;
     }
     if (type < 0) {
-      // Redis takes a number so low that the way up from it overflows for one too high.
+      // If the value is so negative that max - value overflows, Redis treats it as too high.
       if (increment == 0 && sum < 0 && max(type) - sum < 0) {
         return bits(type) < Long.SIZE ? 1 : 0;
       }
       return sum > max(type) ? 1 : sum < min(type) ? -1 : 0;
     }
-    // A negative number that is set, not counted down to, is a great unsigned one.
+    // A negative value given to SET is treated as a large unsigned value; one reached by INCRBY is
+    // an underflow.
     boolean isAbove = increment == 0 ? Long.compareUnsigned(sum, max(type)) > 0 : sum > max(type);
     return isAbove ? 1 : sum < 0 ? -1 : 0;
   }
 
-  /** What a number outside the type becomes, unless that is a failure. */
+  /** Wraps or saturates an out-of-range result. */
   static long bounded(int type, Overflow overflow, long value, long increment, int side) {
     if (overflow == Overflow.SATURATE) {
       return side > 0 ? max(type) : min(type);

@@ -1,4 +1,7 @@
-/** Commands that see a string as an array of bits, the highest bit of the first byte first. */
+/**
+ * Commands that treat a string as a bit array, starting at the most significant bit of the first
+ * byte.
+ */
 @NullMarked
 package dev.millrace.engine.command.bitmap;
 

@@ -8,9 +8,9 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.Request;
 
 /**
- * Reads how long a command may wait: seconds with a fraction (BLPOP and its like), or whole
- * milliseconds (XREAD). As in Redis 7.0, seconds beyond what a number of milliseconds can hold
- * count as negative.
+ * Parses blocking timeouts: fractional seconds (BLPOP and related commands) or integer milliseconds
+ * (XREAD). With {@code redis-version 7.0}, seconds that overflow when converted to milliseconds are
+ * reported as negative.
  */
 public final class BlockTimeout {
   private static final CommandError NOT_A_FLOAT =
@@ -25,9 +25,9 @@ public final class BlockTimeout {
   private BlockTimeout() {}
 
   /**
-   * The moment at which a wait of so many seconds, rounded up to milliseconds, is over.
+   * Converts a timeout in seconds to a deadline, rounding up to milliseconds.
    *
-   * @return Unix milliseconds, or 0 for never
+   * @return Unix milliseconds, or 0 for no timeout
    */
   public static long seconds(Call call, int argument) {
     Request request = call.request();
@@ -45,14 +45,14 @@ public final class BlockTimeout {
       throw NOT_A_FLOAT;
     }
     long millis = seconds.times(MILLIS_PER_SECOND).ceiling();
-    // An overflow comes out as the smallest number.
+    // Overflow yields Long.MIN_VALUE.
     if (millis == Long.MIN_VALUE && Memory.getByte(address) != '-' && !call.repliesAsRedis70()) {
       throw OUT_OF_RANGE;
     }
     return until(call, millis);
   }
 
-  /** The moment at which a wait of so many milliseconds is over, or 0 for never. */
+  /** Converts a timeout in milliseconds to a deadline, or 0 for no timeout. */
   public static long millis(Call call, int argument) {
     return until(call, call.longArgument(argument, NOT_AN_INTEGER));
   }

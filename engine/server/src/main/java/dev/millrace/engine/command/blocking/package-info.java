@@ -1,4 +1,4 @@
-/** What the commands that may wait for keys share beside {@link dev.millrace.engine.command}. */
+/** Helpers for blocking commands, in addition to those in {@link dev.millrace.engine.command}. */
 @NullMarked
 package dev.millrace.engine.command.blocking;
 

@@ -34,9 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * DUMP and RESTORE: a value as a string that another server can take. RESTORE with a time to live
- * is propagated with the moment instead (ABSTTL), and a payload of a later version in the format of
- * Redis 7.0.
+ * DUMP and RESTORE. RESTORE is propagated with an absolute expiry time (ABSTTL) instead of a TTL,
+ * and a payload from a newer version is propagated in Redis 7.0 format.
  *
  * <p>Owned by: executor thread.
  */
@@ -99,7 +98,7 @@ final class DumpCommands implements CommandGroup {
             .arguments(Argument.key("key"))
             .handledBy(this::dump));
     table.add(restore("restore").group("generic").since("2.6.0"));
-    // What MIGRATE sends between the nodes of a cluster.
+    // MIGRATE uses this variant between cluster nodes.
     table.add(restore("restore-asking").group("server").since("3.0.0").flags(CommandFlag.ASKING));
   }
 
@@ -184,8 +183,8 @@ final class DumpCommands implements CommandGroup {
   }
 
   /**
-   * Encodes a value again that came in a format later than Redis 7.0's, which a replica of another
-   * version would refuse. A hash with expiring fields has no earlier format.
+   * Re-encodes a payload newer than Redis 7.0, which a replica running another version would
+   * reject. A hash with field expiry has no older format.
    *
    * @return whether {@link #payload} now holds the value
    */
@@ -231,7 +230,7 @@ final class DumpCommands implements CommandGroup {
     if (ttl == 0) {
       return Database.NO_EXPIRY;
     }
-    // A sum beyond 64 bits wraps into the past in Redis; there the key is not made, nor here.
+    // In Redis an overflowing sum wraps into the past, so the key is not created. Match that.
     return absolute ? ttl : Math.max(0, ttl + call.nowMillis());
   }
 
@@ -243,11 +242,14 @@ final class DumpCommands implements CommandGroup {
     }
   }
 
-  /** The key with the decoded value, or 0 if that is skipped. If it fails, the key is as it was. */
+  /**
+   * Stores the decoded value and returns its entry, or 0 if it is skipped. On failure the key is
+   * unchanged.
+   */
   private long replace(Call call, Database database, long old, long hash, long expireAt) {
     if (payload.isString()) {
       if (old != 0) {
-        // A value that replaces another is a new one to the eviction policy too.
+        // Delete first, so that the new value does not inherit the old LRU/LFU data.
         database.delete(old, hash);
       }
       return store(call, expireAt);
@@ -317,10 +319,13 @@ final class DumpCommands implements CommandGroup {
         .formatted(payload.type() & 0xff, RdbFormat.typeName(payload.type()));
   }
 
-  /** Names the type and the key in the reply, or else keeps Redis's reply and logs them. */
+  /**
+   * Reports the unsupported type and key in the reply if {@code inReply}; otherwise logs them and
+   * returns Redis's error.
+   */
   private CommandError unsupported(Call call, String type, boolean inReply) {
     String key = call.request().text(1, KEY_SHOWN_BYTES).replaceAll("\\p{Cntrl}", ".");
-    // A reply to the master is logged too.
+    // Use the log form of the key, because replies to the master are logged too.
     String named = type + ", in key \"" + UserData.forLog(key) + "\"";
     if (inReply) {
       return new CommandError(BAD_FORMAT.reply() + ": " + named);

@@ -5,13 +5,13 @@ import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.struct.Element;
 
 /**
- * HSCAN, SSCAN and ZSCAN, whatever they go over. The cursor is replied before the elements, so they
- * are passed twice: once to find out where the call ends, once to show those that are wanted.
+ * Shared implementation of HSCAN, SSCAN and ZSCAN. The cursor precedes the elements in the reply,
+ * so the scan runs twice: first to find the next cursor, then to write the matching elements.
  *
  * <p>Owned by: executor thread.
  */
 public final class ElementScan {
-  /** One step over a value, which asks {@link #shows} about each element it passes. */
+  /** One scan step. It must call {@link #shows} for each element it visits. */
   @FunctionalInterface
   public interface Step {
     /** Returns the next cursor, 0 at the end. */
@@ -24,13 +24,16 @@ public final class ElementScan {
   private boolean showing;
   private long counted;
 
-  /** A scan that replies so many things for each element it shows. */
+  /** Creates a scan that writes {@code repliesPerElement} reply items per matching element. */
   public ElementScan(int repliesPerElement, Step step) {
     this.repliesPerElement = repliesPerElement;
     this.step = step;
   }
 
-  /** Replies to a call whose options begin at its third argument; the entry is 0 for no key. */
+  /**
+   * Runs the scan and writes the reply. Options start at argument 3; {@code entry} is 0 for a
+   * missing key.
+   */
   public void reply(Call call, long entry, long cursor) {
     ReplyWriter reply = call.reply();
     if (entry == 0) {
@@ -65,7 +68,7 @@ public final class ElementScan {
     return !options.namesOnly();
   }
 
-  /** Whether an element that is passed is to be replied now. */
+  /** Counts a visited element and returns whether to write it to the reply in this pass. */
   public boolean shows(Element element) {
     if (showing && !options.matches(element)) {
       return false;

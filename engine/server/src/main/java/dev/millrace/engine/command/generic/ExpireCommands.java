@@ -17,10 +17,9 @@ import dev.millrace.engine.keyspace.ExpiryMode;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Commands that set or clear when a key expires: EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, PERSIST.
+ * Commands that set or clear a key's expiry: EXPIRE, PEXPIRE, EXPIREAT, PEXPIREAT, PERSIST.
  *
- * <p>The stream carries the moment, never a time to live: PEXPIREAT, or DEL when the moment is
- * past.
+ * <p>An expiry is always propagated as an absolute PEXPIREAT, or as DEL if it is in the past.
  *
  * <p>Owned by: executor thread.
  */
@@ -121,7 +120,7 @@ final class ExpireCommands implements CommandGroup {
     }
     call.changed();
     String event = "expire";
-    // Only a master may conclude that time is over; a replica waits for its master to say so.
+    // Only a master deletes expired keys; a replica waits for the master's DEL.
     if (at <= call.nowMillis() && call.keyspace().expiryMode() == ExpiryMode.DELETE) {
       database.delete(entry, hash);
       event = "del";
@@ -161,7 +160,7 @@ final class ExpireCommands implements CommandGroup {
     return conditions;
   }
 
-  /** When the key is to expire, in Unix milliseconds; a moment in the past may be negative. */
+  /** Parses the expiry time as Unix milliseconds. A past time may be negative. */
   private static long moment(Call call, boolean inSeconds, boolean relative) {
     long value = call.longArgument(2);
     if (inSeconds && (value > Long.MAX_VALUE / 1000 || value < Long.MIN_VALUE / 1000)) {
@@ -180,7 +179,10 @@ final class ExpireCommands implements CommandGroup {
         "ERR invalid expire time in '" + call.command().fullName() + "' command");
   }
 
-  /** Whether every condition lets the expiry change; a key without one expires last of all. */
+  /**
+   * Whether the NX/XX/GT/LT conditions allow the change. A key without a TTL counts as having an
+   * infinite TTL.
+   */
   private static boolean holds(int conditions, long now, long wanted) {
     boolean expires = now != Entry.NO_EXPIRY;
     if ((conditions & ONLY_WITHOUT) != 0 && expires) {
@@ -195,7 +197,10 @@ final class ExpireCommands implements CommandGroup {
     return (conditions & ONLY_EARLIER) == 0 || !expires || wanted < now;
   }
 
-  /** The command as PEXPIREAT, its conditions kept as Redis keeps them: they hold again there. */
+  /**
+   * Propagates the command as PEXPIREAT. Like Redis, keeps the conditions, which also hold on
+   * replay.
+   */
   private static void propagate(Call call, long at) {
     Effects effect = call.effect(call.argc());
     effect.argument(PEXPIREAT).argument(call.address(1), call.length(1)).argument(at);

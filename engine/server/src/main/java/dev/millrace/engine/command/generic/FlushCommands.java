@@ -12,9 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.BooleanSupplier;
 
 /**
- * FLUSHDB and FLUSHALL. A database is empty at once either way; SYNC and ASYNC only say whether
- * some of its memory is freed before the reply. Both are propagated even when there was nothing to
- * remove.
+ * FLUSHDB and FLUSHALL. The database becomes empty immediately; SYNC and ASYNC only control whether
+ * some memory is freed before the reply. Both commands are propagated even if there were no keys.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,9 +25,9 @@ final class FlushCommands implements CommandGroup {
   private final Runnable flushingAll;
 
   /**
-   * The commands.
+   * Creates the commands.
    *
-   * @param flushingAll told before every key of every database goes
+   * @param flushingAll called before FLUSHALL deletes the keys
    */
   FlushCommands(BooleanSupplier lazyByDefault, Runnable flushingAll) {
     this.lazyByDefault = lazyByDefault;

@@ -6,7 +6,7 @@ import dev.millrace.engine.snapshot.DumpPayload;
 import java.util.function.BooleanSupplier;
 
 /**
- * All commands on keys whatever they hold.
+ * The generic key commands, which work on any value type.
  *
  * <p>Owned by: executor thread.
  */
@@ -18,13 +18,13 @@ public final class GenericCommands implements CommandGroup {
   private final Runnable flushingAll;
 
   /**
-   * The commands under settings asked for at each use.
+   * Creates the commands. Settings are read on each use.
    *
    * @param payload encodes DUMP and decodes RESTORE; the caller closes it
    * @param compresses the setting {@code rdbcompression}
    * @param flushesLazily the setting {@code lazyfree-lazy-user-flush}
    * @param limitsMemory whether {@code maxmemory} is set
-   * @param flushingAll told before FLUSHALL deletes what there is
+   * @param flushingAll called before FLUSHALL deletes the keys
    */
   public GenericCommands(
       DumpPayload payload,

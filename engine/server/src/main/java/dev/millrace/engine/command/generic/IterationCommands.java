@@ -15,10 +15,10 @@ import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.protocol.ReplyWriter;
 
 /**
- * Commands that look at the keys of a whole database: KEYS, SCAN, RANDOMKEY, DBSIZE.
+ * Commands over all keys of a database: KEYS, SCAN, RANDOMKEY, DBSIZE.
  *
- * <p>KEYS takes as long as the database is large, as its name in every guide is warning of; it is
- * Redis's contract. SCAN does a bounded amount of work.
+ * <p>As in Redis, KEYS takes time proportional to the database size. SCAN does a bounded amount of
+ * work.
  *
  * <p>Owned by: executor thread.
  */

@@ -13,7 +13,7 @@ import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 
 /**
- * Commands that ask for keys or delete them: DEL, UNLINK, EXISTS, TOUCH, TYPE.
+ * Commands that check or delete keys: DEL, UNLINK, EXISTS, TOUCH, TYPE.
  *
  * <p>Owned by: executor thread.
  */
@@ -95,7 +95,7 @@ final class KeyCommands implements CommandGroup {
   }
 
   private void touch(Call call) {
-    // This is to be a use of the keys also for a client whose other commands are none.
+    // TOUCH updates LRU/LFU data even under CLIENT NO-TOUCH.
     boolean before = call.keyspace().withoutTouch(false);
     Database database = call.database();
     long found = 0;

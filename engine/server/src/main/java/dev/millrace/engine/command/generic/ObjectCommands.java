@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * OBJECT: how a value is kept.
+ * OBJECT: inspects how a value is stored.
  *
  * <p>Owned by: executor thread.
  */
 final class ObjectCommands implements CommandGroup {
-  /** Redis shares one object among all small numbers and tells this count of references to it. */
+  /** The reference count that Redis reports for its shared small integers. */
   private static final long SHARED_REFERENCES = Integer.MAX_VALUE;
 
   private static final long SHARED_NUMBERS = 10_000;
@@ -117,7 +117,7 @@ final class ObjectCommands implements CommandGroup {
     }
   }
 
-  /** The entry asked about; with none, null has been replied. */
+  /** Looks up the key. If it is missing, replies with null and returns 0. */
   private static long find(Call call) {
     long entry = call.database().inspect(call.address(2), call.length(2), call.keyHash(2));
     if (entry == 0) {
@@ -168,7 +168,10 @@ final class ObjectCommands implements CommandGroup {
     call.reply().integer(small && sharesNumbers(call.keyspace()) ? SHARED_REFERENCES : 1);
   }
 
-  /** Redis stops sharing when memory is limited and each value's own age decides what must go. */
+  /**
+   * Redis does not share integers if maxmemory is set and the eviction policy needs per-value
+   * access data.
+   */
   private boolean sharesNumbers(Keyspace keyspace) {
     if (!limitsMemory.getAsBoolean()) {
       return true;

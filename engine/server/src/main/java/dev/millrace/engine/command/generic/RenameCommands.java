@@ -88,7 +88,7 @@ final class RenameCommands implements CommandGroup {
         .arguments(Argument.key("key"), second("newkey"));
   }
 
-  /** A key that the command's second key spec finds. */
+  /** A key argument described by the command's second key spec. */
   private static Argument second(String name) {
     return new Argument(name, "key", "", 1, "", List.of(), List.of());
   }
@@ -102,7 +102,7 @@ final class RenameCommands implements CommandGroup {
     call.reply().integer(rename(call, true) ? 1 : 0);
   }
 
-  /** Returns whether the value has another key now. */
+  /** Returns whether the key was renamed. */
   private static boolean rename(Call call, boolean onlyIfAbsent) {
     Database database = call.database();
     long hash = call.keyHash(1);

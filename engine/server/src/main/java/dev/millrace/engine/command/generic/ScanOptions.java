@@ -9,9 +9,8 @@ import dev.millrace.engine.struct.Element;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What SCAN, HSCAN, SSCAN and ZSCAN are asked: where to go on, how much to do, which elements to
- * show. Filled by {@link #cursor} and {@link #read}, in this order, with the look-up of the key
- * between them where there is one.
+ * The cursor and options of SCAN, HSCAN, SSCAN and ZSCAN. Call {@link #cursor} first, then look up
+ * the key if there is one, then call {@link #read}.
  *
  * <p>Owned by: executor thread.
  */
@@ -27,7 +26,7 @@ public final class ScanOptions {
 
   private static final long COUNT_DEFAULT = 10;
 
-  /** An empty stretch of a table ends a call after so many steps for each element asked for. */
+  /** Maximum scan steps per requested element, which bounds the work on a sparse table. */
   private static final long STEPS_PER_ELEMENT = 10;
 
   private long count;
@@ -38,7 +37,7 @@ public final class ScanOptions {
   private boolean namesOnly;
 
   /**
-   * The cursor at an argument, as strtoul reads it: a sign is let pass, and nothing at all is zero.
+   * Parses a cursor like strtoul: a sign is accepted, and an empty string is zero.
    *
    * @throws CommandError "ERR invalid cursor"
    */
@@ -69,10 +68,10 @@ public final class ScanOptions {
   }
 
   /**
-   * Reads the options from an argument to the end.
+   * Parses the options starting at argument {@code from}.
    *
-   * @param withType whether TYPE is one of them
-   * @throws CommandError as Redis refuses them
+   * @param withType whether TYPE is allowed
+   * @throws CommandError with Redis's error for invalid options
    */
   void read(Call call, int from, boolean withType) {
     count = COUNT_DEFAULT;
@@ -118,27 +117,27 @@ public final class ScanOptions {
     return namesOnly;
   }
 
-  /** How many elements to go over, at least 1. */
+  /** The COUNT option, at least 1. */
   long count() {
     return count;
   }
 
-  /** How many steps of the table to take at most, whatever they bring. */
+  /** The maximum number of scan steps, regardless of how many elements they yield. */
   long steps() {
     return count > Long.MAX_VALUE / STEPS_PER_ELEMENT ? Long.MAX_VALUE : count * STEPS_PER_ELEMENT;
   }
 
-  /** The argument that names a type, or 0. */
+  /** Index of the TYPE option's value, or 0. */
   int typeArgument() {
     return typeArgument;
   }
 
-  /** Whether an element is to be shown. */
+  /** Whether the bytes match the MATCH pattern. */
   boolean matches(long address, int length) {
     return everything || GlobPattern.matches(pattern, patternLength, address, length);
   }
 
-  /** Whether an element is to be shown. */
+  /** Whether the element matches the MATCH pattern. */
   boolean matches(Element element) {
     if (everything || !element.isInteger()) {
       return everything || matches(element.address(), element.length());

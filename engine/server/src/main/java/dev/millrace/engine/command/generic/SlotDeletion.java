@@ -112,7 +112,7 @@ public final class SlotDeletion implements CommandGroup {
     }
   }
 
-  /** For a dataset outside a cluster, such as a tool's. */
+  /** Used for a dataset without a slot index, such as one loaded by a tool. */
   private static void deleteByScan(Call call, Database database, BitSet slots) {
     long cursor = 0;
     do {
@@ -128,7 +128,8 @@ public final class SlotDeletion implements CommandGroup {
 
   private static void deleteEntry(Call call, Database database, long entry) {
     long hash = call.keyspace().hashOf(entry);
-    // First, while the key's bytes exist. Its watchers only take note, and run later.
+    // Signal before deleting, while the key's bytes are valid. Watchers are only flagged here and
+    // run later.
     call.keyChanged(database, Entry.keyAddress(entry), Entry.keyLength(entry), hash);
     database.delete(entry, hash);
     call.changed();

@@ -11,8 +11,8 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.keyspace.Entry;
 
 /**
- * Commands that tell when a key expires: TTL, PTTL, EXPIRETIME, PEXPIRETIME. They answer -2 for no
- * key and -1 for no expiry; seconds are rounded to the nearest.
+ * Commands that return a key's expiry: TTL, PTTL, EXPIRETIME, PEXPIRETIME. They return -2 for a
+ * missing key and -1 for no expiry. Seconds are rounded to the nearest integer.
  *
  * <p>Owned by: executor thread.
  */

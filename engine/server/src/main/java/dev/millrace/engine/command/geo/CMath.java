@@ -6,8 +6,8 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 
 /**
- * The C library's trigonometry. Java's own may differ from it in the last bit, which a stored
- * distance would show beside one of Redis. Stateless; any thread.
+ * Trigonometric functions from the C library. Java's can differ in the last bit, which would make
+ * stored distances differ from Redis's. Stateless and thread-safe.
  */
 final class CMath {
   private static final MethodHandle SIN = function("sin");

@@ -8,7 +8,7 @@ import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Positions, lengths and units among the arguments.
+ * Parses coordinates, lengths and units from command arguments.
  *
  * <p>Owned by: executor thread.
  */
@@ -41,7 +41,7 @@ final class GeoArguments {
     return word.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Metres in the unit that an argument names. */
+  /** Parses a unit and returns its length in metres. */
   static double unit(Call call, int argument) {
     for (int i = 0; i < UNITS.length; i++) {
       if (call.is(argument, UNITS[i])) {
@@ -51,7 +51,7 @@ final class GeoArguments {
     throw BAD_UNIT;
   }
 
-  /** Reads longitude and latitude into the middle of a shape. */
+  /** Parses a longitude and latitude as the centre of a shape. */
   void position(Call call, int argument, GeoShape shape) {
     double longitude = keys.real(call, argument, CommandError.NOT_A_FLOAT);
     double latitude = keys.real(call, argument + 1, CommandError.NOT_A_FLOAT);

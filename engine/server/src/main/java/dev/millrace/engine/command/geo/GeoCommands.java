@@ -13,9 +13,8 @@ import dev.millrace.engine.value.sortedset.SortedSetType;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Commands on positions that are named: GEOADD, GEODIST, GEOHASH, GEOPOS; and those that search,
- * {@link GeoSearchCommands}. A geo index is a sorted set; GEOADD goes to the replication stream as
- * the ZADD that it is.
+ * GEOADD, GEODIST, GEOHASH and GEOPOS; also registers {@link GeoSearchCommands}. A geo index is a
+ * sorted set, and GEOADD is propagated as the equivalent ZADD.
  *
  * <p>Owned by: executor thread.
  */
@@ -26,7 +25,9 @@ public final class GeoCommands implements CommandGroup {
   private static final byte[] CH = ascii("ch");
   private static final byte[] ALPHABET = ascii("0123456789bcdefghjkmnpqrstuvwxyz");
 
-  /** A geohash string has eleven letters of five bits, and 52 bits are for ten of them. */
+  /**
+   * A geohash string has 11 characters of 5 bits each; the 52-bit score fills only the first 10.
+   */
   private static final int LETTERS = 11;
 
   private static final int BITS = 52;
@@ -41,7 +42,6 @@ public final class GeoCommands implements CommandGroup {
   private final GeoShape position = new GeoShape();
   private final byte[] text = new byte[LETTERS];
 
-  /** The commands on these types. */
   public GeoCommands(ValueTypes types) {
     this.type = types.sortedSets();
     this.keys = new SortedSetKeys(type);
@@ -165,7 +165,10 @@ public final class GeoCommands implements CommandGroup {
     }
   }
 
-  /** The standard halves latitudes from pole to pole, so the position is put into cells again. */
+  /**
+   * Re-encodes the position, because a standard geohash uses the full latitude range from pole to
+   * pole.
+   */
   private byte[] standardHash(double score) {
     long bits =
         GeoHash.encode(

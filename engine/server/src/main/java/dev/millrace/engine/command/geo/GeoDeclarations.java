@@ -11,7 +11,7 @@ import dev.millrace.engine.command.KeySpec;
 import dev.millrace.engine.config.RedisVersion;
 import java.util.List;
 
-/** What COMMAND tells of the commands on geo indexes. */
+/** COMMAND metadata for the geo commands. */
 final class GeoDeclarations {
   private GeoDeclarations() {}
 
@@ -230,7 +230,7 @@ final class GeoDeclarations {
             Argument.token("storedist", "STOREDIST").optional());
   }
 
-  /** The key behind a word. */
+  /** A spec for the key that follows a keyword. */
   private static KeySpec after(String word, int from, String... flags) {
     return new KeySpec(-1, word, from, KeySpec.Find.RANGE, 0, 1, 0, List.of(flags), "");
   }
@@ -249,7 +249,7 @@ final class GeoDeclarations {
         Argument.token("mi", "MI"));
   }
 
-  /** Where a search starts: a member, or a place. */
+  /** The search centre: a member or coordinates. */
   private static Argument origin() {
     return Argument.oneOf(
         "from",
@@ -291,7 +291,7 @@ final class GeoDeclarations {
         .optional();
   }
 
-  /** How many at most, and whether any will do. */
+  /** The COUNT option with its ANY modifier. */
   private static Argument count() {
     return Argument.block(
             "count",

@@ -1,11 +1,8 @@
 package dev.millrace.engine.command.geo;
 
-/**
- * Distances on the earth taken as a sphere, by the haversine formula, in metres. Stateless; any
- * thread.
- */
+/** Great-circle distances in metres, using the haversine formula. Stateless and thread-safe. */
 final class GeoDistance {
-  /** Of the sphere, in metres. */
+  /** In metres. */
   static final double EARTH_RADIUS = 6372797.560856;
 
   private static final double RADIANS = Math.PI / 180.0;
@@ -20,7 +17,7 @@ final class GeoDistance {
     return radians / RADIANS;
   }
 
-  /** Distance between two positions in degrees. */
+  /** Distance in metres between two positions given in degrees. */
   static double between(double longitude1, double latitude1, double longitude2, double latitude2) {
     double v = CMath.sin((radians(longitude2) - radians(longitude1)) / 2);
     if (v == 0) {

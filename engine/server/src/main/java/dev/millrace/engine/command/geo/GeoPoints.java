@@ -4,9 +4,9 @@ import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.struct.Element;
 
 /**
- * What a search found: members with their scores, positions and distances, in columns off-heap, for
- * they may be millions. Members are referred to where they are, so the sorted set must not change
- * meanwhile.
+ * Search results: members with their scores, coordinates and distances. They are stored in off-heap
+ * columns because there may be millions. Members are referenced in place, so the sorted set must
+ * not change while the results are in use.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,12 +20,11 @@ final class GeoPoints {
   private final Longs longitude = new Longs();
   private final Longs latitude = new Longs();
 
-  /** The points in the order asked for. */
+  /** Point indexes in result order. */
   private Longs order = new Longs();
 
   private Longs merged = new Longs();
 
-  /** Forgets all points. */
   void clear() {
     member.clear();
     length.clear();
@@ -51,7 +50,7 @@ final class GeoPoints {
     return (int) order.size();
   }
 
-  /** Puts the member at a place of the order into an element. */
+  /** Reads the member at a position in the result order. */
   void member(int place, Element into) {
     long point = order.get(place);
     int bytes = (int) length.get(point);
@@ -79,10 +78,9 @@ final class GeoPoints {
   }
 
   /**
-   * Orders the points by distance; those of one distance stay in the order they came in when all
-   * are wanted.
+   * Sorts the points by distance. The sort is stable if all points are wanted.
    *
-   * @param wanted how many will be looked at, from the first on
+   * @param wanted number of leading points that must be sorted
    */
   void sort(boolean farthestFirst, int wanted) {
     int count = count();

@@ -17,7 +17,7 @@ final class GeoPolygon {
   private final double[] latitudes;
   private int count;
 
-  // The sum of the vertices as unit vectors, which points at the middle.
+  // The sum of the vertices as unit vectors, which points at the centroid.
   private double sumX;
   private double sumY;
   private double sumZ;

@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 
 /**
  * Commands that search a circle, a box or a polygon: GEOSEARCH, GEOSEARCHSTORE, GEORADIUS,
- * GEORADIUSBYMEMBER and their forms that only read.
+ * GEORADIUSBYMEMBER and their read-only variants.
  *
  * <p>Owned by: executor thread.
  */
@@ -56,7 +56,7 @@ final class GeoSearchCommands implements CommandGroup {
   private final SortedSetBuilder stored;
   private final Element member = new Element();
 
-  // Options of the command that runs.
+  // Options of the current command.
   private boolean withDistance;
   private boolean withHash;
   private boolean withPosition;
@@ -166,7 +166,10 @@ final class GeoSearchCommands implements CommandGroup {
     }
   }
 
-  /** Reads an option that all searches have; how many arguments it took, 0 when it is none. */
+  /**
+   * Parses an option common to all searches. Returns the number of arguments consumed, or 0 if
+   * there is no match.
+   */
   private int commonOption(Call call, int i) {
     if (call.is(i, WITHDIST)) {
       withDistance = true;
@@ -225,7 +228,10 @@ final class GeoSearchCommands implements CommandGroup {
     finish(call, entry, "geosearchstore");
   }
 
-  /** Reads what is searched and from where; how many arguments it took, 0 when it is neither. */
+  /**
+   * Parses a shape or centre option. Returns the number of arguments consumed, or 0 if there is no
+   * match.
+   */
   private int shapeOption(Call call, long entry, int i) {
     if (shape.polygon != null) {
       return 0;
@@ -260,7 +266,7 @@ final class GeoSearchCommands implements CommandGroup {
     return 0;
   }
 
-  /** Searches, and replies or stores what was found. */
+  /** Runs the search, then replies with the results or stores them. */
   private void finish(Call call, long entry, String event) {
     try {
       if (entry != 0) {

@@ -3,22 +3,22 @@ package dev.millrace.engine.command.geo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is searched: a circle, or a box that is aligned with the meridians, round a position; and
- * the cells that cover it.
+ * A search area, such as a circle or an axis-aligned box around a centre, and the geohash cells
+ * that cover it.
  *
  * <p>Owned by: executor thread.
  */
 final class GeoShape {
-  /** The middle cell and those around it, in the order in which they are searched. */
+  /** The centre cell and its eight neighbours; the offsets below are in search order. */
   static final int CELLS = 9;
 
   private static final int[] EAST = {0, 0, 0, 1, -1, 1, -1, 1, -1};
   private static final int[] NORTH = {0, 1, -1, 0, 0, 1, 1, -1, -1};
 
-  /** Half the length of the equator on a web map, in metres. */
+  /** Half the length of the equator in Web Mercator, in metres. */
   private static final double MERCATOR_MAX = 20037726.37;
 
-  /** From these latitudes on, cells are so narrow that larger ones are needed. */
+  /** Above these latitudes, cells are so narrow that larger cells are needed. */
   private static final double NARROW = 66;
 
   private static final double NARROWER = 80;
@@ -26,20 +26,20 @@ final class GeoShape {
   double longitude;
   double latitude;
 
-  /** Metres in the unit that lengths are given in. */
+  /** Metres per length unit. */
   double unit;
 
-  /** Of a box: its lengths, in the unit. */
+  /** Box dimensions, in the length unit. */
   double width;
 
   double height;
 
-  /** Of a circle, in the unit. */
+  /** Circle radius, in the length unit. */
   double radius;
 
   boolean isBox;
 
-  /** What is searched in place of the circle or box, if anything. */
+  /** If set, the polygon is searched instead of the circle or box. */
   @Nullable GeoPolygon polygon;
 
   private final long[] cells = new long[CELLS];
@@ -47,7 +47,10 @@ final class GeoShape {
   private int steps;
   private double distance;
 
-  /** Whether a position is inside; {@link #distance} then tells how far from the middle it is. */
+  /**
+   * Whether a position is inside the shape; if so, {@link #distance} returns its distance from the
+   * centre.
+   */
   boolean contains(double x, double y) {
     if (polygon != null) {
       distance = GeoDistance.between(longitude, latitude, x, y);
@@ -65,7 +68,7 @@ final class GeoShape {
     return true;
   }
 
-  /** Distance from the middle, in metres, of the position that was found inside last. */
+  /** Distance in metres from the centre to the last matching position. */
   double distance() {
     return distance;
   }
@@ -79,7 +82,7 @@ final class GeoShape {
     double halfHeight = unit * (isBox ? height / 2 : radius);
     double halfWidth = unit * (isBox ? width / 2 : radius);
     double up = GeoDistance.degrees(halfHeight / GeoDistance.EARTH_RADIUS);
-    // The parallel nearer to the pole is the one on which the width spans more degrees.
+    // Use the edge nearer to the pole, where the width spans the most degrees.
     double parallel = latitude < 0 ? latitude - up : latitude + up;
     double across =
         GeoDistance.degrees(
@@ -139,7 +142,7 @@ final class GeoShape {
     }
   }
 
-  /** So many halvings that a cell is about as large as the shape. */
+  /** Estimates the precision at which a cell is about as large as the shape. */
   private static int stepsFor(double reach, double latitude) {
     if (reach == 0) {
       return GeoHash.STEPS_MAX;
@@ -158,7 +161,7 @@ final class GeoShape {
     return Math.max(1, Math.min(GeoHash.STEPS_MAX, steps));
   }
 
-  /** Whether a cell may hold something and is not the one searched before it. */
+  /** Whether a cell may contain matches and is not a duplicate of the previously searched cell. */
   boolean isUseful(int cell, int before) {
     return useful[cell] && (before < 0 || cells[cell] != cells[before]);
   }
@@ -168,7 +171,7 @@ final class GeoShape {
     return GeoHash.score(cells[cell], steps);
   }
 
-  /** The score behind the highest in a cell. */
+  /** The exclusive upper bound of the scores in a cell. */
   double scoreTo(int cell) {
     return GeoHash.score(cells[cell] + 1, steps);
   }

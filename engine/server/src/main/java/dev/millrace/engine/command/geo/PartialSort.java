@@ -3,12 +3,12 @@ package dev.millrace.engine.command.geo;
 import dev.millrace.engine.memory.Longs;
 
 /**
- * Brings the first so many of a set of points into order of their distance, and leaves the others
- * anywhere behind them: in linear time when they are few.
+ * Sorts only the first N points by distance, leaving the rest unordered. Takes linear time for
+ * small N.
  *
- * <p>The quicksort of J. L. Bentley and M. D. McIlroy, "Engineering a Sort Function" (1993), which
- * goes only into the parts that are wanted. Redis does the same steps, so that points of one
- * distance come out in the same order.
+ * <p>This is the quicksort of J. L. Bentley and M. D. McIlroy, "Engineering a Sort Function"
+ * (1993), recursing only into the needed partitions. Redis performs the same steps, so ties come
+ * out in the same order.
  *
  * <p>Owned by: executor thread.
  */
@@ -29,11 +29,11 @@ final class PartialSort {
   }
 
   /**
-   * Sorts.
+   * Partially sorts the points.
    *
-   * @param order the points' numbers, which are rearranged
-   * @param distance of each point, as the bits of a double
-   * @param wanted how many are to be in order
+   * @param order the point indexes, rearranged in place
+   * @param distance each point's distance as raw double bits
+   * @param wanted number of leading points that must be sorted
    */
   static void sort(Longs order, Longs distance, boolean farthestFirst, int wanted) {
     new PartialSort(order, distance, farthestFirst, wanted).sort(0, (int) order.size());
@@ -61,7 +61,7 @@ final class PartialSort {
     int start = from;
     while (to - start > INSERTION_MAX) {
       swap(start, pivot(start, to));
-      // Equal ones gather at both ends: [start, equalLeft) and (equalRight, to).
+      // Elements equal to the pivot collect at both ends: [start, equalLeft) and (equalRight, to).
       int equalLeft = start + 1;
       int left = start + 1;
       int right = to - 1;

@@ -30,14 +30,14 @@ final class ExpiryOptions {
   /** Index after the last field. */
   int end;
 
-  /** One bit for each of the words that was given. */
+  /** Bit mask of the given conditions. */
   private int conditions;
 
   private static byte[] ascii(String word) {
     return word.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Reads what follows the time. */
+  /** Parses the arguments after the time. */
   void parse(Call call) {
     if (!call.acceptsLaterOptions()) {
       conditions = condition(call, 3);
@@ -96,7 +96,7 @@ final class ExpiryOptions {
   /** Whether a field's expiry may change from {@code before} to {@code at}. */
   boolean allows(long before, long at) {
     boolean has = before != HashType.NO_EXPIRY;
-    // A field without an expiry lives for ever: no time is later, and every time is earlier.
+    // A field without an expiry has an infinite TTL: GT never holds and LT always does.
     int met = (has ? XX : NX) | (has && at > before ? GT : 0) | (!has || at < before ? LT : 0);
     return (conditions & met) == conditions;
   }

@@ -232,7 +232,7 @@ final class FieldCommands implements CommandGroup {
     }
   }
 
-  /** Looks a field up; its value is then in {@link #value}. */
+  /** Looks up a field and, if it exists, stores its value in {@link #value}. */
   private boolean isThere(Call call, long entry, int field) {
     return entry != 0 && hashes.get(entry, call.address(field), call.length(field), value);
   }

@@ -21,11 +21,11 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * Commands of Redis 8.0 that read or set fields and change when they expire: HGETDEL, HGETEX,
+ * The Redis 8.0 commands that read or set fields while changing their expiry: HGETDEL, HGETEX,
  * HSETEX.
  *
- * <p>The stream carries what they did, in commands that 7.4 knows: HDEL, HPEXPIREAT, HPERSIST, and
- * HSET with HPEXPIREAT behind it, for HSET takes the expiry away.
+ * <p>They are propagated as commands that Redis 7.4 supports: HDEL, HPEXPIREAT, HPERSIST and HSET.
+ * HSET clears the expiry, so it is followed by HPEXPIREAT.
  *
  * <p>Owned by: executor thread.
  */
@@ -42,12 +42,12 @@ final class FieldExchangeCommands implements CommandGroup {
   private final FieldOptions writing = FieldOptions.ofWriting();
   private final Element value = new Element();
 
-  /** The arguments that are fields which the command that runs has changed. */
+  /** Argument indexes of the fields that the current command has changed. */
   private int[] done = new int[16];
 
   private int doneCount;
 
-  /** Index after the last field or value of the command that runs. */
+  /** Index after the current command's last field or value. */
   private int end;
 
   FieldExchangeCommands(HashType hashes) {
@@ -126,7 +126,7 @@ final class FieldExchangeCommands implements CommandGroup {
 
   private void replyAndRemove(Call call, long entry, int first) {
     if (entry != 0 && !call.repliesAsRedis70()) {
-      // A field that is named twice is gone the second time.
+      // If a field is named twice, the second occurrence returns null.
       call.reply().array(end - first);
       remove(call, entry, first, 1, true);
       return;
@@ -139,7 +139,7 @@ final class FieldExchangeCommands implements CommandGroup {
 
   private void getAndExpire(Call call) {
     if (!call.repliesAsRedis70()) {
-      // WRONGTYPE comes before an error in the arguments.
+      // WRONGTYPE takes precedence over argument errors.
       long _ = HashCommands.findForWrite(call);
     }
     reading.parse(call);
@@ -235,7 +235,10 @@ final class FieldExchangeCommands implements CommandGroup {
     }
   }
 
-  /** The new values expire at once, so only the old ones are removed. Events tell of both. */
+  /**
+   * The new values would expire immediately, so only the old ones are removed. Publishes both the
+   * set and the delete event.
+   */
   private void setExpired(Call call, long entry, int first) {
     boolean announces = !call.repliesAsRedis70();
     if (announces) {
@@ -253,7 +256,10 @@ final class FieldExchangeCommands implements CommandGroup {
     }
   }
 
-  /** Whether all fields are there (FXX), or none (FNX), and likewise the key (XX, NX). */
+  /**
+   * Checks the conditions: all fields exist (FXX) or none does (FNX); the key exists (XX) or does
+   * not (NX).
+   */
   private boolean isMet(Call call, long entry, int first) {
     if (writing.keyCondition.equals(entry == 0 ? "xx" : "nx")) {
       return false;
@@ -298,7 +304,10 @@ final class FieldExchangeCommands implements CommandGroup {
         call.database(), entry, call.keyHash(1), call.address(field), call.length(field), at);
   }
 
-  /** Removes every {@code step}th argument from the first field on, and the hash with the last. */
+  /**
+   * Removes the fields at every {@code step}th argument from {@code first}, and deletes the hash if
+   * it becomes empty.
+   */
   private void remove(Call call, long entry, int first, int step) {
     remove(call, entry, first, step, false);
   }
@@ -327,7 +336,7 @@ final class FieldExchangeCommands implements CommandGroup {
       call.changed(doneCount);
       fields(named(call, 2 + doneCount, HDEL), call);
       call.keyChanged(1);
-      // A step of 2 is HSETEX, which has announced every field as set.
+      // Step 2 means HSETEX, which published hset for every field, so hdel lists them all too.
       (step == 2 ? event.begin(call).addPairs(call, first, end) : eventOfDone(call))
           .publish(call, "hdel");
       if (emptied) {

@@ -18,11 +18,11 @@ import dev.millrace.engine.value.hash.HashType;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Commands of Redis 7.4 that set or clear when fields expire: HEXPIRE, HPEXPIRE, HEXPIREAT,
- * HPEXPIREAT, HPERSIST.
+ * The Redis 7.4 commands that set or clear field expiry: HEXPIRE, HPEXPIRE, HEXPIREAT, HPEXPIREAT,
+ * HPERSIST.
  *
- * <p>The stream carries moments, and only for the fields that were set: HPEXPIREAT, or HDEL for
- * those whose moment is past.
+ * <p>Only the changed fields are propagated, as an absolute HPEXPIREAT, or as HDEL if the time is
+ * in the past.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,13 +32,13 @@ final class FieldExpiryCommands implements CommandGroup {
   private static final byte[] HPERSIST = "HPERSIST".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] FIELDS = "FIELDS".getBytes(StandardCharsets.US_ASCII);
 
-  /** The latest moment a field may expire at, as in Redis: 46 bits of milliseconds. */
+  /** The maximum field expiry time, as in Redis: 46 bits of milliseconds. */
   private static final long LATEST_MILLIS = (1L << 46) - 1;
 
   /**
-   * The expiry that the stream gives a field just before it removes that expiry. Redis ignores
-   * HPERSIST for a field that has expired by its own clock, even from its master or its AOF, so it
-   * would lose the field if it applied the stream late. It does accept a new expiry for it.
+   * A far-future expiry that is propagated just before each HPERSIST. Redis ignores HPERSIST for a
+   * field that has expired by its own clock, even from its master or its AOF, so it would lose the
+   * field when applying the stream late. It does accept a new expiry for such a field.
    */
   static final long BEFORE_PERSIST_MILLIS = LATEST_MILLIS;
 
@@ -54,7 +54,7 @@ final class FieldExpiryCommands implements CommandGroup {
   private final FieldEvent event = new FieldEvent();
   private final ExpiryOptions options = new ExpiryOptions();
 
-  /** What became of each field of the command that runs. */
+  /** The per-field results of the current command. */
   private byte[] outcomes = new byte[16];
 
   FieldExpiryCommands(HashType hashes) {
@@ -175,7 +175,7 @@ final class FieldExpiryCommands implements CommandGroup {
     }
   }
 
-  /** The moment in milliseconds that an argument names. */
+  /** Parses an expiry argument as Unix milliseconds. */
   static long moment(Call call, int argument, int unit, boolean relative) {
     long given = call.longArgument(argument);
     if (given < 0) {
@@ -184,7 +184,7 @@ final class FieldExpiryCommands implements CommandGroup {
     long base = relative ? call.nowMillis() : 0;
     if (given > LATEST_MILLIS / unit || given * unit > LATEST_MILLIS - base) {
       if (call.client().isMasterOrInternal()) {
-        // Valkey allows later moments than the year 4199.
+        // Valkey allows times beyond the year 4199, so clamp them.
         return LATEST_MILLIS;
       }
       throw new CommandError("ERR invalid expire time in '" + call.command().name() + "' command");
@@ -210,7 +210,7 @@ final class FieldExpiryCommands implements CommandGroup {
   }
 
   private void persist(Call call) {
-    // WRONGTYPE comes before an error in the arguments.
+    // WRONGTYPE takes precedence over argument errors.
     long _ = HashCommands.findForWrite(call);
     int first = NamedFields.first(call, 2, NamedFields.COUNT_NOT_POSITIVE);
     long entry = HashCommands.findForWrite(call, hashes, first, 1);

@@ -11,10 +11,10 @@ import java.util.Locale;
  * <p>Owned by: executor thread.
  */
 final class FieldOptions {
-  /** What becomes of the fields' expiry when nothing is said. */
+  /** No expiry option was given. */
   static final long UNSAID = -1;
 
-  /** KEEPTTL of HSETEX, PERSIST of HGETEX. */
+  /** KEEPTTL (for HSETEX) or PERSIST (for HGETEX) was given. */
   static final long WORD = -2;
 
   private static final CommandError NO_TIME = new CommandError("ERR missing expire time");
@@ -29,10 +29,10 @@ final class FieldOptions {
   private final int wordsPerField;
   private final CommandError twoExpiries;
 
-  /** Nothing, {@code fnx} or {@code fxx}. */
+  /** The field condition: {@code fnx}, {@code fxx} or empty. */
   String condition = "";
 
-  /** A moment in milliseconds, or one of the constants. */
+  /** The expiry time in Unix milliseconds, or {@link #UNSAID} or {@link #WORD}. */
   long expiry;
 
   /** Index of the first field. */
@@ -41,7 +41,7 @@ final class FieldOptions {
   /** Index after the last field or value. */
   int end;
 
-  /** Nothing, or the {@code nx} or {@code xx} of Valkey, which are about the key. */
+  /** Valkey's key condition: {@code nx}, {@code xx} or empty. */
   String keyCondition = "";
 
   private FieldOptions(String word, boolean conditions, int wordsPerField) {
@@ -61,7 +61,6 @@ final class FieldOptions {
     return new FieldOptions("KEEPTTL", true, 2);
   }
 
-  /** Reads them. */
   void parse(Call call) {
     condition = "";
     keyCondition = "";
@@ -87,8 +86,8 @@ final class FieldOptions {
   }
 
   /**
-   * If an expiry option stands at an index, the index of the last one before the fields. Valkey
-   * lets the last one win, and propagates the earlier ones with values that it has not checked.
+   * If the argument is an expiry option, skips to the last expiry option before FIELDS. In Valkey
+   * the last one wins, and the earlier ones are propagated with unvalidated values.
    */
   private int lastExpiry(Call call, int at) {
     int last = at;
@@ -146,7 +145,7 @@ final class FieldOptions {
     }
   }
 
-  /** Reads the count at an index; returns the index after the fields. */
+  /** Parses numfields at the given index; returns the index after the fields. */
   private int fields(Call call, int at) {
     if (first != 0) {
       throw NamedFields.TWICE;

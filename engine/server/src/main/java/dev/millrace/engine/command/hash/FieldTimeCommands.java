@@ -11,7 +11,7 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.value.hash.HashType;
 
 /**
- * Commands of Redis 7.4 that tell when fields expire: HTTL, HPTTL, HEXPIRETIME, HPEXPIRETIME.
+ * The Redis 7.4 commands that return field expiry: HTTL, HPTTL, HEXPIRETIME, HPEXPIRETIME.
  *
  * <p>Owned by: executor thread.
  */

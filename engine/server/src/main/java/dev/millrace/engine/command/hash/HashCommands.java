@@ -33,12 +33,12 @@ public final class HashCommands implements CommandGroup {
         new FieldTimeCommands(hashes));
   }
 
-  /** A command on the one hash that is its first argument. */
+  /** Starts the declaration of a command whose first argument is a hash key. */
   static Command.Builder onHash(String name, String summary) {
     return Command.named(name).group("hash").categories("hash").summary(summary);
   }
 
-  /** Field and value, as often as wanted. */
+  /** The repeatable field/value argument. */
   static Argument pairs() {
     return Argument.block(
             "field_value", Argument.of("field", "string"), Argument.of("value", "string"))
@@ -46,7 +46,7 @@ public final class HashCommands implements CommandGroup {
   }
 
   /**
-   * The hash a command reads, or 0.
+   * Looks up the hash for reading; returns 0 if it is missing.
    *
    * @throws CommandError WRONGTYPE
    */
@@ -55,7 +55,7 @@ public final class HashCommands implements CommandGroup {
   }
 
   /**
-   * The hash a command changes, or 0.
+   * Looks up the hash for writing; returns 0 if it is missing.
    *
    * @throws CommandError WRONGTYPE
    */
@@ -64,20 +64,27 @@ public final class HashCommands implements CommandGroup {
   }
 
   /**
-   * The same after {@link HashType#deleteIfPast} for the fields that the command names.
+   * Looks up the hash for writing, and applies {@link HashType#deleteIfPast} to the fields in the
+   * arguments.
    *
-   * @param step the distance between two fields among the arguments, from {@code first} on
+   * @param step distance between field arguments, starting at {@code first}
    */
   static long findForWrite(Call call, HashType hashes, int first, int step) {
     return findForWrite(call, hashes, first, call.argc(), step);
   }
 
-  /** The same for fields that end before {@code end}. */
+  /**
+   * Looks up the hash for writing, and deletes any expired fields named in arguments {@code [first,
+   * end)}.
+   */
   static long findForWrite(Call call, HashType hashes, int first, int end, int step) {
     return withoutExpired(call, hashes, findForWrite(call), first, end, step);
   }
 
-  /** The hash that a command reads, or 0, after the same for the fields from argument 2 on. */
+  /**
+   * Looks up the hash for reading, and deletes any expired fields named from argument 2 on. Returns
+   * 0 if there is no hash.
+   */
   static long find(Call call, HashType hashes) {
     return withoutExpired(call, hashes, find(call), 2, call.argc(), 1);
   }

@@ -24,8 +24,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that count in a field: HINCRBY, HINCRBYFLOAT. A sum of fractions goes to the replication
- * stream as the value that came out, lest another machine round it another way.
+ * HINCRBY and HINCRBYFLOAT. HINCRBYFLOAT is propagated as its result, because another machine might
+ * round differently.
  *
  * <p>Owned by: executor thread.
  */
@@ -101,13 +101,14 @@ final class HashCounterCommands implements CommandGroup {
     event.begin(call).add(call, 2).publish(call, "hincrby");
     call.reply().integer(after);
     if (expireAt >= 0) {
-      // If Redis loads the AOF after that time, HINCRBY counts from 0 and drops the expiry.
+      // Propagate the result: if Redis loaded the AOF after the field expired, HINCRBY would start
+      // from 0 and drop the expiry.
       propagateSet(call).argument(after);
       propagateExpiry(call, expireAt);
     }
   }
 
-  /** Looks the field up; its value is then in {@link #value}. */
+  /** Looks up the field and, if it exists, stores its value in {@link #value}. */
   private boolean isThere(Call call, long entry) {
     return entry != 0 && hashes.get(entry, call.address(2), call.length(2), value);
   }
@@ -124,7 +125,7 @@ final class HashCounterCommands implements CommandGroup {
 
   private void addReal(Call call) {
     if (!sum.set(call.address(3), call.length(3))) {
-      // Its errors precede those of the key.
+      // An invalid increment takes precedence over key errors.
       increment(call);
     }
     Database database = call.database();
@@ -189,7 +190,10 @@ final class HashCounterCommands implements CommandGroup {
         .argument(call.address(2), call.length(2));
   }
 
-  /** HSET removes the expiry. HSETEX KEEPTTL would not, but Redis 7.4 lacks it. */
+  /**
+   * Restores the expiry, which HSET clears. HSETEX KEEPTTL would keep it, but Redis 7.4 lacks that
+   * command.
+   */
   private static void propagateExpiry(Call call, long expireAt) {
     call.effect(6)
         .argument(HPEXPIREAT)

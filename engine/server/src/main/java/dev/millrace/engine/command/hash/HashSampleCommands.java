@@ -17,7 +17,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * HRANDFIELD: fields drawn at random.
+ * HRANDFIELD: returns random fields.
  *
  * <p>Owned by: executor thread.
  */

@@ -6,7 +6,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.memory.Decimal;
 import java.nio.charset.StandardCharsets;
 
-/** The part {@code FIELDS numfields field...} at the end of a command. Stateless. */
+/** Parses the trailing {@code FIELDS numfields field...} clause of a command. Stateless. */
 final class NamedFields {
   static final CommandError COUNT_NOT_POSITIVE =
       new CommandError("ERR Number of fields must be a positive integer");
@@ -29,14 +29,14 @@ final class NamedFields {
   }
 
   /**
-   * The argument that is the first field.
+   * Validates the clause and returns the index of the first field.
    *
-   * @param at where FIELDS must stand
-   * @param noCount what is said when no number above 0 follows
-   * @throws CommandError as Redis refuses it
+   * @param at expected index of FIELDS
+   * @param noCount the error if numfields is not a positive integer
+   * @throws CommandError with Redis's error for an invalid clause
    */
   static int first(Call call, int at, CommandError noCount) {
-    // Valkey does not check the word in HGETDEL and HPERSIST, and propagates it as it came.
+    // Valkey does not check the FIELDS keyword in HGETDEL and HPERSIST, and propagates it verbatim.
     boolean anyWord = at == 2 && call.client().isMasterOrInternal();
     if (at >= call.argc() || !(anyWord || call.is(at, FIELDS))) {
       throw MISSING;
@@ -56,12 +56,12 @@ final class NamedFields {
     return at + 2;
   }
 
-  /** Replies the same for each field. */
+  /** Replies with the same value for each field. */
   static void replyEach(Call call, int first, long value) {
     replyEach(call, first, call.argc(), value);
   }
 
-  /** The same for fields that end before {@code end}. */
+  /** Replies with the same value for each field in arguments {@code [first, end)}. */
   static void replyEach(Call call, int first, int end, long value) {
     call.reply().array(end - first);
     for (int i = first; i < end; i++) {

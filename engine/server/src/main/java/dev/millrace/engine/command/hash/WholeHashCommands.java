@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that look at a whole hash: HLEN, HGETALL, HKEYS, HVALS, HSCAN.
+ * Commands that read a whole hash: HLEN, HGETALL, HKEYS, HVALS, HSCAN.
  *
  * <p>Owned by: executor thread.
  */
@@ -27,7 +27,7 @@ final class WholeHashCommands implements CommandGroup {
   private final HashType hashes;
   private final ElementScan scan;
 
-  // Made once, so that no command makes one.
+  // Preallocated to avoid an allocation per command.
   private final FieldVisitor replyField = this::replyField;
   private final FieldVisitor replyValue = this::replyValue;
   private final FieldVisitor replyBoth = this::replyBoth;

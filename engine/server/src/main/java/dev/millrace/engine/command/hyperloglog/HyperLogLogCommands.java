@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * PFADD, PFCOUNT, PFMERGE, and with them PFDEBUG and PFSELFTEST.
+ * PFADD, PFCOUNT and PFMERGE; also registers PFDEBUG and PFSELFTEST.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,10 +34,10 @@ public final class HyperLogLogCommands implements CommandGroup {
   private final int[] histogram = new int[64];
 
   /**
-   * The commands under a limit asked for at each use.
+   * Creates the commands.
    *
-   * @param sparseBytesMax the setting {@code hll-sparse-max-bytes}
-   * @param scratch the caller closes it
+   * @param sparseBytesMax supplies the current {@code hll-sparse-max-bytes}
+   * @param scratch working buffer; the caller closes it
    */
   public HyperLogLogCommands(LongSupplier sparseBytesMax, Scratch scratch, Keyspace keyspace) {
     this.scratch = scratch;
@@ -133,7 +133,8 @@ public final class HyperLogLogCommands implements CommandGroup {
       return;
     }
     HyperLogLogValue.require(entry);
-    // Reading on a replica must not make its dataset, or its stream, another than its master's.
+    // A read on a replica must not make its dataset or replication stream diverge from the
+    // master's.
     boolean mayChange = call.keyspace().expiryMode() != ExpiryMode.HIDE;
     if (mayChange && Entry.encoding(entry) == Entry.EMBSTR) {
       entry = call.database().reserveString(entry, call.keyHash(1), 0);
@@ -175,7 +176,7 @@ public final class HyperLogLogCommands implements CommandGroup {
       value.makeDense();
     }
     if (value.isDense()) {
-      // The destination is one of the sources.
+      // Safe to overwrite: the union includes the destination.
       union.writeTo(value.address());
     } else {
       for (int i = union.nextRaised(0); i < HyperLogLog.REGISTERS; i = union.nextRaised(i + 1)) {
@@ -189,7 +190,7 @@ public final class HyperLogLogCommands implements CommandGroup {
     call.reply().ok();
   }
 
-  /** Collects the highest registers of all keys; true when one of them is dense. */
+  /** Merges the registers of all keys; returns whether any of them is dense. */
   private boolean collect(Call call) {
     union.clear();
     boolean densely = false;

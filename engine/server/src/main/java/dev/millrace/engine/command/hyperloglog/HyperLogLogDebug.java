@@ -14,7 +14,8 @@ import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.struct.HyperLogLog;
 
 /**
- * PFDEBUG shows how a value is kept, PFSELFTEST whether registers and estimator work.
+ * PFDEBUG shows a value's internal representation; PFSELFTEST tests the registers and the
+ * estimator.
  *
  * <p>Owned by: executor thread.
  */

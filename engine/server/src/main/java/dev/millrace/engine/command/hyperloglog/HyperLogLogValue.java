@@ -13,8 +13,9 @@ import dev.millrace.engine.struct.SparseRegisters;
 import java.util.function.LongSupplier;
 
 /**
- * The string under one key while its registers are raised: it may move, grow, and go from the
- * sparse to the dense form, which every sound value of either form does inside its entry.
+ * A reusable handle for updating the HyperLogLog string under one key. The value may move, grow, or
+ * convert from sparse to dense. A valid value of either encoding is always stored inline in its
+ * entry.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,7 +34,7 @@ final class HyperLogLogValue {
   private long entry;
 
   /**
-   * None yet.
+   * Creates an unbound handle.
    *
    * @param sparseBytesMax the setting {@code hll-sparse-max-bytes}
    */
@@ -43,7 +44,7 @@ final class HyperLogLogValue {
     this.database = keyspace.database(0);
   }
 
-  /** Refuses an entry that is not such a value; no entry (0) passes. */
+  /** Throws if the entry is not a HyperLogLog. A missing entry (0) is accepted. */
   static void require(long entry) {
     StringValue.require(entry);
     if (entry != 0
@@ -53,7 +54,7 @@ final class HyperLogLogValue {
     }
   }
 
-  /** Turns to the value of a key argument, which is there and sound by {@link #require}. */
+  /** Binds to an existing key that has passed {@link #require}. */
   void open(Call call, int key, long found) {
     database = call.database();
     hash = call.keyHash(key);
@@ -61,7 +62,7 @@ final class HyperLogLogValue {
     sparse.begin();
   }
 
-  /** Turns to a key argument that holds nothing, and makes it an empty value. */
+  /** Creates an empty HyperLogLog under a new key and binds to it. */
   void create(Call call, int key) {
     database = call.database();
     hash = call.keyHash(key);
@@ -82,7 +83,7 @@ final class HyperLogLogValue {
     return HyperLogLog.isDense(address());
   }
 
-  /** Raises a register; false when it is as high already. */
+  /** Raises a register to {@code rank}; returns false if it is already at least that high. */
   boolean raise(int register, int rank) {
     long address = address();
     if (HyperLogLog.isDense(address)) {
@@ -114,7 +115,7 @@ final class HyperLogLogValue {
     return HyperLogLog.raiseDense(address(), register, rank);
   }
 
-  /** Goes to the dense form. */
+  /** Converts to the dense encoding. */
   void makeDense() {
     long dense = scratch.room(HyperLogLog.DENSE_BYTES);
     if (Entry.encoding(entry) == Entry.BLOB || !HyperLogLog.toDense(address(), bytes(), dense)) {

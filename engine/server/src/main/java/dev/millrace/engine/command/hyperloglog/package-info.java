@@ -1,4 +1,4 @@
-/** Commands that estimate how many different elements a set has. */
+/** The HyperLogLog commands, which estimate the cardinality of a set. */
 @NullMarked
 package dev.millrace.engine.command.hyperloglog;
 

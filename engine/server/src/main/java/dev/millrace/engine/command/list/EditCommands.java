@@ -14,7 +14,7 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.value.list.ListType;
 
 /**
- * Commands that change a list in its middle: LSET, LINSERT, LREM, LTRIM.
+ * Commands that modify a list at any position: LSET, LINSERT, LREM, LTRIM.
  *
  * <p>Owned by: executor thread.
  */
@@ -83,7 +83,7 @@ final class EditCommands implements CommandGroup {
       throw CommandError.NO_SUCH_KEY;
     }
     long given = call.longArgument(2);
-    // Redis 7.2 and later cut the index to 32 bits, and propagate it uncut.
+    // Redis 7.2 and later truncate the index to 32 bits, but propagate the original value.
     boolean cut = call.client().isMasterOrInternal() && lists.length(entry) <= Integer.MAX_VALUE;
     long index = cut ? (int) given : given;
     if (lists.set(call.database(), entry, call.keyHash(1), index, call.address(3), call.length(3))

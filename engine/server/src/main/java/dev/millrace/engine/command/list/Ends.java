@@ -12,8 +12,8 @@ import dev.millrace.engine.value.list.ListType;
 import java.nio.charset.StandardCharsets;
 
 /**
- * What the commands share that look at or take from the ends of a list: words, look-ups, replies,
- * and taking with all that it is told to.
+ * Helpers for commands that read or pop the ends of a list: keywords, lookups, replies, and removal
+ * with its notifications.
  *
  * <p>Owned by: executor thread.
  */
@@ -40,7 +40,7 @@ final class Ends {
     return word.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** The list of a key argument for writing, or 0 when there is none. */
+  /** Looks up a list for writing; returns 0 if the key is missing. */
   static long find(Call call, int argument) {
     long entry =
         call.database()
@@ -48,7 +48,7 @@ final class Ends {
     return requireList(entry);
   }
 
-  /** The list of a key argument for reading, or 0 when there is none. */
+  /** Looks up a list for reading; returns 0 if the key is missing. */
   static long read(Call call, int argument) {
     long entry =
         call.database().find(call.address(argument), call.length(argument), call.keyHash(argument));
@@ -62,7 +62,7 @@ final class Ends {
     return entry;
   }
 
-  /** Whether the word LEFT stands there; false for RIGHT. */
+  /** Parses LEFT (true) or RIGHT (false). */
   static boolean isLeft(Call call, int argument) {
     boolean left = call.is(argument, LEFT);
     if (!left && !call.is(argument, RIGHT)) {
@@ -71,14 +71,14 @@ final class Ends {
     return left;
   }
 
-  /** The element at an end, good until the list changes. */
+  /** The first or last element, valid until the list changes. */
   Element at(long entry, boolean first) {
     lists.seek(entry, first ? 0 : -1, cursor);
     cursor.read(element);
     return element;
   }
 
-  /** Replies elements from an end on, going inwards, without an array's header. */
+  /** Writes {@code count} elements to the reply, starting at one end, without an array header. */
   void replyFrom(Call call, long entry, boolean first, long count) {
     lists.seek(entry, first ? 0 : -1, cursor);
     for (long i = 0; i < count; i++) {
@@ -89,8 +89,8 @@ final class Ends {
   }
 
   /**
-   * Takes elements off an end and tells of it: the command has changed the key, which is deleted
-   * when nothing is left.
+   * Removes elements from one end, signals the change and publishes events. Deletes the key if the
+   * list becomes empty.
    */
   void take(Call call, int argument, long entry, boolean first, long count) {
     Database database = call.database();
@@ -104,7 +104,7 @@ final class Ends {
     call.keyChanged(argument);
   }
 
-  /** Answers with the key and an array of what was taken off its end, and takes it. */
+  /** Pops up to {@code countMax} elements, and replies with the key and an array of them. */
   void popSeveral(Call call, int argument, long entry, boolean first, long countMax) {
     long count = Math.min(countMax, lists.length(entry));
     call.reply().array(2);
@@ -118,7 +118,7 @@ final class Ends {
         .argument(count);
   }
 
-  /** Answers with the key and the element taken off its end, and takes it. */
+  /** Pops one element, and replies with the key and the element. */
   void popOne(Call call, int argument, long entry, boolean first) {
     call.reply().array(2);
     call.reply().bulk(call.address(argument), call.length(argument));

@@ -5,14 +5,13 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.value.list.ListType;
 
 /**
- * All commands of lists.
+ * The list commands.
  *
  * <p>Owned by: executor thread.
  */
 public final class ListCommands implements CommandGroup {
   private final ListType lists;
 
-  /** The commands over lists of this type. */
   public ListCommands(ListType lists) {
     this.lists = lists;
   }

@@ -23,9 +23,8 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.value.list.ListType;
 
 /**
- * Commands that move an element from an end of one list to an end of another: LMOVE, RPOPLPUSH, and
- * BLMOVE and BRPOPLPUSH, which wait for one. In the replication stream the latter two are the
- * former.
+ * Commands that move an element between lists: LMOVE and RPOPLPUSH, and the blocking BLMOVE and
+ * BRPOPLPUSH, which are propagated as their non-blocking forms.
  *
  * <p>Owned by: executor thread.
  */
@@ -162,7 +161,10 @@ final class MoveCommands implements CommandGroup {
     }
   }
 
-  /** Moves an element, tells of it and answers with it; false when there is none. */
+  /**
+   * Moves an element, publishes the events and replies with it. Returns false if the source is
+   * missing.
+   */
   private boolean move(Call call, boolean fromFirst, boolean toFirst) {
     long source = Ends.find(call, 1);
     if (source == 0) {

@@ -19,9 +19,8 @@ import dev.millrace.engine.command.blocking.BlockTimeout;
 import dev.millrace.engine.keyspace.Entry;
 
 /**
- * Commands that take from an end of one list: LPOP and RPOP, and BLPOP and BRPOP, which wait for
- * the first of several lists that has something. In the replication stream the latter two are the
- * former.
+ * LPOP and RPOP, and the blocking BLPOP and BRPOP, which pop from the first non-empty list and are
+ * propagated as LPOP and RPOP.
  *
  * <p>Owned by: executor thread.
  */

@@ -14,7 +14,7 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.value.list.ListType;
 
 /**
- * Commands that add at an end: LPUSH, RPUSH, LPUSHX, RPUSHX.
+ * The push commands: LPUSH, RPUSH, LPUSHX, RPUSHX.
  *
  * <p>Owned by: executor thread.
  */

@@ -16,7 +16,7 @@ import dev.millrace.engine.struct.QuicklistCursor;
 import dev.millrace.engine.value.list.ListType;
 
 /**
- * Commands that look into a list: LLEN, LINDEX, LRANGE, LPOS.
+ * Commands that read a list: LLEN, LINDEX, LRANGE, LPOS.
  *
  * <p>Owned by: executor thread.
  */
@@ -173,16 +173,16 @@ final class ReadCommands implements CommandGroup {
   }
 
   /**
-   * Replies the indexes of an element.
+   * Writes the indexes of the matching elements to the reply.
    *
-   * @param rank which match is the first that counts; negative: from the last element back
-   * @param count how many to reply at most; 0: all
-   * @param most how many elements to look at; 0: all
-   * @return how many were replied
+   * @param rank the first match to report; a negative rank searches from the tail
+   * @param count maximum number of matches, or 0 for all
+   * @param most maximum number of elements to compare, or 0 for all
+   * @return the number of indexes written
    */
   private long tell(Call call, long entry, long rank, long count, long most) {
     boolean forward = rank > 0;
-    // The smallest number has no opposite, and Redis 7.0 takes it for -1.
+    // Long.MIN_VALUE cannot be negated; Redis 7.0 treats it as -1.
     long wanted =
         rank == Long.MIN_VALUE && !call.repliesAsRedis70() ? Long.MAX_VALUE : Math.abs(rank);
     long index = forward ? 0 : lists.length(entry) - 1;

@@ -19,8 +19,8 @@ import dev.millrace.engine.keyspace.Entry;
 import java.util.List;
 
 /**
- * LMPOP and BLMPOP: several elements from an end of the first of several lists that has any. In the
- * replication stream they are LPOP or RPOP with the count that was taken.
+ * LMPOP and BLMPOP: pop several elements from the first non-empty list. They are propagated as LPOP
+ * or RPOP with the actual count.
  *
  * <p>Owned by: executor thread.
  */
@@ -112,7 +112,7 @@ final class SeveralPopCommands implements CommandGroup {
             call, 3, where - 3, KeyWaiters.holding(Entry.LIST), until, waited, KeyWait.NULL_ARRAY);
   }
 
-  /** What was sound when the wait began still is: the words are read again. */
+  /** Parses the arguments again; they were already validated when the client blocked. */
   private boolean attemptWaited(Call call, int argument) {
     int where = whereArgument(call, 2);
     return attempt(call, argument, Ends.isLeft(call, where), count(call, where));

@@ -1,4 +1,4 @@
-/** The commands of lists, those that wait for an element included. */
+/** The list commands, including the blocking ones. */
 @NullMarked
 package dev.millrace.engine.command.list;
 

@@ -34,15 +34,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code MILLRACE SESSION} and {@code MILLRACE ONCE session sequence command …}: a write that is
- * carried out once, however often the client has to ask because an answer was lost.
+ * Idempotent retries: {@code MILLRACE SESSION} and {@code MILLRACE ONCE session sequence command
+ * …}. A write runs only once, however often the client retries after a lost reply.
  *
- * <p>What was answered is noted in a hash, an ordinary key in the slot of the command's own, by the
- * same unit of the stream: whoever has the effect has the note, be it a replica that was promoted,
- * a restarted server or the node that a slot has moved to.
+ * <p>The reply is stored as a deduplication record in an ordinary hash key in the command's slot,
+ * and is propagated atomically with the write. Any node that has the write therefore has the
+ * record: a promoted replica, a restarted server, or the slot's new owner.
  *
- * <p>L7: of a session the answers to the last {@value #KEPT} numbers are kept, each up to {@value
- * #REPLY_BYTES_MAX} bytes.
+ * <p>L7: a session keeps the replies for its last {@value #KEPT} sequence numbers, each up to
+ * {@value #REPLY_BYTES_MAX} bytes.
  *
  * <p>Owned by: executor thread.
  */
@@ -51,7 +51,9 @@ public final class OnceCommand implements AutoCloseable {
   static final int REPLY_BYTES_MAX = 64 << 10;
   private static final long SESSION_MILLIS = TimeUnit.HOURS.toMillis(24);
 
-  /** Longer than the session, so that none of its numbers is ever forgotten while it lives. */
+  /**
+   * Longer than the session lifetime, so that records never expire while their session is valid.
+   */
   private static final long NOTES_MILLIS = 2 * SESSION_MILLIS;
 
   private static final long CLOCKS_DIFFER_MILLIS = TimeUnit.HOURS.toMillis(1);
@@ -75,9 +77,9 @@ public final class OnceCommand implements AutoCloseable {
   private long serverMillis;
 
   /**
-   * Runs some of these commands.
+   * Creates the command.
    *
-   * @param evicts whether a note could be evicted
+   * @param evicts whether deduplication records could be evicted
    */
   public OnceCommand(
       CommandLookup commands,
@@ -125,7 +127,8 @@ public final class OnceCommand implements AutoCloseable {
 
   private List<KeyFinder.Key> keys(Request asked, int at) {
     Command nested = commandAt(asked, at + NESTED);
-    // What is refused anyway is not looked into: it could be another of these, and so on.
+    // NOSCRIPT commands are rejected anyway. Skipping them avoids recursing into a nested MILLRACE
+    // ONCE.
     return nested == null || nested.has(NOSCRIPT)
         ? List.of()
         : KeyFinder.find(nested, asked, at + NESTED);
@@ -159,7 +162,7 @@ public final class OnceCommand implements AutoCloseable {
           "ERR session expired; the outcome of its commands is no longer recorded");
     }
     Command command = requireSuited(call);
-    // The call is another's while a command of ours runs; what the client sent stays where it is.
+    // Nested commands reuse the Call, so save its state. The client's request stays valid.
     Request asked = call.request();
     Client client = call.client();
     serverMillis = call.serverMillis();
@@ -210,7 +213,10 @@ public final class OnceCommand implements AutoCloseable {
     return request;
   }
 
-  /** The key of the notes: where other servers have other slots, in that of the command's keys. */
+  /**
+   * The key of the session's deduplication records. In a cluster it hashes to the slot of the
+   * command's keys.
+   */
   private String notes(Request asked, SessionId session) {
     if (!runner.get().isInCluster()) {
       return "millrace:once:" + session.text();
@@ -258,7 +264,7 @@ public final class OnceCommand implements AutoCloseable {
     boolean failed = note.length > 1 && note[0] == '-';
     answer.discardChain();
     if (failed && running.effects() == effects) {
-      // Nothing was done: it may be tried again.
+      // The command failed without effects, so store no record and allow a retry.
       return;
     }
     note(notes, sequence, last, withProtocol(note, reply.protocol()), session);
@@ -300,7 +306,7 @@ public final class OnceCommand implements AutoCloseable {
     }
   }
 
-  /** What a command answers that reads one value. */
+  /** Runs an internal read command and returns its bulk reply, or null. */
   private byte @Nullable [] ask(String... words) {
     byte[] reply = runOwn(Arrays.stream(words).map(OnceCommand::bytes).toArray(byte[][]::new));
     String header = text(reply).lines().findFirst().orElse("");

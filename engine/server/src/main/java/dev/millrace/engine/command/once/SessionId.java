@@ -6,11 +6,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names a client's series of numbered commands. It says when it began, so that a server that knows
- * nothing of it can tell whether it would still have to.
+ * Identifies a client's session of numbered commands. The ID embeds its creation time, so that a
+ * server without records for it can distinguish a new session from an expired one.
  *
- * @param text as clients have it
- * @param beganMillis when it was issued
+ * @param text the form that clients use
+ * @param beganMillis the creation time
  */
 record SessionId(String text, long beganMillis) {
   private static final Pattern FORM = Pattern.compile("[0-9a-f]{12}-[0-9a-f]{16}");
@@ -18,7 +18,7 @@ record SessionId(String text, long beganMillis) {
   private static final int RANDOM_BYTES = 8;
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** A new one. */
+  /** Generates a new session ID. */
   static SessionId issued(long nowMillis) {
     byte[] unique = new byte[RANDOM_BYTES];
     RANDOM.nextBytes(unique);
@@ -26,7 +26,7 @@ record SessionId(String text, long beganMillis) {
     return new SessionId(time + "-" + HexFormat.of().formatHex(unique), nowMillis);
   }
 
-  /** The one that a text is; null when it is none. */
+  /** Parses a session ID; returns null if it is malformed. */
   static @Nullable SessionId of(String text) {
     return FORM.matcher(text).matches()
         ? new SessionId(text, HexFormat.fromHexDigitsToLong(text, 0, TIME_DIGITS))

@@ -6,8 +6,8 @@ import dev.millrace.engine.memory.SlotHashing;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hash tag for every slot of a cluster, by which a key of ours comes to where a client's is.
- * Found when the first is asked for, which takes some milliseconds.
+ * Provides a hash tag for every cluster slot, to place an internal key in the same slot as a
+ * client's key. The table is computed on first use, which takes a few milliseconds.
  *
  * <p>Owned by: executor thread.
  */

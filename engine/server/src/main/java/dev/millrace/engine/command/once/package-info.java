@@ -1,4 +1,4 @@
-/** Commands that are carried out once, however often a client asks for them. */
+/** Idempotent retries: commands that run only once, however often a client resends them. */
 @NullMarked
 package dev.millrace.engine.command.once;
 

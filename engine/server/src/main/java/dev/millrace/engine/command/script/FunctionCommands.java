@@ -31,7 +31,7 @@ public final class FunctionCommands implements CommandGroup {
   private final BooleanSupplier compress;
 
   /**
-   * The commands.
+   * Creates the commands.
    *
    * @param compress the setting {@code rdbcompression}
    */

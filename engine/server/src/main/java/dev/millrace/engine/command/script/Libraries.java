@@ -23,8 +23,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The libraries of functions that FUNCTION LOAD has brought, compiled, in one Lua state of their
- * own.
+ * The function libraries added by FUNCTION LOAD, compiled in one dedicated Lua state.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,7 +31,7 @@ public final class Libraries implements AutoCloseable {
   private static final CommandError BAD_KEY_COUNT =
       new CommandError("ERR Bad number of keys provided");
 
-  /** What RESTORE does with libraries that are there already. */
+  /** How FUNCTION RESTORE treats existing libraries. */
   public enum Policy {
     FLUSH,
     APPEND,
@@ -60,7 +59,7 @@ public final class Libraries implements AutoCloseable {
     this.state = new ScriptState(environment, this::newState);
   }
 
-  /** What the functions run in. */
+  /** The Lua state in which functions run. */
   ScriptState state() {
     return state;
   }
@@ -69,7 +68,7 @@ public final class Libraries implements AutoCloseable {
     LuaState fresh =
         engine.newState(this::look, () -> loading == null ? engine.killText() : LOAD_TIMEOUT);
     RedisModule redis = new RedisModule(environment, fresh, engine.calls());
-    // A Valkey master's libraries must load whatever version is reported.
+    // Libraries from a Valkey master must load regardless of the reported version.
     LuaModule running = redis.forFunctions().alsoNamed(RedisModule.VALKEY_NAME);
     Sandbox box = redis.sandbox(engine.random(), running);
     box.prepareNarrow(redis.forLoading(this::register).alsoNamed(RedisModule.VALKEY_NAME));
@@ -101,9 +100,9 @@ public final class Libraries implements AutoCloseable {
   /**
    * Loads a library.
    *
-   * @param replace whether one of the same name gives way
-   * @return its name
-   * @throws CommandError when it cannot be; then nothing has changed
+   * @param replace whether to replace an existing library of the same name
+   * @return the library name
+   * @throws CommandError if loading fails, in which case nothing is changed
    */
   public String load(byte[] source, boolean replace) {
     Shebang shebang = Shebang.ofLibrary(source);
@@ -175,7 +174,7 @@ public final class Libraries implements AutoCloseable {
     }
   }
 
-  /** Functions are found in any mixture of cases, libraries are not. */
+  /** Function names are case-insensitive; library names are not. */
   private static String folded(String name) {
     return name.toLowerCase(Locale.ROOT);
   }
@@ -191,7 +190,7 @@ public final class Libraries implements AutoCloseable {
     release(library);
   }
 
-  /** Lets Lua collect the functions of a library. */
+  /** Releases a library's functions to Lua's garbage collector. */
   private void release(Library library) {
     ScriptState.Made made = state.present();
     if (made == null) {
@@ -214,7 +213,7 @@ public final class Libraries implements AutoCloseable {
     remove(library);
   }
 
-  /** FUNCTION FLUSH: the libraries go with the state they were compiled in. */
+  /** FUNCTION FLUSH: discards all libraries together with their Lua state. */
   public void flush() {
     libraries.clear();
     functions.clear();
@@ -224,9 +223,9 @@ public final class Libraries implements AutoCloseable {
   }
 
   /**
-   * FUNCTION RESTORE: all of the libraries or none.
+   * FUNCTION RESTORE: loads the libraries atomically.
    *
-   * @throws CommandError when one cannot be loaded; then nothing has changed
+   * @throws CommandError if any library fails to load, in which case nothing is changed
    */
   void restore(List<byte[]> sources, Policy policy) {
     List<byte[]> before = sources();
@@ -237,7 +236,7 @@ public final class Libraries implements AutoCloseable {
       for (byte[] source : sources) {
         String name = Shebang.ofLibrary(source).name();
         if (policy == Policy.APPEND && libraries.containsKey(name)) {
-          // Without the quotes of FUNCTION LOAD.
+          // Unlike FUNCTION LOAD's error, this one does not quote the name.
           throw CommandError.ofData("ERR Library " + name + " already exists");
         }
         load(source, policy == Policy.REPLACE);
@@ -249,7 +248,7 @@ public final class Libraries implements AutoCloseable {
     }
   }
 
-  /** What a request to call a function is to the server's state. */
+  /** The effective command flags of an FCALL request, or null if the function is unknown. */
   @Nullable Command kind(Request request) {
     Library.Function function = functions.get(folded(request.text(1)));
     return function == null ? null : ScriptKinds.of(function.flags());
@@ -293,12 +292,12 @@ public final class Libraries implements AutoCloseable {
     return functions.size();
   }
 
-  /** Bytes that Lua takes for them. */
+  /** Memory used by the libraries' Lua state. */
   public long luaBytes() {
     return state.usedBytes();
   }
 
-  /** Bytes of their sources and of what finds them. */
+  /** Memory used by the library sources and the function index. */
   public long cacheBytes() {
     long bytes = OVERHEAD_BYTES;
     for (Library library : libraries.values()) {

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Library {
   /**
-   * One function.
+   * A registered function.
    *
-   * @param reference its number in the registry of the Lua state
+   * @param reference its index in the Lua registry
    */
   record Function(
       String name,

@@ -11,21 +11,21 @@ import dev.millrace.engine.script.LuaValues;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Replies as Lua values, and Lua values as replies.
+ * Converts between RESP replies and Lua values.
  *
  * <pre>
- *   reply            Lua                                  Lua               reply
- *   integer          number                               number            integer, without its fraction
+ *   reply            to Lua                               from Lua          to reply
+ *   integer          number                               number            integer, truncated
  *   bulk string      string                               string            bulk string
- *   status, error    {ok=…}, {err=…}                      the same          the same
+ *   status, error    {ok=…}, {err=…}                      same tables       status, error
  *   array            table                                table             array, up to the first nil
- *   null of RESP2    false                                false             null (RESP3 asked for: boolean)
- *   null of RESP3    nil                                  nil, others       null
- *   boolean          boolean                              true              1 (RESP3 asked for: boolean)
- *   double           {double=…}                           the same          the same
- *   map, set         {map={k=v}}, {set={k=true}}          the same          the same
- *   big number       {big_number=…}                       the same          the same
- *   verbatim string  {verbatim_string={format=, string=}} the same          the same
+ *   RESP2 null       false                                false             null (RESP3: boolean)
+ *   RESP3 null       nil                                  nil, other types  null
+ *   boolean          boolean                              true              1 (RESP3: boolean)
+ *   double           {double=…}                           same table        double
+ *   map, set         {map={k=v}}, {set={k=true}}          same tables       map, set
+ *   big number       {big_number=…}                       same table        big number
+ *   verbatim string  {verbatim_string={format=, string=}} same table        verbatim string
  * </pre>
  *
  * <p>Owned by: executor thread.
@@ -47,9 +47,9 @@ final class LuaReplies {
   private long at;
 
   /**
-   * Pushes a whole reply, whose buffers are given back.
+   * Pushes a complete reply onto the Lua stack and releases its buffers.
    *
-   * @return false when the reply is an error, which is then a table on top
+   * @return false if the reply is an error, which is pushed as a table
    */
   boolean push(long lua, ReplyBuffer first) {
     try {
@@ -90,7 +90,7 @@ final class LuaReplies {
     return negative ? -value : value;
   }
 
-  /** The rest of the line; {@code at} is behind it afterwards. */
+  /** Advances {@code at} past the rest of the line, and returns its length. */
   private int line() {
     long end = at;
     while (Memory.getByte(end) != '\r') {
@@ -150,7 +150,7 @@ final class LuaReplies {
       case '(' -> wrapped(lua, BIG_NUMBER);
       case '=' -> verbatim(lua);
       case '|' -> {
-        // Attributes are passed over.
+        // Skip attributes.
         long pairs = number();
         for (long i = 0; i < 2 * pairs; i++) {
           value(lua);
@@ -193,7 +193,8 @@ final class LuaReplies {
       LuaApi.pushBoolean(lua, 0);
       return;
     }
-    // Grown as it is filled: where it has holes, Lua's length operator shows the difference.
+    // Do not presize the table: if it has holes, that would change the result of Lua's length
+    // operator.
     LuaApi.createTable(lua, 0, 0);
     for (int i = 1; i <= count; i++) {
       value(lua);
@@ -246,10 +247,10 @@ final class LuaReplies {
   }
 
   /**
-   * Writes the value on top as a reply, and pops it.
+   * Pops the top Lua value and writes it as a reply.
    *
-   * @param protocol what the script asked for by {@code redis.setresp}
-   * @param runs is told of errors among it that are not counted yet
+   * @param protocol the version selected by {@code redis.setresp}
+   * @param runs counts any errors in the value that have not been counted yet
    */
   static void write(long lua, ReplyWriter out, int protocol, ScriptRunner runs) {
     if (!LuaApi.checkStack(lua, SLOTS)) {
@@ -268,7 +269,7 @@ final class LuaReplies {
     LuaApi.setTop(lua, top - 1);
   }
 
-  /** Straight from where Lua has it, for it may be longer than the heap bears. */
+  /** Copies directly from Lua's memory, because the string may not fit on the Java heap. */
   private static void bulk(long lua, int index, ReplyWriter out) {
     long address = LuaApi.toLString(lua, index, 0);
     long bytes = LuaApi.objectLength(lua, index);
@@ -358,7 +359,7 @@ final class LuaReplies {
     out.begin();
     LuaApi.pushNil(lua);
     while (LuaApi.next(lua, table)) {
-      // The key stays below for the walk to go on from.
+      // Write a copy of the key; lua_next needs the original to continue.
       LuaApi.pushValue(lua, -2);
       write(lua, out, protocol, runs);
       if (withValues) {

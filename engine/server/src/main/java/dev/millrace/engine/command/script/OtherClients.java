@@ -3,20 +3,20 @@ package dev.millrace.engine.command.script;
 import dev.millrace.engine.command.Client;
 
 /**
- * Serves the other clients in the midst of a script that runs too long.
+ * Serves other clients while a script runs past the busy threshold.
  *
  * <p>Runs on: executor thread.
  */
 @FunctionalInterface
 public interface OtherClients {
-  /** Where there are no others: nothing to do. */
+  /** Does nothing; used when there are no other clients. */
   OtherClients NONE = (running, refusal) -> {};
 
   /**
-   * Takes a bounded number of their commands and answers them.
+   * Processes a bounded number of commands from other clients.
    *
-   * @param running who called the script
-   * @param refusal what to answer to commands that may not run meanwhile
+   * @param running the client that is running the script
+   * @param refusal the error for commands that are not allowed during the script
    */
   void serve(Client running, String refusal);
 }

@@ -51,7 +51,10 @@ final class RedisModule {
         calls.version().isRedis70() ? Sandbox.Dialect.REDIS_7_0 : Sandbox.Dialect.LATER);
   }
 
-  /** The global tables for a sandbox: {@code redis}, and {@code os} unless 7.0 is reported. */
+  /**
+   * The sandbox's global tables: {@code redis}, plus {@code os} unless {@code redis-version} is
+   * 7.0.
+   */
   private List<LuaModule> globals(LuaModule redis) {
     if (calls.version().isRedis70()) {
       return List.of(redis);
@@ -67,7 +70,7 @@ final class RedisModule {
         new LuaModule("os").function("clock", clock));
   }
 
-  /** What a script called by EVAL sees. */
+  /** The API available to EVAL scripts. */
   LuaModule forScripts() {
     return forFunctions()
         .function("breakpoint", RedisModule::no)
@@ -75,7 +78,7 @@ final class RedisModule {
         .function("replicate_commands", RedisModule::yes);
   }
 
-  /** What a function of a library sees. */
+  /** The API available to library functions. */
   LuaModule forFunctions() {
     return common()
         .function("call", lua -> calls.call(state, lua))
@@ -93,7 +96,7 @@ final class RedisModule {
         .number("REPL_ALL", REPLICATE_ALL);
   }
 
-  /** What the code of a library sees while it is loaded. */
+  /** The API available to a library while it is being loaded. */
   LuaModule forLoading(LuaFunction register) {
     return common().function("register_function", register);
   }
@@ -140,7 +143,7 @@ final class RedisModule {
       throw LuaError.table(
           "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
     }
-    // The log is the stream: what goes to one of the two goes to both (L1).
+    // The AOF is the replication stream, so REPL_AOF and REPL_REPLICA each select both (L1).
     calls.propagates(flags != 0);
     return 0;
   }
@@ -175,7 +178,10 @@ final class RedisModule {
     return 1;
   }
 
-  /** A text that begins with a dash brings its own code; another has none. */
+  /**
+   * Strips a leading dash. The first word is the error code; a text without a space gets the code
+   * ERR.
+   */
   private static int errorReply(long lua) {
     if (LuaApi.top(lua) != 1 || LuaApi.type(lua, 1) != LuaApi.TYPE_STRING) {
       LuaValues.pushError(lua, "ERR wrong number or type of arguments", false);

@@ -9,10 +9,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code redis.register_function} was given: a name and a function, or one table that names
- * its parts.
+ * The arguments of {@code redis.register_function}: a name and a function, or a table of named
+ * arguments.
  *
- * @param callback where on the stack the function is
+ * @param callback stack index of the function
  */
 record Registration(
     String name, @Nullable String description, Set<ScriptFlag> flags, int callback) {
@@ -62,7 +62,7 @@ record Registration(
     Set<ScriptFlag> flags = EnumSet.noneOf(ScriptFlag.class);
     int callback = 0;
     LuaApi.checkStack(lua, 16);
-    // The function stays at 2, below the walk.
+    // Reserve stack index 2 for the callback, below the iteration key.
     LuaApi.pushNil(lua);
     LuaApi.pushNil(lua);
     while (LuaApi.next(lua, 1)) {

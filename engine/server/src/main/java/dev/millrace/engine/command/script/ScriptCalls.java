@@ -24,8 +24,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code redis.call} and its like: makes a request of a script's arguments, asks whether it may
- * run, has it run by a client of the scripts' own, and turns the reply into a Lua value.
+ * Implements {@code redis.call} and related functions: builds a request from the Lua arguments,
+ * checks that it is allowed, runs it on a dedicated script client, and converts the reply to a Lua
+ * value.
  *
  * <p>Owned by: executor thread.
  */
@@ -55,7 +56,7 @@ final class ScriptCalls implements AutoCloseable {
   private final Request request = new Request();
   private final LuaReplies replies = new LuaReplies();
 
-  /** For the length of a string, or the digits of a number. */
+  /** Scratch space for a string's length or a number's digits. */
   private final Region scratch = new Region(Decimal.MAX_LENGTH);
 
   private final RedisVersion version;
@@ -76,7 +77,7 @@ final class ScriptCalls implements AutoCloseable {
     return version;
   }
 
-  /** A script begins, in the database of its caller. */
+  /** Starts a script in its caller's database. */
   void begin(ScriptRun script, ScriptRunner runsCommands) {
     run = script;
     runner = runsCommands;
@@ -84,19 +85,17 @@ final class ScriptCalls implements AutoCloseable {
     client.reply().protocol(2);
   }
 
-  /** The script has ended. */
+  /** Ends the current script. */
   void end() {
     run = null;
   }
 
-  /**
-   * Whether scripts may run commands that look at the server and that they else may not, for tests.
-   */
+  /** Allows scripts to run normally forbidden introspection commands, for tests. */
   void unrestricted(boolean value) {
     unrestricted = value;
   }
 
-  /** The script under way, or null. */
+  /** The running script, or null. */
   @Nullable ScriptRun run() {
     return run;
   }
@@ -128,7 +127,7 @@ final class ScriptCalls implements AutoCloseable {
     return 1;
   }
 
-  /** {@code redis.pcall}: errors are values. */
+  /** {@code redis.pcall}: errors are returned as values. */
   int protectedCall(LuaState state, long lua) {
     try {
       invoke(state, lua);
@@ -144,7 +143,7 @@ final class ScriptCalls implements AutoCloseable {
     return LuaValues.text(lua, -1);
   }
 
-  /** Runs a command and pushes its reply; false when that is an error. */
+  /** Runs a command and pushes its reply; returns false if the reply is an error. */
   private boolean invoke(LuaState state, long lua) {
     ScriptRun script = current();
     takeArguments(lua);
@@ -192,7 +191,7 @@ final class ScriptCalls implements AutoCloseable {
         throw LuaError.table(WRONG_ARGUMENTS);
       }
     }
-    // A C function's stack holds 8000 values: with that many arguments there is no room for a
+    // Clear the stack: it is limited to 8000 values, so the arguments could leave no room for the
     // reply.
     LuaApi.setTop(lua, 0);
   }
@@ -251,10 +250,11 @@ final class ScriptCalls implements AutoCloseable {
       throw refused(command, READ_ONLY);
     }
     if (mayWrite && script.killText != null) {
-      // It has caught the error with pcall, and will not reach its end.
+      // The script caught the kill error with pcall. It will not run to completion, so it must not
+      // write.
       throw refused(command, script.killText);
     }
-    // What began with a write is not stopped half-way.
+    // Once a script has written, server state must not abort it halfway.
     if (!script.wrote) {
       String refusal = Objects.requireNonNull(runner).refusal(command);
       if (refusal != null && !(script.allowOom && refusal.startsWith("OOM "))) {
@@ -264,7 +264,7 @@ final class ScriptCalls implements AutoCloseable {
     script.wrote |= command.isWrite();
   }
 
-  /** A script that does not say otherwise has all its keys in one hash slot. */
+  /** Requires all keys to be in one hash slot, unless the script allows cross-slot keys. */
   private void requireSlot(Command command, ScriptRun script) {
     if (script.mixesSlots) {
       return;
@@ -276,7 +276,7 @@ final class ScriptCalls implements AutoCloseable {
     script.slot = Math.max(slot, script.slot);
   }
 
-  /** Whether a command that scripts may not run only looks at the server or at a connection. */
+  /** Whether a NOSCRIPT command is a non-blocking server or connection command. */
   private static boolean answersAtOnce(Command command) {
     return switch (command.group()) {
       case "connection", "server" -> !command.has(CommandFlag.BLOCKING);
@@ -284,7 +284,7 @@ final class ScriptCalls implements AutoCloseable {
     };
   }
 
-  /** Whether a command that reads streams asks to wait for them. */
+  /** Whether the request is XREAD or XREADGROUP with BLOCK. */
   private boolean mayWait(Command command) {
     if (!command.has(CommandFlag.BLOCKING) || !command.name().startsWith("xread")) {
       return false;
@@ -325,7 +325,7 @@ final class ScriptCalls implements AutoCloseable {
     return 1;
   }
 
-  /** Bytes kept for arguments. */
+  /** Memory held by the argument buffer. */
   long memoryBytes() {
     return arguments.memoryBytes();
   }

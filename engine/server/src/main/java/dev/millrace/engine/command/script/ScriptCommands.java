@@ -114,8 +114,8 @@ public final class ScriptCommands implements CommandGroup {
   }
 
   /**
-   * There is no debugger. Whoever asks for one, {@code redis-cli --ldb} for instance, does not look
-   * at the answer, and expects that the next script leaves the dataset as it was: so it is not run.
+   * There is no Lua debugger. Clients such as {@code redis-cli --ldb} ignore this reply and expect
+   * the next script to leave the dataset unchanged, so that script is rejected.
    */
   private static void debug(Call call) {
     boolean on = call.is(2, YES) || call.is(2, SYNC);

@@ -17,7 +17,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.KeySpec;
 
-/** What COMMAND says of the commands about scripts and functions. */
+/** COMMAND metadata for the script and function commands. */
 final class ScriptDeclarations {
   private static final String ALL_NODES = "request_policy:all_nodes";
   private static final String ALL_SHARDS = "request_policy:all_shards";
@@ -34,7 +34,7 @@ final class ScriptDeclarations {
         .summary(summary);
   }
 
-  /** A command that runs a script: EVAL and its like. */
+  /** Declares a command that runs a script, such as EVAL. */
   static Command.Builder runner(
       String name, String since, String first, boolean onlyReads, boolean noted, String summary) {
     CommandFlag kind = onlyReads ? READONLY : MAY_REPLICATE;

@@ -27,20 +27,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one script at a time, of whichever kind: prepares what its commands go through, limits its
- * time, and answers its caller.
+ * Runs one script or function at a time: sets up its command context, enforces the time limit, and
+ * replies to the caller.
  *
  * <p>Owned by: executor thread.
  */
 public final class ScriptEngine implements Interrupt, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScriptEngine.class);
 
-  /** What a script's states may take together with their garbage, each. */
+  /** Memory limit per Lua state, including uncollected garbage. */
   static final long MEMORY_BYTES_MAX = 512L << 20;
 
   /**
-   * Stack that the thread needs which runs scripts: nested values are walked by recursion, as deep
-   * as Lua's own stack lets them be, and a Java stack that overflows below C ends the process.
+   * Stack size required by the thread that runs scripts. Nested values are converted recursively up
+   * to Lua's stack limit, and a Java stack overflow inside an upcall from C kills the process.
    */
   public static final long STACK_BYTES = 64L << 20;
 
@@ -60,11 +60,12 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
   private int untilCollection = SCRIPTS_PER_COLLECTION;
 
   /**
-   * An engine.
+   * Creates the engine.
    *
-   * @param runner runs commands; asked for when the first script runs
-   * @param busyMillis how long a script may run before others are told; 0 for ever
-   * @param folders where Lua's library may lie for a moment if it cannot be loaded from memory
+   * @param runner runs commands; resolved when the first script runs
+   * @param busyMillis how long a script may run before other clients get BUSY; 0 for no limit
+   * @param folders directories for a temporary copy of the Lua library, if it cannot be loaded from
+   *     memory
    */
   public ScriptEngine(
       Environment environment,
@@ -80,22 +81,28 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     this.folders = folders;
   }
 
-  /** Sets who serves the other clients in the midst of a slow script. Before the first runs. */
+  /**
+   * Sets the callback that serves other clients during a slow script. Call before the first script
+   * runs.
+   */
   public void others(OtherClients value) {
     others = value;
   }
 
-  /** Lets scripts run CLIENT, DEBUG and their like; tests ask for it by DEBUG. */
+  /** Allows scripts to run CLIENT, DEBUG and related commands. Tests enable this through DEBUG. */
   public void unrestricted(boolean value) {
     calls.unrestricted(value);
   }
 
-  /** The server ends: a slow script is stopped, and what it did is not propagated. Any thread. */
+  /**
+   * Signals shutdown: a slow script is killed and its writes are not propagated. May be called from
+   * any thread.
+   */
   public void end() {
     ending = true;
   }
 
-  /** What {@code math.random} draws from, for scripts and functions alike. */
+  /** The generator behind {@code math.random}, shared by scripts and functions. */
   RandomNumbers random() {
     return random;
   }
@@ -109,7 +116,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     return calls.run() != null;
   }
 
-  /** The script under way, or null. */
+  /** The running script, or null. */
   @Nullable ScriptRun running() {
     return calls.run();
   }
@@ -141,7 +148,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     return run.killText != null;
   }
 
-  /** The error of the script that {@link #look} has ended. */
+  /** The error message for a script that {@link #look} has interrupted. */
   String killText() {
     return Objects.requireNonNull(Objects.requireNonNull(calls.run()).killText);
   }
@@ -179,7 +186,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     run.killText = KILLED_BY_USER;
   }
 
-  /** Refuses a script whose flags do not go with how it is called or how the server stands. */
+  /** Rejects a script whose flags conflict with the calling command or the server state. */
   void require(@Nullable Set<ScriptFlag> flags, boolean onlyReads) {
     if (flags != null && flags.contains(ScriptFlag.NO_CLUSTER) && runner.get().isInCluster()) {
       throw new CommandError("ERR Can not run script on cluster, 'no-cluster' flag is set.");
@@ -226,10 +233,11 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
   }
 
   /**
-   * Calls the Lua function that lies on the main stack below its arguments, and answers the caller.
+   * Calls the Lua function that is on the main stack below its arguments, and replies to the
+   * caller.
    *
-   * @param name what messages call it
-   * @param flags what it says of itself; null for a script that says nothing
+   * @param name the script name used in messages
+   * @param flags the declared flags; null for a script without a shebang
    */
   void run(
       Call call,
@@ -308,7 +316,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     }
   }
 
-  /** Pushes some arguments as a table. */
+  /** Pushes a range of command arguments as a Lua table. */
   static void pushArguments(long lua, Call call, int from, int count) {
     LuaApi.createTable(lua, count, 0);
     for (int i = 0; i < count; i++) {
@@ -317,18 +325,18 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     }
   }
 
-  /** Has what the first state takes long for done by the thread that calls. */
+  /** Performs the slow one-time initialization of Lua on the calling thread. */
   public void loadLua() throws IOException {
     newState(() -> false, () -> "").close();
   }
 
-  /** A Lua state in which nothing has run yet. Any thread; it may take long. */
+  /** Creates a fresh Lua state. May be slow, and may be called from any thread. */
   LuaState newState(Interrupt interrupt, Supplier<String> stopText) throws IOException {
     LuaLibrary.load(folders.get());
     return new LuaState(MEMORY_BYTES_MAX, interrupt, stopText);
   }
 
-  /** The number of keys that a call says it has. */
+  /** Parses and validates the numkeys argument. */
   static int keyCount(Call call, CommandError notANumber) {
     long keys = call.longArgument(2, notANumber);
     if (keys > call.argc() - 3) {

@@ -3,7 +3,7 @@ package dev.millrace.engine.command.script;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What a script says of itself, in its first line or when it registers a function. */
+/** Flags that a script declares in its shebang line or when registering a function. */
 enum ScriptFlag {
   NO_WRITES,
   ALLOW_OOM,

@@ -3,11 +3,13 @@ package dev.millrace.engine.command.script;
 import dev.millrace.engine.command.CommandHandler;
 import java.util.List;
 
-/** Answers HELP: an array of lines, the first and the last the same for every container. */
+/**
+ * Builds HELP replies: an array of lines with a header and footer common to all container commands.
+ */
 final class ScriptHelp {
   private ScriptHelp() {}
 
-  /** A handler that answers {@code lines} for a container. */
+  /** Creates the HELP handler of a container command. */
   static CommandHandler of(String container, String... lines) {
     List<String> body = List.of(lines);
     return call -> {

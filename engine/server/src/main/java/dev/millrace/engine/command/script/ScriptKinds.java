@@ -6,10 +6,10 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * What a script that says of itself what it does is to the server's state: a command that writes or
- * does not, that may need memory or does not, that reads what may be out of date or does not.
+ * Maps a script's declared flags to a stand-in command with the equivalent WRITE, DENYOOM and STALE
+ * flags, for use in admission checks.
  *
- * <p>Immutable; any thread.
+ * <p>Immutable and thread-safe.
  */
 final class ScriptKinds {
   private static final int WRITES = 1;
@@ -40,10 +40,10 @@ final class ScriptKinds {
 
   private ScriptKinds() {}
 
-  /** The kind of a script that says this of itself. */
+  /** The stand-in command for a script with these flags. */
   static Command of(Set<ScriptFlag> flags) {
     boolean writes = !flags.contains(ScriptFlag.NO_WRITES);
-    // Without writes it needs no memory that it would have to ask for.
+    // A no-writes script is allowed when out of memory.
     boolean needsMemory = writes && !flags.contains(ScriptFlag.ALLOW_OOM);
     return KINDS[
         (writes ? WRITES : 0)
@@ -51,7 +51,10 @@ final class ScriptKinds {
             | (flags.contains(ScriptFlag.ALLOW_STALE) ? READS_STALE : 0)];
   }
 
-  /** The kind of a script that says nothing: its commands are judged one by one, but not stale. */
+  /**
+   * The stand-in for a script without a shebang. Its commands are checked individually, but it
+   * cannot run on a stale replica.
+   */
   static Command ofSilent() {
     return KINDS[0];
   }

@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One script under way.
+ * The state of a running script.
  *
  * <p>Owned by: executor thread.
  */
@@ -20,7 +20,7 @@ final class ScriptRun {
   private final Environment environment;
   final Client caller;
 
-  /** What called it. */
+  /** The request that invoked the script. */
   final Request request;
 
   final String name;
@@ -30,25 +30,28 @@ final class ScriptRun {
   final long nowMillis;
   final long startNanos;
 
-  /** The protocol of replies to its commands. */
+  /** The RESP version of the replies to the script's commands. */
   int protocol = 2;
 
-  /** False while it has asked that its commands go to no stream. */
+  /** False while the script has disabled propagation with {@code redis.set_repl}. */
   boolean propagates = true;
 
-  /** Whether its keys may be in several hash slots; those it is given never are. */
+  /**
+   * Whether the script may access keys in several hash slots. Its declared keys must always share
+   * one slot.
+   */
   final boolean mixesSlots;
 
-  /** The slot of its keys so far; -1 without any. */
+  /** The slot of the keys accessed so far; -1 if there are none. */
   int slot = -1;
 
-  /** It has run a command that may write. */
+  /** Whether the script has run a write command. */
   boolean wrote;
 
-  /** It runs longer than others wait without an answer. */
+  /** Whether the script has exceeded the busy threshold. */
   boolean slow;
 
-  /** The error that ends it; null unless it was killed. */
+  /** The error that aborts the script; null unless it was killed. */
   @Nullable String killText;
 
   ScriptRun(
@@ -72,12 +75,12 @@ final class ScriptRun {
     this.startNanos = environment.nanoTime();
   }
 
-  /** Whether ending it now would leave a part of it, or of its transaction, undone. */
+  /** Whether killing the script would leave it or its transaction partially applied. */
   boolean mustFinish() {
     return wrote || caller.isExecuting();
   }
 
-  /** What other clients are answered while it is slow. */
+  /** The BUSY error sent to other clients during a slow script. */
   String busyText() {
     return isFunction ? FUNCTION_BUSY : SCRIPT_BUSY;
   }

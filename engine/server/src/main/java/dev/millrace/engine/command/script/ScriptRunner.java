@@ -6,39 +6,39 @@ import dev.millrace.engine.protocol.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the commands of a script, within the unit that called it.
+ * Runs a script's commands as part of the atomic unit that invoked the script.
  *
  * <p>Runs on: executor thread.
  */
 public interface ScriptRunner {
-  /** Why a command may not run at this moment (memory, disk, replicas), or null. */
+  /** The error if server state (memory, disk, replicas) currently rejects the command, or null. */
   @Nullable String refusal(Command command);
 
-  /** Why the caller of the script may not run a command by its rights (ACL), or null. */
+  /** The ACL error if the script's caller may not run the command, or null. */
   @Nullable String denial(Client caller, Request request, Command command);
 
-  /** Whether the caller of the script may run a command by its rights. */
+  /** Whether the ACL allows the script's caller to run the command. */
   boolean mayRun(Client caller, Request request, Command command);
 
   /**
-   * Runs a command; its reply, or its error, is in the client's reply afterwards.
+   * Runs a command and writes its reply or error to the client's output.
    *
-   * @param propagate whether what it does goes to the stream
+   * @param propagate whether its effects are appended to the replication stream
    */
   void run(Client client, Request request, Command command, long nowMillis, boolean propagate);
 
-  /** Counts an error that a script was answered, though no command of its own replied it. */
+  /** Counts a script error that did not come from a command's reply. */
   void errorReplied(String error);
 
-  /** Number of effects that the unit has so far. */
+  /** Number of effects in the current unit so far. */
   int effects();
 
-  /** The server exits in the middle of a script that had to finish: see {@code Effects.seal}. */
+  /** Called when the server exits with a script partially applied; see {@code Effects.seal}. */
   void abandon();
 
-  /** Whether other servers have some of the keys. */
+  /** Whether this server is a cluster node. */
   boolean isInCluster();
 
-  /** The hash slot of a command's keys; -1 without keys, and where this server has all slots. */
+  /** The hash slot of a command's keys; -1 if it has no keys or the server is not in a cluster. */
   int slot(Client caller, Request request, Command command);
 }

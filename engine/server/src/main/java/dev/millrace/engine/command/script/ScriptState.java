@@ -18,13 +18,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Lua state that scripts run in, or the functions of libraries. The first one takes tenths of a
- * second, for Lua's C library is loaded and Java generates code for each of its functions; another
- * one takes milliseconds. So a thread of its own makes it, when it is needed: whose script it is
- * waits, nobody else does.
+ * The lazily created Lua state for scripts or for functions. The first state takes tenths of a
+ * second to create, because Lua's C library is loaded and Java generates code for each of its
+ * functions; later states take milliseconds. A background thread therefore creates it, and only
+ * clients that run scripts wait.
  *
- * <p>Where none can be made scripts are refused with the reason; that may pass, so after a while it
- * is tried again.
+ * <p>If creation fails, scripts are rejected with the reason. The failure may be transient, so
+ * creation is retried after a delay.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,10 +32,10 @@ final class ScriptState implements Preparation, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScriptState.class);
   private static final long BETWEEN_ATTEMPTS_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** A state and what scripts see in it. */
+  /** A Lua state and its sandbox. */
   record Made(LuaState lua, Sandbox sandbox) {}
 
-  /** Makes one, on any thread. */
+  /** Creates a Lua state; may run on any thread. */
   @FunctionalInterface
   interface Maker {
     Made make() throws IOException;
@@ -57,12 +57,12 @@ final class ScriptState implements Preparation, AutoCloseable {
     this.maker = maker;
   }
 
-  /** The state there is, or null. */
+  /** The current state, or null if none has been created. */
   @Nullable Made present() {
     return present;
   }
 
-  /** Bytes that Lua takes for it. */
+  /** Memory used by the Lua state. */
   long usedBytes() {
     return present == null ? 0 : present.lua.usedBytes();
   }
@@ -100,17 +100,17 @@ final class ScriptState implements Preparation, AutoCloseable {
       LOG.warn("Scripts cannot run: {}", e.getMessage());
       result.completeExceptionally(e);
     } catch (RuntimeException | Error e) {
-      // Scripts end with it, the server does not.
+      // The failure disables scripts but must not stop the server.
       LOG.warn("Scripts cannot run", e);
       result.completeExceptionally(e);
     }
   }
 
   /**
-   * The state, made when there is none. A client's command is prepared by then; libraries that come
-   * with a dataset or from a master have the executor wait.
+   * Returns the state, creating it if necessary. Client commands have already waited for it;
+   * loading libraries from a dataset or a master blocks the executor here.
    *
-   * @throws CommandError that says why there can be none
+   * @throws CommandError if the state cannot be created
    */
   Made get() {
     Made made = present;
@@ -130,8 +130,8 @@ final class ScriptState implements Preparation, AutoCloseable {
   }
 
   /**
-   * Has {@code work} done with this state. What a user's script brings about is answered, and does
-   * not end the server.
+   * Wraps a handler so that a failure caused by a user's script becomes an error reply instead of
+   * crashing the server.
    */
   CommandHandler guarded(CommandHandler work) {
     return call -> {
@@ -158,12 +158,12 @@ final class ScriptState implements Preparation, AutoCloseable {
     }
   }
 
-  /** Forgets the state with all that is in it; the next one is another. */
+  /** Discards the state and its contents. The next use creates a new state. */
   void discard() {
     Made old = present;
     present = null;
     if (old != null) {
-      // On a thread of its own, for it may be large.
+      // Close on a separate thread, because the state may be large.
       environment.newThread("lua-close", old.lua::close).start();
     }
   }

@@ -21,7 +21,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The scripts that EVAL and SCRIPT LOAD have brought, compiled, by their SHA-1.
+ * The cache of compiled scripts from EVAL and SCRIPT LOAD, keyed by SHA-1.
  *
  * <p>Owned by: executor thread.
  */
@@ -35,7 +35,9 @@ public final class Scripts implements AutoCloseable {
   private static final int FIRST_FUNCTION = 1 << 22;
   private static final int OVERHEAD_BYTES = 160;
 
-  /** One script: its number in the registry of the state is where its function is. */
+  /**
+   * A cached script. {@code function} is the index of its compiled function in the Lua registry.
+   */
   private static final class Script {
     final String sha;
     final byte[] shaBytes;
@@ -63,12 +65,12 @@ public final class Scripts implements AutoCloseable {
     this.state = new ScriptState(engine.environment(), this::newState);
   }
 
-  /** What the scripts run in. */
+  /** The Lua state in which scripts run. */
   ScriptState state() {
     return state;
   }
 
-  /** Makes Lua ready before the first script comes. */
+  /** Starts creating the Lua state ahead of the first script. */
   public void prepare() {
     if (!state.isOver()) {
       state.whenOver(() -> {});
@@ -136,7 +138,7 @@ public final class Scripts implements AutoCloseable {
     engine.run(call, lua, script.sha, false, script.flags, onlyReads, 0);
   }
 
-  /** What a request to run a script is to the server's state. */
+  /** The effective command flags of an EVAL request, or null if the script declares none. */
   @Nullable Command kind(Request request) {
     long address = request.address(1);
     int length = request.length(1);
@@ -150,12 +152,12 @@ public final class Scripts implements AutoCloseable {
     try {
       return kind(Shebang.ofScript(request.bytes(1)).flags());
     } catch (CommandError | MemoryRefusedError wrong) {
-      // Whoever runs it is told.
+      // The error is reported when the script runs.
       return null;
     }
   }
 
-  /** As {@link #kind(Request)}, of a script that is called by its digest. */
+  /** Like {@link #kind(Request)}, for EVALSHA. */
   @Nullable Command kindOfSha(Request request) {
     Script known = find(request.address(1), request.length(1));
     return known == null ? null : kind(known.flags);
@@ -173,17 +175,20 @@ public final class Scripts implements AutoCloseable {
     return script != null && Memory.equalIgnoreCase(sha, length, script.shaBytes) ? script : null;
   }
 
-  /** The 64 bits of 16 hexadecimal digits in either case, in some order. */
+  /** Packs 16 hex digits of either case into 64 bits, interleaving the two halves. */
   private static long prefix(long firstDigits, long nextDigits) {
     return values(firstDigits) << 4 | values(nextDigits);
   }
 
-  /** Only a letter has bit 6, and its low four bits are its value less 9. */
+  /**
+   * Decodes 8 hex digits in parallel. Only letters have bit 6 set, and their low four bits are
+   * their value minus 9.
+   */
   private static long values(long digits) {
     return (digits & 0x0f0f0f0f0f0f0f0fL) + (digits >>> 6 & 0x0101010101010101L) * 9;
   }
 
-  /** The script whose source is an argument, compiled now when it is new. */
+  /** Returns the cached script for a source argument, compiling it if it is new. */
   private Script script(Call call, int argument) {
     long address = call.address(argument);
     int length = call.length(argument);
@@ -222,7 +227,7 @@ public final class Scripts implements AutoCloseable {
     return find(call.address(argument), call.length(argument)) != null;
   }
 
-  /** SCRIPT FLUSH: the scripts go with the state they were compiled in. */
+  /** SCRIPT FLUSH: discards all scripts together with their Lua state. */
   void flush() {
     bySource.clear();
     bySha.clear();
@@ -235,12 +240,12 @@ public final class Scripts implements AutoCloseable {
     return bySha.size();
   }
 
-  /** Bytes that Lua takes for them. */
+  /** Memory used by the scripts' Lua state. */
   public long luaBytes() {
     return state.usedBytes();
   }
 
-  /** Bytes of their sources and of what finds them. */
+  /** Memory used by the script sources and their index. */
   public long cacheBytes() {
     return sourceBytes + (long) OVERHEAD_BYTES * bySha.size();
   }

@@ -11,7 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first line of a script or a library, {@code #!lua name=x flags=a,b}, taken apart.
+ * The parsed first line of a script or library, {@code #!lua name=x flags=a,b}.
  *
  * <p>Immutable.
  */
@@ -26,7 +26,7 @@ final class Shebang {
     this.code = code;
   }
 
-  /** What it says of a script; null when there is no such line. */
+  /** The script's declared flags; null if it has no shebang line. */
   @Nullable Set<ScriptFlag> flags() {
     return flags;
   }
@@ -37,8 +37,8 @@ final class Shebang {
   }
 
   /**
-   * The source without that line, which leaves its line break so that lines keep their numbers. Not
-   * to be changed.
+   * The source without the shebang text. The line break is kept to preserve line numbers. Must not
+   * be modified.
    */
   byte[] code() {
     return code;
@@ -66,13 +66,15 @@ final class Shebang {
     return words;
   }
 
-  /** A word as C reads it: {@code "\\x00"} puts a zero byte into it, which ends it. */
+  /**
+   * Truncates a token at the first NUL byte, as C does. The escape {@code "\\x00"} can produce one.
+   */
   private static String text(String word) {
     int end = word.indexOf(0);
     return end < 0 ? word : word.substring(0, end);
   }
 
-  /** Of a script for EVAL. */
+  /** Parses the shebang of an EVAL script. */
   static Shebang ofScript(byte[] source) {
     if (!isThere(source)) {
       return new Shebang(null, "", source);
@@ -104,7 +106,7 @@ final class Shebang {
     return new Shebang(flags, "", Arrays.copyOfRange(source, end, source.length));
   }
 
-  /** Of a library for FUNCTION LOAD. */
+  /** Parses the shebang of a FUNCTION LOAD library. */
   static Shebang ofLibrary(byte[] source) {
     if (!isThere(source)) {
       throw new CommandError("ERR Missing library metadata");
@@ -136,7 +138,9 @@ final class Shebang {
     return new Shebang(null, name, Arrays.copyOfRange(source, end, source.length));
   }
 
-  /** The rule for names of libraries and functions; its text names only the former, as Redis's. */
+  /**
+   * Validates a library or function name. As in Redis, the error message mentions only libraries.
+   */
   static boolean isName(String name) {
     return !name.isEmpty()
         && name.chars()

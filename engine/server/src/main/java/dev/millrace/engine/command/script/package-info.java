@@ -1,5 +1,6 @@
 /**
- * EVAL, SCRIPT, FCALL and FUNCTION: scripts, how they run commands, and how their values go over.
+ * EVAL, SCRIPT, FCALL and FUNCTION: running scripts, executing their commands, and converting
+ * values between Lua and RESP.
  */
 @NullMarked
 package dev.millrace.engine.command.script;

@@ -23,8 +23,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What several sets have in common: SINTER, SINTERSTORE, SINTERCARD. The smallest set is walked and
- * its members looked up in the others.
+ * Set intersection: SINTER, SINTERSTORE, SINTERCARD. Iterates over the smallest set and looks up
+ * its members in the others.
  *
  * <p>Owned by: executor thread.
  */
@@ -44,7 +44,7 @@ final class IntersectionCommands implements CommandGroup {
   private @Nullable ReplyWriter reply;
   private @Nullable MemberSet collected;
 
-  // Made once, so that no command makes one.
+  // Preallocated to avoid an allocation per command.
   private final MemberVisitor replyCommon = this::replyCommon;
   private final MemberVisitor collectCommon = this::collectCommon;
   private final MemberVisitor countCommon = this::countCommon;
@@ -154,7 +154,7 @@ final class IntersectionCommands implements CommandGroup {
     call.reply().integer(found);
   }
 
-  /** Whether all sets but the first have a member. */
+  /** Whether every set after the first contains the member. */
   private boolean isCommon(Element member) {
     for (int i = 1; i < sources.count(); i++) {
       if (sources.get(i) != sources.get(0) && !sets.contains(sources.get(i), member)) {

@@ -21,8 +21,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that draw members at random: SPOP, SRANDMEMBER. What SPOP took goes to the replication
- * stream as SREM of just that.
+ * Commands that pick random members: SPOP, SRANDMEMBER. SPOP is propagated as SREM of the popped
+ * members.
  *
  * <p>Owned by: executor thread.
  */
@@ -130,7 +130,7 @@ final class PopCommands implements CommandGroup {
     }
   }
 
-  /** Takes a member out and tells client and stream which; returns the entry. */
+  /** Removes a random member, replies with it and propagates SREM; returns the entry. */
   private long popOne(Call call, Database database, long entry, long hash) {
     sets.random(entry, drawn);
     Elements.reply(call.reply(), drawn);

@@ -36,13 +36,13 @@ public final class SetCommands implements CommandGroup {
     return Command.named(name).group("set").categories("set").summary(summary);
   }
 
-  /** A key that the command's second key spec finds. */
+  /** A key argument described by the command's second key spec. */
   static Argument second(String name) {
     return new Argument(name, "key", "", 1, "", List.of(), List.of());
   }
 
   /**
-   * The set a command reads, or 0.
+   * Looks up a set for reading; returns 0 if it is missing.
    *
    * @throws CommandError WRONGTYPE
    */
@@ -51,7 +51,7 @@ public final class SetCommands implements CommandGroup {
   }
 
   /**
-   * The set a command changes, or 0.
+   * Looks up a set for writing; returns 0 if it is missing.
    *
    * @throws CommandError WRONGTYPE
    */
@@ -61,7 +61,7 @@ public final class SetCommands implements CommandGroup {
   }
 
   /**
-   * Refuses an entry of another type; no entry (0) passes.
+   * Checks that an entry is a set or missing (0).
    *
    * @throws CommandError WRONGTYPE
    */

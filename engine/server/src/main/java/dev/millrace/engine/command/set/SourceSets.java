@@ -10,8 +10,8 @@ import dev.millrace.engine.value.set.SetType;
 import java.util.Arrays;
 
 /**
- * The sets a command combines, and where their combination goes. One instance serves a command
- * group, emptied by each use.
+ * Holds the input sets of a set operation and stores its result. Each command group reuses one
+ * instance.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,9 +28,9 @@ final class SourceSets {
   }
 
   /**
-   * Looks the keys of these arguments up.
+   * Looks up the keys in arguments {@code [from, to)}.
    *
-   * @throws CommandError WRONGTYPE when any of them is no set, wherever it stands
+   * @throws CommandError WRONGTYPE if any of them is not a set
    */
   void find(Call call, int from, int to) {
     count = 0;
@@ -51,22 +51,22 @@ final class SourceSets {
     missing += entry == 0 ? 1 : 0;
   }
 
-  /** How many keys were named. */
+  /** Number of input keys. */
   int count() {
     return count;
   }
 
-  /** The set of a key by its place among them, or 0. */
+  /** The input set at an index, or 0 if its key is missing. */
   long get(int index) {
     return entries[index];
   }
 
-  /** Whether one of the keys holds no set. */
+  /** Whether any input key is missing. */
   boolean hasMissing() {
     return missing > 0;
   }
 
-  /** Whether the first set is also one of the others. */
+  /** Whether the first set appears again among the other inputs. */
   boolean hasFirstAgain() {
     for (int i = 1; i < count; i++) {
       if (entries[i] != 0 && entries[i] == entries[0]) {
@@ -76,9 +76,9 @@ final class SourceSets {
     return false;
   }
 
-  /** Puts the sets from a place on into order by size: the smallest first, or the largest. */
+  /** Sorts the sets by size, starting at index {@code from}. */
   void sort(int from, boolean smallestFirst) {
-    // Few sets as a rule, and often in order already.
+    // Insertion sort: there are usually few sets, often already in order.
     for (int i = from + 1; i < count; i++) {
       long entry = entries[i];
       long size = size(entry);
@@ -98,10 +98,10 @@ final class SourceSets {
   }
 
   /**
-   * Makes a combination the value of the command's first key, or deletes that key when there is
-   * nothing in it, and replies how many members there are.
+   * Stores the result in the command's first key, or deletes the key if the result is empty.
+   * Replies with the result's size.
    *
-   * @param event what the keyspace notification is called
+   * @param event the keyspace event name
    */
   void store(Call call, MemberSet result, String event) {
     long size = result.size();

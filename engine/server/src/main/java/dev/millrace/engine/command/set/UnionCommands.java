@@ -19,12 +19,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What several sets have together, and what the first has alone: SUNION, SUNIONSTORE, SDIFF,
- * SDIFFSTORE.
+ * Set union and difference: SUNION, SUNIONSTORE, SDIFF, SDIFFSTORE.
  *
- * <p>A difference is found in one of two ways, chosen as Redis chooses since the encoding of what
- * is stored shows it: looking each member of the first set up in the others, or collecting the
- * first set and taking the members of the others out.
+ * <p>A difference either looks up each member of the first set in the others, or copies the first
+ * set and removes the members of the others. The algorithm is chosen as in Redis, because it
+ * affects the encoding of the stored result.
  *
  * <p>Owned by: executor thread.
  */
@@ -34,7 +33,7 @@ final class UnionCommands implements CommandGroup {
   private @Nullable ReplyWriter reply;
   private @Nullable MemberSet collected;
 
-  // Made once, so that no command makes one.
+  // Preallocated to avoid an allocation per command.
   private final MemberVisitor replyMember = this::replyMember;
   private final MemberVisitor collect = this::collect;
   private final MemberVisitor collectOwn = this::collectOwn;
@@ -134,7 +133,7 @@ final class UnionCommands implements CommandGroup {
       }
     }
     if (lookUps / 2 <= members) {
-      // The largest of the others first: it is the likeliest to have a member.
+      // Check the largest sets first, because they are the most likely to contain a member.
       sources.sort(1, false);
       sets.forEach(first, collectOwn);
       return;

@@ -18,7 +18,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that look at a whole set: SCARD, SMEMBERS, SSCAN.
+ * Commands that read a whole set: SCARD, SMEMBERS, SSCAN.
  *
  * <p>Owned by: executor thread.
  */
@@ -27,7 +27,7 @@ final class WholeSetCommands implements CommandGroup {
   private final ElementScan scan;
   private @Nullable ReplyWriter reply;
 
-  // Made once, so that no command makes one.
+  // Preallocated to avoid an allocation per command.
   private final MemberVisitor replyMember = this::replyMember;
   private final MemberVisitor replyWanted = this::replyWanted;
 

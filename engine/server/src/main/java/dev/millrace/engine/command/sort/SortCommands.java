@@ -30,11 +30,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * SORT and SORT_RO: the elements of a list, set or sorted set in order of themselves or of values
- * found by a pattern, as a reply or as a new list.
+ * SORT and SORT_RO: sort the elements of a list, set or sorted set by value or by a BY pattern, and
+ * return them or store them as a list.
  *
- * <p>All elements are copied beside the keyspace first; the sort itself is one step of the
- * executor, as it is in Redis.
+ * <p>The elements are first copied to a temporary buffer. As in Redis, the sort runs on the
+ * executor without yielding.
  *
  * <p>Owned by: executor thread.
  */
@@ -66,7 +66,7 @@ public final class SortCommands implements CommandGroup {
   private final Element element = new Element();
   private final MemberVisitor addMember;
 
-  // The options of the call that runs.
+  // Options of the current command.
   private boolean descending;
   private boolean alpha;
   private boolean sorts;
@@ -78,9 +78,9 @@ public final class SortCommands implements CommandGroup {
   private int gets;
 
   /**
-   * The commands over values of these types.
+   * Creates the commands.
    *
-   * @param memory where elements are while they are sorted
+   * @param memory allocator for the temporary sort buffers
    */
   public SortCommands(ValueTypes types, SlabAllocator memory) {
     this.types = types;
@@ -171,7 +171,8 @@ public final class SortCommands implements CommandGroup {
       throw CommandError.WRONG_TYPE;
     }
     if (!sorts && type == Entry.SET && (storeArgument > 0 || call.client().connection() == null)) {
-      // A set has no order, and what is stored, or seen by a script, must be the same everywhere.
+      // Sets are unordered, so force a sort: stored results and script results must be
+      // deterministic.
       sorts = true;
       alpha = true;
       byArgument = 0;
@@ -268,7 +269,7 @@ public final class SortCommands implements CommandGroup {
     };
   }
 
-  /** All elements, in the order in which they come most easily. */
+  /** Collects all elements in storage order. */
   private void collect(long entry, int type) {
     if (entry == 0) {
       return;
@@ -281,7 +282,7 @@ public final class SortCommands implements CommandGroup {
     }
   }
 
-  /** Some elements of a list in its own order, or the opposite one. */
+  /** Collects a range of list elements, in forward or reverse order. */
   private void collectList(long entry, long from, long count, boolean backwards) {
     if (count <= 0) {
       return;
@@ -294,7 +295,7 @@ public final class SortCommands implements CommandGroup {
     }
   }
 
-  /** Some members of a sorted set in its own order, or the opposite one. */
+  /** Collects a range of sorted set members, in forward or reverse order. */
   private void collectSortedSet(long entry, long from, long count, boolean backwards) {
     long first = backwards ? types.sortedSets().size(entry) - 1 - from : from;
     boolean there = count > 0 && types.sortedSets().at(entry, first, members);
@@ -304,7 +305,7 @@ public final class SortCommands implements CommandGroup {
     }
   }
 
-  /** Finds what each element is weighed by; false when something is no number and should be. */
+  /** Computes each element's sort key; returns false if a numeric key is not a number. */
   private boolean weigh(Call call) {
     boolean sound = true;
     for (int i = 0; i < sorter.size(); i++) {

@@ -7,11 +7,10 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.value.hash.HashType;
 
 /**
- * Finds what a pattern of BY or GET names for an element: the key in which the element stands for
- * the asterisk, and, when the pattern goes on with {@code ->}, a field of the hash there. {@code #}
- * is the element itself.
+ * Resolves a BY or GET pattern for an element. The element replaces the asterisk to form a key
+ * name, and an optional {@code ->} suffix selects a hash field. {@code #} is the element itself.
  *
- * <p>Redis reads patterns as C reads strings, up to a zero byte; so does this.
+ * <p>As in Redis, patterns are searched only up to the first NUL byte.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,7 +18,7 @@ final class SortPattern {
   private final HashType hashes;
   private final TextStore texts;
 
-  // The key that was looked up last; its bytes stay until the next text is added.
+  // The last key looked up; its bytes are valid until the next addition to the text store.
   private long keyAddress;
   private int keyLength;
 
@@ -28,7 +27,7 @@ final class SortPattern {
     this.texts = texts;
   }
 
-  /** Whether an asterisk is in the pattern: without one all elements get the same. */
+  /** Whether the pattern has no asterisk, and so resolves identically for all elements. */
   static boolean isConstant(long pattern, int length) {
     return asterisk(pattern, length) < 0;
   }
@@ -46,7 +45,7 @@ final class SortPattern {
     return -1;
   }
 
-  /** Where a field's name begins that is not empty, behind an arrow after the asterisk; or -1. */
+  /** Offset of the non-empty field name that follows {@code ->} after the asterisk, or -1. */
   private static int field(long pattern, int asterisk, int length) {
     for (int i = asterisk + 1; i + 2 < length; i++) {
       byte c = Memory.getByte(pattern + i);
@@ -61,13 +60,13 @@ final class SortPattern {
   }
 
   /**
-   * Finds the value.
+   * Resolves a pattern for one element.
    *
-   * @param argument index of the pattern among the arguments
-   * @param position of the element in the texts
-   * @param length of the element
-   * @param value is the value afterwards, until a text is added
-   * @return whether there is one
+   * @param argument argument index of the pattern
+   * @param position the element's position in the text store
+   * @param length the element's length
+   * @param value receives the result, valid until the next addition to the text store
+   * @return whether a value was found
    */
   boolean find(Call call, int argument, long position, int length, Element value) {
     long pattern = call.address(argument);
@@ -101,7 +100,10 @@ final class SortPattern {
     return true;
   }
 
-  /** SORT STORE is propagated as it is, so a replica must not find a field that has expired. */
+  /**
+   * Deletes the field if it has expired. SORT STORE is propagated verbatim, so a replica must not
+   * find the field either.
+   */
   private boolean findField(Call call, long entry, long field, int length, Element value) {
     long left = entry;
     if (Entry.hasExpiringFields(entry)) {
@@ -115,7 +117,7 @@ final class SortPattern {
 
   private long entry(Call call, long pattern, int asterisk, int end, long position, int length) {
     long key = texts.add(pattern, asterisk);
-    // The element is copied from where it is after the memory has perhaps moved.
+    // Copy the element by position, because the buffer may move when it grows.
     texts.repeat(position, length);
     texts.add(pattern + asterisk + 1, end - asterisk - 1);
     keyLength = end - 1 + length;

@@ -6,9 +6,8 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Element;
 
 /**
- * The elements that SORT sorts, each with the number or text it is weighed by, and their order. The
- * sort is stable, so that elements of the same weight stay as they came. They may be millions, so
- * all of it lies off-heap, from the first element to {@link #clear}.
+ * Holds the elements for SORT, each with a numeric or string sort key (its weight), and sorts them
+ * stably. There may be millions of elements, so everything is stored off-heap until {@link #clear}.
  *
  * <pre>
  * element: 0 long position of its text    8 double weight, or long position of the weight's text
@@ -33,7 +32,7 @@ final class Sorter {
   private int capacity;
   private long elements;
 
-  /** Numbers of elements, an int each: in their order, and room for the next step of the sort. */
+  /** Arrays of int element indexes: the current order, and the output of the next merge pass. */
   private long order;
 
   private long spare;
@@ -66,12 +65,12 @@ final class Sorter {
     return size;
   }
 
-  /** Position in the texts of the element that comes at this place. */
+  /** Text store position of the element at an index in sort order. */
   long position(int place) {
     return Memory.getLong(at(Memory.getInt(order + 4L * place)));
   }
 
-  /** Length of the element that comes at this place. */
+  /** Length of the element at an index in sort order. */
   int length(int place) {
     return Memory.getInt(at(Memory.getInt(order + 4L * place)) + LENGTH);
   }
@@ -80,16 +79,16 @@ final class Sorter {
     return elements + (long) element * ELEMENT_BYTES;
   }
 
-  /** Weighs the element added as number {@code i} by a text. */
+  /** Sets a string sort key for the element with insertion index {@code i}. */
   void weighByText(int i, Element weight) {
     Memory.putLong(at(i) + WEIGHT, texts.add(weight));
     Memory.putInt(at(i) + WEIGHT_LENGTH, weight.length());
   }
 
   /**
-   * Weighs the element added as number {@code i} by the number that a text is.
+   * Sets a numeric sort key for the element with insertion index {@code i}.
    *
-   * @return false when it is none
+   * @return false if the key is not a number
    */
   boolean weighByNumber(int i, Element weight) {
     if (weight.isInteger()) {
@@ -99,13 +98,14 @@ final class Sorter {
     return weighByNumber(i, weight.address(), weight.length());
   }
 
-  /** Weighs the element added as number {@code i} by the number it is itself. */
+  /** Parses element {@code i} itself as its numeric sort key. */
   boolean weighByItself(int i) {
     return weighByNumber(i, texts.address(Memory.getLong(at(i))), Memory.getInt(at(i) + LENGTH));
   }
 
   private boolean weighByNumber(int i, long address, int bytes) {
-    // As strtod and a look at what is left would have it: nothing is 0, and a zero byte ends it.
+    // Matches strtod with an end-pointer check: an empty string is 0, and a NUL byte ends the
+    // input.
     int end = 0;
     while (end < bytes && Memory.getByte(address + end) != 0) {
       end++;
@@ -120,11 +120,11 @@ final class Sorter {
   }
 
   /**
-   * Puts the elements in order.
+   * Sorts the elements.
    *
-   * @param alphabetically by text rather than by number
-   * @param byOtherWeight texts compared are the weights, not the elements
-   * @param beyondZero whether what stands behind a zero byte counts too
+   * @param alphabetically compare as strings instead of numbers
+   * @param byOtherWeight compare the string sort keys instead of the elements
+   * @param beyondZero whether bytes after a NUL are compared too
    */
   void sort(boolean alphabetically, boolean byOtherWeight, boolean downwards, boolean beyondZero) {
     alpha = alphabetically;
@@ -207,7 +207,7 @@ final class Sorter {
     return end;
   }
 
-  /** Forgets everything. */
+  /** Removes all elements and frees the buffers. */
   void clear() {
     if (elements != 0) {
       memory.free(elements);

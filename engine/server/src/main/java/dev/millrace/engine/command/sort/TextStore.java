@@ -5,8 +5,8 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Element;
 
 /**
- * Texts one behind the other in memory of their own, named by their position, which stays when the
- * memory moves in growing. It is held from the first text to {@link #clear}.
+ * A growable off-heap buffer of strings. Each is identified by its offset, which stays valid when
+ * the buffer moves. Memory is held from the first addition until {@link #clear}.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,7 +22,7 @@ final class TextStore {
     this.memory = memory;
   }
 
-  /** Adds a text, which is not among these; returns its position. */
+  /** Appends an element, which must not point into this buffer; returns its position. */
   long add(Element text) {
     reserve(text.length());
     long at = used;
@@ -30,7 +30,7 @@ final class TextStore {
     return at;
   }
 
-  /** Adds bytes that are not among these; returns their position. */
+  /** Appends bytes from outside this buffer; returns their position. */
   long add(long address, int bytes) {
     reserve(bytes);
     Memory.copy(address, base + used, bytes);
@@ -39,19 +39,19 @@ final class TextStore {
     return at;
   }
 
-  /** Adds a text that is among these already. */
+  /** Appends a copy of a string that is already in this buffer. */
   void repeat(long position, int bytes) {
     reserve(bytes);
     Memory.copy(base + position, base + used, bytes);
     used += bytes;
   }
 
-  /** Where a text is, until the next one is added. */
+  /** The address of a string, valid until the next addition. */
   long address(long position) {
     return base + position;
   }
 
-  /** Forgets the texts from a position on. */
+  /** Truncates the buffer at a position. */
   void cut(long position) {
     used = position;
   }
@@ -67,7 +67,7 @@ final class TextStore {
     }
   }
 
-  /** Forgets all texts. */
+  /** Frees the buffer. */
   void clear() {
     if (base != 0) {
       memory.free(base);

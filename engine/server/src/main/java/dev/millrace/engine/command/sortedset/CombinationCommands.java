@@ -16,11 +16,11 @@ import java.util.Comparator;
 import java.util.function.BooleanSupplier;
 
 /**
- * Commands that combine sorted sets, and sets, into one: ZUNION, ZINTER, ZDIFF, the same with
- * STORE, and ZINTERCARD.
+ * Commands that combine sorted sets and sets: ZUNION, ZINTER, ZDIFF, their STORE variants, and
+ * ZINTERCARD.
  *
- * <p>Their time is that of all their input, and what they allocate on the heap is per input, not
- * per member. Owned by: executor thread.
+ * <p>Their running time grows with the total input size. Heap allocation is per input key, not per
+ * member. Owned by: executor thread.
  */
 final class CombinationCommands implements CommandGroup {
   private static final CommandError NOT_WEIGHT =
@@ -42,7 +42,7 @@ final class CombinationCommands implements CommandGroup {
     INTER("zinterstore"),
     DIFF("zdiffstore");
 
-    /** The keyspace event of storing the result. */
+    /** The keyspace event published when the result is stored. */
     final String event;
 
     How(String event) {
@@ -63,7 +63,7 @@ final class CombinationCommands implements CommandGroup {
   private final SortedSetBuilder result;
   private final SortedSetCursor cursor;
 
-  // Arguments of the command that runs.
+  // Arguments of the current command.
   private Source[] sources = {};
   private Aggregate aggregate = Aggregate.SUM;
   private boolean laterOption;
@@ -148,7 +148,7 @@ final class CombinationCommands implements CommandGroup {
     call.reply().integer(common);
   }
 
-  /** Looks up the keys whose number stands at an index. */
+  /** Parses numkeys at the given index and looks up the keys that follow. */
   private void readSources(Call call, int number) {
     long count = call.longArgument(number);
     if (count < 1) {
@@ -221,12 +221,12 @@ final class CombinationCommands implements CommandGroup {
     throw CommandError.SYNTAX;
   }
 
-  /** Collects the result, in order. The sources are forgotten. */
+  /** Computes and sorts the result, then releases the sources. */
   private void combine(How how) {
     result.begin(how == How.UNION ? sources[0].size : 0);
     switch (how) {
       case UNION -> {
-        // In this order scores are added up, which their last digits show.
+        // This sets the summation order, which affects the last digits of the scores.
         sortBySize();
         for (Source source : sources) {
           source.forEach((member, score) -> unite(member, weighted(score, source)));

@@ -11,7 +11,7 @@ import dev.millrace.engine.command.KeySpec;
 import dev.millrace.engine.config.RedisVersion;
 import java.util.List;
 
-/** What COMMAND tells of the commands that combine sorted sets. */
+/** COMMAND metadata for the commands that combine sorted sets. */
 final class CombinationDeclarations {
   private CombinationDeclarations() {}
 
@@ -139,7 +139,7 @@ final class CombinationDeclarations {
             Argument.of("limit", "integer").after("LIMIT").optional());
   }
 
-  /** Keys whose number stands at an argument, before the first of them. */
+  /** A spec for keys that follow a numkeys argument. */
   private static KeySpec counted(int number, String... flags) {
     return new KeySpec(number, "", 0, KeySpec.Find.KEYNUM, 0, 1, 0, List.of(flags), "");
   }

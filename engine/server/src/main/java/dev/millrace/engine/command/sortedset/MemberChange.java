@@ -7,27 +7,28 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.value.sortedset.SortedSetType;
 
 /**
- * What ZADD does, and what ZINCRBY and GEOADD are forms of: gives members scores, under conditions.
+ * Shared implementation of ZADD, ZINCRBY and GEOADD: conditionally adds members or updates their
+ * scores.
  *
  * <p>Owned by: executor thread.
  */
 public final class MemberChange {
-  /** Only adds members. */
+  /** Only add new members. */
   public static final int NX = 1;
 
-  /** Only changes members. */
+  /** Only update existing members. */
   public static final int XX = 1 << 1;
 
-  /** Changes a score to a higher one only. */
+  /** Only update a score if the new score is greater. */
   public static final int GT = 1 << 2;
 
-  /** Changes a score to a lower one only. */
+  /** Only update a score if the new score is lower. */
   public static final int LT = 1 << 3;
 
   /** The reply counts changed members too. */
   public static final int CH = 1 << 4;
 
-  /** The score given is added, and the reply is the sum. */
+  /** Increment the score and reply with the result. */
   public static final int INCR = 1 << 5;
 
   private static final CommandError NX_AND_XX =
@@ -64,9 +65,9 @@ public final class MemberChange {
   }
 
   /**
-   * Refuses options that contradict each other.
+   * Rejects incompatible options.
    *
-   * @throws CommandError as ZADD refuses them
+   * @throws CommandError with ZADD's error text
    */
   static void requireCompatible(int options, int pairs) {
     if ((options & (NX | XX)) == (NX | XX)) {
@@ -80,7 +81,7 @@ public final class MemberChange {
     }
   }
 
-  /** Begins with room for the scores of so many members. */
+  /** Starts a command and reserves space for {@code members} scores. */
   public void begin(int members) {
     count = members;
     if (scores.length < members) {
@@ -90,7 +91,7 @@ public final class MemberChange {
     }
   }
 
-  /** Gives the score, or the increment, of a member, counted from 0. */
+  /** Sets the score or increment of the member at a zero-based index. */
   public void score(int member, double itsScore) {
     scores[member] = itsScore;
   }
@@ -101,12 +102,12 @@ public final class MemberChange {
   }
 
   /**
-   * Adds and changes the members in the sorted set of argument 1, replies, and tells everybody.
+   * Adds or updates the members in the sorted set at argument 1, signals the change and replies.
    *
-   * @param options {@link #NX} and so on
-   * @param first index of the first member among the arguments
+   * @param options bit mask of {@link #NX} and the other flags
+   * @param first argument index of the first member
    * @param step distance from one member to the next
-   * @return how many were added or changed
+   * @return the number of members added or updated
    */
   public long apply(Call call, int options, int first, int step) {
     Database database = call.database();

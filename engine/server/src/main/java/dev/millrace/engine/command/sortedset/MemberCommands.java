@@ -12,12 +12,12 @@ import dev.millrace.engine.value.sortedset.SortedSetType;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Commands on members that are named: ZADD, ZINCRBY, ZREM, ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK.
+ * Commands on individual members: ZADD, ZINCRBY, ZREM, ZCARD, ZSCORE, ZMSCORE, ZRANK, ZREVRANK.
  *
  * <p>Owned by: executor thread.
  */
 final class MemberCommands implements CommandGroup {
-  /** In the order of the bits of {@link MemberChange}. */
+  /** Option keywords, in the order of the flag bits in {@link MemberChange}. */
   private static final byte[][] OPTIONS = {
     ascii("nx"), ascii("xx"), ascii("gt"), ascii("lt"), ascii("ch"), ascii("incr")
   };

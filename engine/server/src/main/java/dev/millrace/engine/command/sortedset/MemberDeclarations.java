@@ -13,7 +13,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.KeySpec;
 import java.util.List;
 
-/** What COMMAND tells of the commands on single members of sorted sets. */
+/** COMMAND metadata for the commands on individual sorted set members. */
 final class MemberDeclarations {
   private MemberDeclarations() {}
 
@@ -269,7 +269,7 @@ final class MemberDeclarations {
             Argument.of("count", "integer").after("COUNT").optional());
   }
 
-  /** Keys whose number stands at an argument, before the first of them. */
+  /** A spec for keys that follow a numkeys argument. */
   private static KeySpec counted(int number, String... flags) {
     return new KeySpec(number, "", 0, KeySpec.Find.KEYNUM, 0, 1, 0, List.of(flags), "");
   }

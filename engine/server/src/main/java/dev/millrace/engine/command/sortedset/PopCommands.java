@@ -16,9 +16,8 @@ import dev.millrace.engine.value.sortedset.SortedSetType;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Commands that take members from either end: ZPOPMIN, ZPOPMAX, ZMPOP, and BZPOPMIN, BZPOPMAX,
- * BZMPOP, which wait for a member when there is none. What was taken goes to the replication stream
- * as ZPOPMIN or ZPOPMAX of the one key it came from.
+ * The sorted set pop commands: ZPOPMIN, ZPOPMAX and ZMPOP, and the blocking BZPOPMIN, BZPOPMAX and
+ * BZMPOP. All are propagated as ZPOPMIN or ZPOPMAX on the key that was popped.
  *
  * <p>Owned by: executor thread.
  */
@@ -87,7 +86,7 @@ final class PopCommands implements CommandGroup {
     }
   }
 
-  /** Replies members from one end, without a header for all of them, and removes them. */
+  /** Pops members from one end and writes them to the reply, without the outer array header. */
   private void take(Call call, int argument, long entry, boolean max, long members, boolean pairs) {
     ReplyWriter reply = call.reply();
     long size = type.size(entry);
@@ -116,7 +115,7 @@ final class PopCommands implements CommandGroup {
     call.reply().nullArray();
   }
 
-  /** Reads the arguments of ZMPOP and BZMPOP, the number of keys being the one at an index. */
+  /** Parses the arguments of ZMPOP and BZMPOP; {@code number} is the index of numkeys. */
   private void readMultiple(Call call, int number) {
     long keysGiven = call.longArgument(number, BAD_NUMKEYS);
     if (keysGiven < 1) {
@@ -145,7 +144,7 @@ final class PopCommands implements CommandGroup {
     }
   }
 
-  /** Takes what ZMPOP and BZMPOP ask for from a key, whose name is part of the reply. */
+  /** Pops from a key for ZMPOP or BZMPOP, and replies with the key name and the members. */
   private void takeNamed(Call call, int argument, long entry) {
     ReplyWriter reply = call.reply();
     long members = Math.min(count, type.size(entry));

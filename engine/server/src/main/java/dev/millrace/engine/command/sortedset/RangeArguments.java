@@ -6,8 +6,8 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.value.sortedset.MemberPlace;
 
 /**
- * Which members a command is about: those between two ranks, scores or members. Read first from the
- * arguments, then applied to a sorted set, where it becomes a range of ranks.
+ * A sorted set range by rank, score or lexicographic order. It is first parsed from the arguments,
+ * then resolved against a sorted set to a range of ranks.
  *
  * <p>Owned by: executor thread.
  */
@@ -16,7 +16,7 @@ final class RangeArguments {
   private static final CommandError NOT_MEMBERS =
       new CommandError("ERR min or max not valid string range item");
 
-  /** What the two ends are. */
+  /** The kind of range. */
   enum By {
     RANK,
     SCORE,
@@ -34,17 +34,17 @@ final class RangeArguments {
   private boolean aboveLowest;
   private boolean belowHighest;
 
-  /** The first rank of the range in the sorted set it was applied to, counted from the lowest. */
+  /** The first rank of the resolved range, counted from the lowest score. */
   long from;
 
-  /** The rank after the last one; not above {@link #from} when the range is empty. */
+  /** The exclusive end rank; at most {@link #from} if the range is empty. */
   long to;
 
   RangeArguments(SortedSetKeys keys) {
     this.keys = keys;
   }
 
-  /** Reads the two ends, lower one first. */
+  /** Parses the lower and upper bounds. */
   void read(Call call, By what, int min, int max) {
     by = what;
     switch (what) {

@@ -14,8 +14,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands on the members between two ranks, scores or members: the ZRANGE family, which returns or
- * stores them, ZCOUNT and ZLEXCOUNT, which count them, ZREMRANGEBY…, which remove them.
+ * Commands on a rank, score or lexicographic range: the ZRANGE family, ZCOUNT, ZLEXCOUNT and the
+ * ZREMRANGEBY family.
  *
  * <p>Owned by: executor thread.
  */
@@ -38,7 +38,7 @@ final class RangeCommands implements CommandGroup {
   private final SortedSetCursor cursor;
   private final SortedSetBuilder stored;
 
-  // Options of the command that runs; what is null or false at first may be given by a word.
+  // Options of the current command. Keywords can set those that start as null or false.
   private @Nullable By by;
   private boolean reverse;
   private boolean withScores;
@@ -92,11 +92,11 @@ final class RangeCommands implements CommandGroup {
   }
 
   /**
-   * Reads the options and then the ends of the range.
+   * Parses the options and then the range bounds.
    *
-   * @param first index of the first option, behind the two ends
-   * @param free whether order and kind of range are options
-   * @param replies whether WITHSCORES is one
+   * @param first index of the first option, after the two bounds
+   * @param free whether REV, BYSCORE and BYLEX are allowed
+   * @param replies whether WITHSCORES is allowed
    */
   private void readOptions(Call call, int first, boolean free, boolean replies) {
     withScores = false;
@@ -124,7 +124,7 @@ final class RangeCommands implements CommandGroup {
       throw LIMIT_OF_RANKS;
     }
     if (what == By.RANK) {
-      offset = 0; // LIMIT with a count of -1 is let pass, and means nothing
+      offset = 0; // LIMIT with a count of -1 is accepted and ignored
     }
     if (withScores && what == By.LEX) {
       throw SCORES_BY_LEX;
@@ -151,7 +151,7 @@ final class RangeCommands implements CommandGroup {
     }
   }
 
-  /** Puts the cursor on the first member wanted, if there is one; returns how many there are. */
+  /** Positions the cursor on the first selected member, if any; returns the number selected. */
   private long begin(long entry) {
     range.apply(entry, reverse);
     long members = range.to - range.from;
@@ -175,7 +175,7 @@ final class RangeCommands implements CommandGroup {
     long entry = keys.find(call, 2);
     long members = entry == 0 ? 0 : begin(entry);
     stored.begin(members);
-    // Of other ranges Redis does not know beforehand how many there will be.
+    // Redis knows the result size in advance only for rank ranges.
     long expected = by == null || by == By.RANK ? members : 0;
     for (long i = 0; i < members; i++) {
       stored.addToGrowing(cursor.score(), cursor.member(), expected);

@@ -9,7 +9,7 @@ import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 import java.util.List;
 
-/** What COMMAND tells of the commands on ranges of sorted sets. */
+/** COMMAND metadata for the sorted set range commands. */
 final class RangeDeclarations {
   private RangeDeclarations() {}
 

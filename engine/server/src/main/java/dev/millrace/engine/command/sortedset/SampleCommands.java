@@ -19,12 +19,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that return some members in no order: ZRANDMEMBER, ZSCAN.
+ * Commands that return members in unspecified order: ZRANDMEMBER, ZSCAN.
  *
  * <p>Owned by: executor thread.
  */
 final class SampleCommands implements CommandGroup {
-  /** A sample is sparse when it is less than this part of the set. */
+  /** A sample is sparse if it covers at most 1/SPARSE of the set. */
   private static final int SPARSE = 8;
 
   private static final byte[] WITHSCORES = "withscores".getBytes(StandardCharsets.US_ASCII);
@@ -91,7 +91,7 @@ final class SampleCommands implements CommandGroup {
     }
   }
 
-  /** The same member may come again. */
+  /** The reply may contain duplicates. */
   private void repeatedly(ReplyWriter reply, long entry, long count, boolean withScores) {
     header(reply, count, withScores);
     long size = type.size(entry);
@@ -101,7 +101,9 @@ final class SampleCommands implements CommandGroup {
     }
   }
 
-  /** Every member comes once at most; all come from the highest down, as in Redis. */
+  /**
+   * Replies with distinct members. As in Redis, a sample of the whole set is in descending order.
+   */
   private void differently(ReplyWriter reply, long entry, long count, boolean withScores) {
     long size = type.size(entry);
     long wanted = Math.min(count, size);
@@ -113,7 +115,10 @@ final class SampleCommands implements CommandGroup {
     }
   }
 
-  /** Takes each member that passes with the chance that makes all samples equally likely. */
+  /**
+   * Selection sampling: scans the set and picks each member with the probability that makes all
+   * samples equally likely.
+   */
   private void walkOver(ReplyWriter reply, long entry, long size, long wanted, boolean withScores) {
     type.at(entry, size - 1, cursor);
     long left = wanted;
@@ -126,7 +131,9 @@ final class SampleCommands implements CommandGroup {
     }
   }
 
-  /** Draws ranks until enough different ones have come, which they soon have. */
+  /**
+   * Draws random ranks until enough are distinct. Collisions are rare because the sample is sparse.
+   */
   private void drawRanks(ReplyWriter reply, long entry, long size, int wanted, boolean withScores) {
     LongSet drawn = new LongSet(wanted);
     int left = wanted;
@@ -140,7 +147,7 @@ final class SampleCommands implements CommandGroup {
     }
   }
 
-  /** The ranks drawn for one command, none of them twice: open addressing, half empty. */
+  /** The set of ranks drawn so far: an open-addressed table that is at most half full. */
   private static final class LongSet {
     private final long[] slots;
 
@@ -197,7 +204,7 @@ final class SampleCommands implements CommandGroup {
     if (!scan.showsValues()) {
       return;
     }
-    // A small set keeps whole scores as numbers, which ZSCAN shows with all their digits.
+    // A listpack stores integral scores as integers, which ZSCAN prints with all their digits.
     if (scansListpack && SortedSetType.isKeptAsNumber(score)) {
       reply.bulkInteger((long) score);
     } else {

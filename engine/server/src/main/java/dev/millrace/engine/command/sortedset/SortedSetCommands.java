@@ -15,9 +15,9 @@ public final class SortedSetCommands implements CommandGroup {
   private final RandomGenerator random;
 
   /**
-   * The commands on these types.
+   * Creates the commands.
    *
-   * @param random draws members for ZRANDMEMBER
+   * @param random used by ZRANDMEMBER
    */
   public SortedSetCommands(ValueTypes types, RandomGenerator random) {
     this.types = types;

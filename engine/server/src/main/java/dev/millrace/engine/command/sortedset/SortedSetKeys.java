@@ -15,7 +15,7 @@ import dev.millrace.engine.value.sortedset.SortedSetCursor;
 import dev.millrace.engine.value.sortedset.SortedSetType;
 
 /**
- * What all commands on sorted sets do with keys and arguments.
+ * Key lookup, argument parsing and result storage shared by the sorted set commands.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,13 +28,12 @@ public final class SortedSetKeys {
     this.type = type;
   }
 
-  /** The type of the values. */
   public SortedSetType type() {
     return type;
   }
 
   /**
-   * The sorted set of a key argument for reading, or 0.
+   * Looks up a sorted set for reading; returns 0 if it is missing.
    *
    * @throws CommandError WRONGTYPE
    */
@@ -45,7 +44,7 @@ public final class SortedSetKeys {
   }
 
   /**
-   * The sorted set of a key argument for writing, or 0.
+   * Looks up a sorted set for writing; returns 0 if it is missing.
    *
    * @throws CommandError WRONGTYPE
    */
@@ -63,9 +62,9 @@ public final class SortedSetKeys {
   }
 
   /**
-   * An argument as a double that is a number.
+   * Parses an argument as a double.
    *
-   * @throws CommandError the given one when it is not, or out of a double's range
+   * @throws CommandError {@code otherwise} if it is malformed, NaN or out of range
    */
   public double real(Call call, int argument, CommandError otherwise) {
     long address = call.address(argument);
@@ -86,10 +85,10 @@ public final class SortedSetKeys {
   }
 
   /**
-   * One end of a range of scores, read as leniently as Redis does: blanks before it, nothing at all
-   * for zero, and what follows a zero byte are let pass.
+   * Parses a score bound as leniently as Redis: leading whitespace is allowed, an empty string is
+   * zero, and anything after a NUL byte is ignored.
    *
-   * @throws CommandError the given one when it is not a number
+   * @throws CommandError {@code otherwise} if it is not a number
    */
   double rangeEnd(long address, int length, CommandError otherwise) {
     parser.parse(address, length);
@@ -101,10 +100,10 @@ public final class SortedSetKeys {
   }
 
   /**
-   * Removes the members of consecutive ranks from a key. One that loses all is deleted as a whole,
-   * and its memory comes back in slices.
+   * Removes a rank range. If it covers all members, deletes the key, whose memory is freed
+   * incrementally.
    *
-   * @param event the keyspace event of the removal
+   * @param event the keyspace event for the removal
    */
   void removeRange(
       Call call, int argument, long entry, long firstRank, long members, String event) {
@@ -118,7 +117,9 @@ public final class SortedSetKeys {
     removed(call, argument, all, members, event);
   }
 
-  /** Tells everybody of members that were removed, and of the key if it went with them. */
+  /**
+   * Publishes the events and signals the change after members, and possibly the key, were removed.
+   */
   void removed(Call call, int argument, boolean keyToo, long members, String event) {
     call.notify(KeyspaceEvents.ZSET, event, argument);
     if (keyToo) {
@@ -129,10 +130,10 @@ public final class SortedSetKeys {
   }
 
   /**
-   * Makes a key hold what was collected, or no longer exist when that is nothing; replies how many
-   * members there are. The builder is used up.
+   * Stores the members under a key, or deletes the key if there are none, and replies with their
+   * count. Consumes the builder.
    *
-   * @param event the keyspace event of a key that was stored
+   * @param event the keyspace event published if the key is stored
    */
   public void store(Call call, int argument, SortedSetBuilder members, String event) {
     Database database = call.database();
@@ -159,8 +160,8 @@ public final class SortedSetKeys {
   }
 
   /**
-   * Propagates what {@link #store} is about to do as DEL and ZADD, for a command whose options
-   * Redis 7.0 does not know.
+   * Propagates the upcoming {@link #store} as DEL and ZADD, for a command with options that Redis
+   * 7.0 does not support.
    */
   public void propagateResult(
       Call call, int argument, SortedSetBuilder members, SortedSetCursor cursor) {

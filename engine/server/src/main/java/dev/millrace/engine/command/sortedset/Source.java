@@ -9,8 +9,8 @@ import dev.millrace.engine.value.sortedset.SortedSetType;
 import java.util.function.BooleanSupplier;
 
 /**
- * One input of a combination: a sorted set, a set, whose members all have the score 1, or a key
- * that does not exist, which is empty.
+ * One input of a union, intersection or difference: a sorted set, a set (every score is 1), or a
+ * missing key (empty).
  *
  * <p>Owned by: executor thread.
  */
@@ -35,7 +35,7 @@ final class Source {
     }
   }
 
-  /** Whether a member is in it; {@link #score} then tells its score. */
+  /** Whether the member exists; if so, {@link #score} returns its score. */
   boolean find(Element member) {
     if (entry == 0) {
       return false;
@@ -55,12 +55,14 @@ final class Source {
     return score;
   }
 
-  /** Shows every member; the visitor may look members up in any source. */
+  /** Visits every member. The visitor may look up members in any source. */
   void forEach(ScoredMemberVisitor visitor) {
     forEachUntil(() -> false, visitor);
   }
 
-  /** As {@link #forEach}; of a sorted set nothing more is shown once that is enough. */
+  /**
+   * Like {@link #forEach}, but for a sorted set it stops as soon as {@code enough} returns true.
+   */
   void forEachUntil(BooleanSupplier enough, ScoredMemberVisitor visitor) {
     if (entry == 0) {
       return;

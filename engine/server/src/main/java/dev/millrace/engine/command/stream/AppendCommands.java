@@ -24,7 +24,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * XADD and XTRIM. An ID made here goes to the replication stream as it came out.
+ * XADD and XTRIM. An auto-generated ID is propagated as an explicit ID.
  *
  * <p>Owned by: executor thread.
  */
@@ -52,7 +52,7 @@ final class AppendCommands implements CommandGroup {
   private final StreamId last = new StreamId();
   private final Fields fields = new Fields();
 
-  /** The arguments of XADD behind the ID. */
+  /** The field/value arguments that follow the ID in XADD. */
   private static final class Fields implements StreamFields {
     private @Nullable Call call;
     private int first;
@@ -242,8 +242,8 @@ final class AppendCommands implements CommandGroup {
   }
 
   /**
-   * Trims and returns the number of entries removed. With a later option it also propagates the
-   * trim.
+   * Trims and returns the number of entries removed. Also propagates the trim if an option newer
+   * than Redis 7.0 is used.
    */
   private long runTrim(Call call, long stream) {
     if (options.references() != References.KEEPREF) {

@@ -19,8 +19,8 @@ import dev.millrace.engine.value.stream.StreamPending;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * XCLAIM and XAUTOCLAIM: make a consumer the holder of entries that are pending with others. Both
- * go to the replication stream as one XCLAIM for each entry, with the time and count that came out.
+ * XCLAIM and XAUTOCLAIM: transfer pending entries to another consumer. Both are propagated as one
+ * XCLAIM per entry, with the resulting delivery time and count.
  *
  * <p>Owned by: executor thread.
  */
@@ -57,7 +57,10 @@ final class ClaimCommands implements CommandGroup {
   private static final int LOOKS_PER_CLAIM = 10;
   private static final int ID_BYTES = 16;
 
-  /** Where Redis fails to allocate room for that many IDs: beyond a process's address space. */
+  /**
+   * Above this COUNT, Redis fails to allocate its ID array, because it would exceed the address
+   * space.
+   */
   private static final long COUNT_MAX = (1L << 47) / ID_BYTES;
 
   private final StreamType type;
@@ -73,7 +76,7 @@ final class ClaimCommands implements CommandGroup {
   private long deliveredMillis;
   private long retryCount;
 
-  /** Whom the running command claims for; 0 until it claims something. */
+  /** The consumer that the current command claims for; 0 until it has been looked up. */
   private long consumer;
 
   ClaimCommands(StreamType type) {
@@ -167,7 +170,8 @@ final class ClaimCommands implements CommandGroup {
       } else if (pending == 0 || isTooFresh(call, pending, minIdle)) {
         continue;
       }
-      // FORCE creates an entry as delivered once, and the claim then counts as any other.
+      // FORCE creates the pending entry with a delivery count of 1; the claim then increments it as
+      // usual.
       boolean created = StreamPending.consumer(pending) == 0;
       long deliveries = created ? 1 : StreamPending.deliveries(pending);
       if (retryCount >= 0) {
@@ -228,7 +232,7 @@ final class ClaimCommands implements CommandGroup {
         && call.nowMillis() - StreamPending.deliveredMillis(pending) < minIdle;
   }
 
-  /** Ends the pending of an entry that is no longer in the stream. */
+  /** Removes a pending entry whose stream entry has been deleted. */
   private void drop(Call call, long stream, long group, long pending, int idArgument) {
     StreamEffects.claimed(call, KEY, group, pending, idArgument);
     call.changed();
@@ -336,9 +340,9 @@ final class ClaimCommands implements CommandGroup {
   }
 
   /**
-   * Claims from {@link #id} on, and lists what was claimed and what was found deleted.
+   * Claims entries starting at {@link #id}, and collects the claimed and the deleted IDs.
    *
-   * @return the entry to go on with the next time, or 0
+   * @return the pending entry at which the next call should resume, or 0
    */
   private long claimFrom(Call call, long stream, long group, long count, long minIdle) {
     begin(call, stream, group, call.nowMillis());

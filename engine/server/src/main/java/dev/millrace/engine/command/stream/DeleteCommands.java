@@ -15,8 +15,8 @@ import dev.millrace.engine.value.stream.StreamId;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * XDELEX and XACKDEL: delete entries with regard to consumer groups, and reply with a result for
- * each ID.
+ * XDELEX and XACKDEL: delete entries, taking references from consumer groups into account, and
+ * reply with a result for each ID.
  *
  * <p>Owned by: executor thread.
  */

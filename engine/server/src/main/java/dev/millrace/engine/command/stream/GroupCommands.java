@@ -22,7 +22,7 @@ import dev.millrace.engine.value.stream.StreamType;
 import java.util.List;
 
 /**
- * XGROUP: makes, moves and destroys consumer groups, and their consumers.
+ * XGROUP: creates, repositions and destroys consumer groups, and manages their consumers.
  *
  * <p>Owned by: executor thread.
  */
@@ -158,7 +158,7 @@ final class GroupCommands implements CommandGroup {
     return Argument.of("entries_read", "integer").after("ENTRIESREAD").optional();
   }
 
-  /** Writes a container's help. */
+  /** Writes the HELP reply of a container command. */
   static void help(Call call, List<String> lines) {
     call.reply().array(lines.size());
     for (String line : lines) {
@@ -184,7 +184,7 @@ final class GroupCommands implements CommandGroup {
     }
   }
 
-  /** The error for arguments a subcommand does not understand. */
+  /** The error for invalid subcommand arguments. */
   static CommandError unknownOption(Call call, String container) {
     String word = StreamArguments.shown(call, 1);
     return new CommandError(
@@ -215,7 +215,7 @@ final class GroupCommands implements CommandGroup {
     return group;
   }
 
-  /** The error for a group that is not there. */
+  /** The error for a missing group. */
   static CommandError noGroup(Call call, int key, int group) {
     return CommandError.ofData(
         "NOGROUP No such consumer group '"
@@ -263,7 +263,10 @@ final class GroupCommands implements CommandGroup {
     }
   }
 
-  /** Redis 8 lowers the count to the number of entries ever added; replicas get the lowered one. */
+  /**
+   * Like Redis 8, caps ENTRIESREAD at the number of entries ever added, and propagates the capped
+   * value.
+   */
   private void limitEntriesRead(Call call, long stream) {
     if (entriesRead <= StreamHead.added(stream) || call.repliesAsRedis70()) {
       return;
@@ -305,7 +308,7 @@ final class GroupCommands implements CommandGroup {
     call.changed();
     call.reply().integer(1);
     call.notify(KeyspaceEvents.STREAM, "xgroup-destroy", KEY);
-    // Who waits in the group is told; for WATCH the value is the same.
+    // Wake the clients blocked on this group. WATCH is not triggered.
     call.waiters().touched(call.database(), call.address(KEY), call.length(KEY), call.keyHash(KEY));
   }
 

@@ -13,8 +13,8 @@ import dev.millrace.engine.value.stream.StreamPending;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * Reads a stream as a consumer of a group: new entries, which are pending with it from then on, or
- * those that are pending with it already.
+ * Reads a stream for a consumer in a group: either new entries, which then become pending, or the
+ * consumer's existing pending entries.
  *
  * <p>Owned by: executor thread.
  */
@@ -23,7 +23,7 @@ final class GroupReader {
   private final StreamReplies replies;
   private final IdleEntries idle;
 
-  /** Whether this read made its consumer, and the replication stream is still to hear of it. */
+  /** Whether this read created its consumer and has not propagated that yet. */
   private boolean unknownConsumer;
 
   GroupReader(StreamType type) {
@@ -32,7 +32,7 @@ final class GroupReader {
     this.replies = new StreamReplies(type.newCursor());
   }
 
-  /** The group that the options name. */
+  /** Looks up the group named in the options, or throws NOGROUP. */
   long requireGroup(Call call, ReadOptions options, int key, long stream) {
     int name = options.group();
     long group = stream == 0 ? 0 : groups.find(stream, call.address(name), call.length(name));
@@ -47,17 +47,17 @@ final class GroupReader {
     return group;
   }
 
-  /** The group that a waiting client's options name, or 0. */
+  /** Looks up a blocked client's group; returns 0 if it no longer exists. */
   long findGroup(Call call, ReadOptions options, long stream) {
     return groups.find(stream, call.address(options.group()), call.length(options.group()));
   }
 
   /**
-   * Writes the array of a stream's entries, and notes their delivery.
+   * Writes a stream's entries as an array and records their delivery.
    *
    * @param from the first ID
-   * @param count the most entries, or 0
-   * @param history whether to read what is pending with the consumer
+   * @param count maximum number of entries, or 0 for no limit
+   * @param history whether to read the consumer's pending entries
    */
   void read(
       Call call,
@@ -70,7 +70,7 @@ final class GroupReader {
       boolean history) {
     long before = StreamGroup.consumers(group);
     long consumer = consumer(call, options, key, stream, group, history);
-    // Since Redis 7.4, reading a consumer's history is not a change, apart from creating it.
+    // Since Redis 7.4, a history read counts as a change only if it creates the consumer.
     call.changed(history && !call.repliesAsRedis70() ? StreamGroup.consumers(group) - before : 1);
     if (history) {
       history(call, stream, group, consumer, from, count);
@@ -88,7 +88,7 @@ final class GroupReader {
     return groups.indexed(stream, group);
   }
 
-  /** When a read with CLAIM next finds an idle entry; never for any other read. */
+  /** The earliest time at which CLAIM can find an idle entry; Long.MAX_VALUE without CLAIM. */
   long claimDueMillis(Call call, ReadOptions options, long stream, long group) {
     return options.claims()
         ? idle.dueMillis(stream, group, options.claimIdleMillis(), call.nowMillis())
@@ -139,7 +139,7 @@ final class GroupReader {
     if (history || options.noAck()) {
       StreamEffects.consumerCreated(call, key, group, consumer);
     } else {
-      unknownConsumer = true; // the claims make it
+      unknownConsumer = true; // the propagated XCLAIMs create it implicitly
     }
     return consumer;
   }
@@ -179,7 +179,7 @@ final class GroupReader {
       }
       written++;
       if (!options.noAck()) {
-        // It may be pending already: the group's last ID can be set back.
+        // The entry may already be pending, because the group's last ID can be lowered.
         long pending = groups.findPending(stream, group, millis, sequence);
         if (pending == 0) {
           pending = groups.createPending(stream, group, millis, sequence);
@@ -194,7 +194,7 @@ final class GroupReader {
       StreamEffects.consumerCreated(call, key, group, consumer);
     }
     if (advanced) {
-      // The claims tell the last ID, but not how many entries the group has read.
+      // The propagated XCLAIMs carry the last ID, but not the entries-read counter.
       StreamEffects.advanced(call, key, group);
     }
   }

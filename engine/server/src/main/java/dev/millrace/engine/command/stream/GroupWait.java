@@ -9,8 +9,8 @@ import dev.millrace.engine.value.stream.StreamId;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * A client's wait in XREADGROUP for new entries. It ends with an error when the stream or the group
- * is gone.
+ * A client blocked in XREADGROUP. The wait ends with an error if the stream or the group is
+ * deleted.
  *
  * <p>Owned by: executor thread.
  */
@@ -40,7 +40,7 @@ final class GroupWait implements KeyAttempt {
     }
     int end = ReadWait.endOfKeys(call, options, key);
     for (int later = key + 1; later < end; later++) {
-      // An error must come before anything is delivered.
+      // Raise any error before delivering anything.
       reader.requireGroup(call, options, later, ReadWait.stream(call, later));
     }
     call.withoutPropagation();
@@ -59,7 +59,7 @@ final class GroupWait implements KeyAttempt {
 
   private boolean hasEntries(Call call, int key) {
     if (!call.repliesAsRedis70()) {
-      // The errors are those of the command itself.
+      // Raise the same errors as a non-blocking call.
       reader.requireGroup(call, options, key, ReadWait.stream(call, key));
     }
     long entry = call.database().glance(call.address(key), call.length(key), call.keyHash(key));
@@ -102,7 +102,7 @@ final class GroupWait implements KeyAttempt {
     if (nowMillis < dueMillis) {
       return false;
     }
-    // The attempts that follow, one for each key, set it again.
+    // The attempts that follow, one per key, recompute the due time.
     dueMillis = Long.MAX_VALUE;
     return true;
   }

@@ -3,7 +3,7 @@ package dev.millrace.engine.command.stream;
 import java.util.Arrays;
 
 /**
- * IDs of entries, in a list that is used again and again.
+ * A reusable list of stream entry IDs.
  *
  * <p>Owned by: executor thread.
  */

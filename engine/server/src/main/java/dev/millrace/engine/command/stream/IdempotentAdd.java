@@ -52,8 +52,8 @@ final class IdempotentAdd {
   }
 
   /**
-   * Parses the option at {@code at}; returns the number of its arguments with its name, or 0 for
-   * any other word.
+   * Parses IDMP or IDMPAUTO at {@code at}. Returns the number of arguments consumed, or 0 for any
+   * other option.
    */
   int parse(Call call, int at) {
     int left = call.argc() - at - 1;
@@ -99,7 +99,8 @@ final class IdempotentAdd {
       record =
           producers.find(stream, call.address(producer), call.length(producer), key, keyLength);
     }
-    // A Redis master has decided already: it propagates a duplicate with *, any other with its ID.
+    // Follow the Redis master's decision: it propagates a duplicate with *, and a new entry with
+    // its ID.
     boolean duplicate = call.client().isMasterOrInternal() ? !explicitId : record != 0;
     if (!duplicate) {
       return false;

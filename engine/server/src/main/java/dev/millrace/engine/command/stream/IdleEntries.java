@@ -8,9 +8,9 @@ import dev.millrace.engine.value.stream.StreamPending;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * Finds the pending entries that {@code XREADGROUP CLAIM} takes over: those idle the longest. An
- * entry whose data was deleted stays pending but cannot be claimed, so it leaves the {@link
- * StreamIdleIndex} when a read first meets it.
+ * Finds the pending entries for {@code XREADGROUP CLAIM}, longest idle first. An entry whose data
+ * was deleted stays pending but cannot be claimed, so the first read that encounters it removes it
+ * from the {@link StreamIdleIndex}.
  *
  * <p>Owned by: executor thread.
  */
@@ -31,7 +31,10 @@ final class IdleEntries {
     this.index = type.groups().idleIndex();
   }
 
-  /** Call it after the last ID was lowered: entries above it can be added again. */
+  /**
+   * Call after lowering the stream's last ID. Reindexes the pending entries above it, because their
+   * IDs can be added again.
+   */
   static void lastIdLowered(StreamGroups groups, long stream) {
     for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
       groups.indexFrom(
@@ -40,8 +43,8 @@ final class IdleEntries {
   }
 
   /**
-   * The earliest time at which an entry can be claimed, counting entries that are delivered from
-   * now on.
+   * The earliest time at which an entry can become claimable, taking future deliveries into
+   * account.
    */
   long dueMillis(long stream, long group, long idleMillis, long nowMillis) {
     position = 0;
@@ -53,7 +56,7 @@ final class IdleEntries {
     return oldest + Math.min(idleMillis, Long.MAX_VALUE - oldest);
   }
 
-  /** The entries to claim, in order; at most {@code count} unless that is 0. */
+  /** Selects up to {@code count} entries to claim, in order. A count of 0 selects the maximum. */
   IdList select(long stream, long group, long idleMillis, long nowMillis, long count) {
     long most = count == 0 ? CLAIMED_MAX : Math.min(count, CLAIMED_MAX);
     selected.clear();

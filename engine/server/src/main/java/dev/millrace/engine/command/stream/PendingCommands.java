@@ -144,7 +144,7 @@ final class PendingCommands implements CommandGroup {
     }
   }
 
-  /** The group that argument 2 names, for a command whose key is argument 1. */
+  /** Looks up the group in argument 2, or throws NOGROUP. The key must be argument 1. */
   static long requireGroup(Call call, StreamGroups groups, long stream) {
     long group = stream == 0 ? 0 : groups.find(stream, call.address(GROUP), call.length(GROUP));
     if (group == 0) {

@@ -8,8 +8,8 @@ import dev.millrace.engine.value.stream.StreamProducers;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * Propagates and applies idempotency records and their limits. Redis 7.0 would drop an XADD with
- * IDMP, so they are effects of the {@link ReservedGroup}.
+ * Propagates and applies idempotency records and their limits. Redis 7.0 would reject XADD with
+ * IDMP, so they are encoded as {@link ReservedGroup} effects.
  */
 final class ProducerEffects {
   private static final int KEY = 1;
@@ -30,7 +30,7 @@ final class ProducerEffects {
     ReservedGroup.effect(call, ReservedGroup.LIMITS, 2).argument(durationSeconds).argument(records);
   }
 
-  /** Applies an XACK for an absent group if it is one of these effects. */
+  /** Applies an XACK for a missing group if it encodes an idempotency effect. */
   static void apply(Call call, StreamType type, long entry, StreamId id) {
     StreamProducers producers = type.producers();
     if (ReservedGroup.isEffect(call, RECORD, 3)) {

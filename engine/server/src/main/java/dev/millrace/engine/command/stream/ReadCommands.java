@@ -24,8 +24,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * XREAD and XREADGROUP: what several streams have behind given IDs, or behind what a consumer group
- * has read; and the wait for it.
+ * XREAD and XREADGROUP: read the entries after given IDs, or after a consumer group's last
+ * delivered ID, optionally blocking.
  *
  * <p>Owned by: executor thread.
  */
@@ -50,12 +50,12 @@ final class ReadCommands implements CommandGroup {
   private final StreamId id = new StreamId();
   private final StreamId top = new StreamId();
 
-  // What each stream named is to be read behind, and its group.
+  // For each requested stream, the ID to read after and the consumer group.
   private long[] millis = new long[8];
   private long[] sequence = new long[8];
   private long[] group = new long[8];
 
-  /** When a read with CLAIM that found nothing can next claim an entry. */
+  /** The earliest time at which an empty CLAIM read can claim an entry. */
   private long claimDueMillis;
 
   ReadCommands(StreamType type) {
@@ -161,7 +161,7 @@ final class ReadCommands implements CommandGroup {
             KeyWait.NULL_ARRAY);
   }
 
-  /** Finds out from where on stream {@code i} is to be read. */
+  /** Resolves the start ID and the group for stream {@code i}. */
   private void resolve(Call call, int i) {
     int key = options.firstKey() + i;
     int idArgument = key + options.streams();
@@ -201,13 +201,13 @@ final class ReadCommands implements CommandGroup {
     sequence[i] = id.sequence;
   }
 
-  /** Answers from what is there; returns from how many streams. */
+  /** Replies with the entries available now; returns the number of streams served. */
   private int readNow(Call call) {
     ReplyWriter reply = call.reply();
     int served = 0;
     claimDueMillis = Long.MAX_VALUE;
     if (options.inGroup()) {
-      // It goes to the replication stream as the claims it amounts to.
+      // XREADGROUP is propagated as the equivalent XCLAIM commands.
       call.withoutPropagation();
     }
     for (int i = 0; i < options.streams(); i++) {

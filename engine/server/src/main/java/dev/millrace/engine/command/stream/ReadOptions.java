@@ -5,7 +5,7 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.blocking.BlockTimeout;
 
 /**
- * The options of XREAD and XREADGROUP, with the places of the arguments they name.
+ * The parsed options of XREAD and XREADGROUP, including the argument indexes of keys and names.
  *
  * <p>Owned by: executor thread.
  */
@@ -46,7 +46,7 @@ final class ReadOptions {
 
   ReadOptions() {}
 
-  /** A copy, for a client that waits. */
+  /** Copies the options for a blocked client. */
   ReadOptions(ReadOptions other) {
     inGroup = other.inGroup;
     waits = other.waits;
@@ -135,17 +135,17 @@ final class ReadOptions {
     return inGroup;
   }
 
-  /** Whether it may wait (BLOCK). */
+  /** Whether BLOCK was given. */
   boolean waits() {
     return waits;
   }
 
-  /** Until when, in Unix milliseconds; 0 for ever. */
+  /** The blocking deadline in Unix milliseconds; 0 for no timeout. */
   long untilMillis() {
     return untilMillis;
   }
 
-  /** The most entries of one stream, or 0. */
+  /** Maximum number of entries per stream, or 0 for no limit. */
   long count() {
     return count;
   }
@@ -154,7 +154,7 @@ final class ReadOptions {
     return firstKey;
   }
 
-  /** How many streams are named; behind their keys stand as many IDs. */
+  /** Number of streams. The keys are followed by the same number of IDs. */
   int streams() {
     return streams;
   }
@@ -169,7 +169,7 @@ final class ReadOptions {
     return groupArgument + 1;
   }
 
-  /** Whether nothing is to be acknowledged (NOACK). */
+  /** Whether NOACK was given. */
   boolean noAck() {
     return noAck;
   }
@@ -179,7 +179,7 @@ final class ReadOptions {
     return claimIdleMillis != NO_CLAIM;
   }
 
-  /** For how long an entry must have been idle to be claimed. */
+  /** The minimum idle time for CLAIM. */
   long claimIdleMillis() {
     return claimIdleMillis;
   }

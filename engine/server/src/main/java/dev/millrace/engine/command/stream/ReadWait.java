@@ -8,13 +8,13 @@ import dev.millrace.engine.value.stream.StreamId;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * A client's wait in XREAD: remembers what {@code $} was when it began, and answers from the
- * streams that have entries after their IDs.
+ * A client blocked in XREAD. Stores the start IDs, with {@code $} resolved at blocking time, and
+ * replies from the streams that have newer entries.
  *
  * <p>Owned by: executor thread.
  */
 final class ReadWait implements KeyAttempt {
-  /** The most entries that Redis 7.0 gives a blocked client without COUNT. */
+  /** Redis 7.0's default COUNT for a blocked client. */
   private static final long COUNT = 1000;
 
   private final ReadOptions options;
@@ -39,7 +39,7 @@ final class ReadWait implements KeyAttempt {
     }
     int end = endOfKeys(call, options, key);
     for (int later = key + 1; later < end; later++) {
-      stream(call, later); // An error must come before the reply begins.
+      stream(call, later); // raise any error before the reply starts
     }
     ReplyWriter reply = call.reply();
     reply.begin();
@@ -75,10 +75,10 @@ final class ReadWait implements KeyAttempt {
     return from.compareTo(millis[i], sequence[i]) > 0;
   }
 
-  /** Sets the ID up to which a stream has something for a waiting reader. */
+  /** Sets {@code id} to the newest ID that can wake a blocked reader. */
   static void newest(Call call, StreamType type, long stream, StreamId id) {
     if (call.repliesAsRedis70()) {
-      // The last ID given counts, though the entry may be deleted again already.
+      // Redis 7.0 uses the last generated ID, even if that entry has been deleted.
       StreamHead.last(stream, id);
     } else if (StreamHead.length(stream) == 0) {
       id.setMin();
@@ -95,12 +95,12 @@ final class ReadWait implements KeyAttempt {
     return entry == 0 ? 0 : StreamType.of(entry);
   }
 
-  /** Where the keys to answer from end: Redis 7.0 answers from the first that is ready alone. */
+  /** The exclusive end index of the keys to serve. Redis 7.0 serves only the first ready key. */
   static int endOfKeys(Call call, ReadOptions options, int firstReady) {
     return call.repliesAsRedis70() ? firstReady + 1 : options.firstKey() + options.streams();
   }
 
-  /** The most entries for a client that was blocked, or 0 for all. */
+  /** The entry limit for a client that was blocked, or 0 for no limit. */
   static long count(Call call, ReadOptions options) {
     return options.count() == 0 && call.repliesAsRedis70() ? COUNT : options.count();
   }

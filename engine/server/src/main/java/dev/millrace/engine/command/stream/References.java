@@ -4,11 +4,11 @@ import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import org.jspecify.annotations.Nullable;
 
-/** What the deletion of an entry does about the consumer groups that refer to it. */
+/** How deleting an entry treats the consumer groups that reference it. */
 enum References {
-  /** The entry is deleted and stays in the lists of pending entries. */
+  /** Delete the entry but keep it in the pending entries lists (PELs). */
   KEEPREF,
-  /** The entry is deleted, also from all lists of pending entries. */
+  /** Delete the entry and remove it from all pending entries lists (PELs). */
   DELREF,
   /** The entry is deleted only if every group has read and acknowledged it. */
   ACKED;
@@ -17,7 +17,7 @@ enum References {
   private static final byte[] DELREF_WORD = StreamArguments.word("delref");
   private static final byte[] ACKED_WORD = StreamArguments.word("acked");
 
-  /** The option that an argument names, or null. */
+  /** Parses the option; returns null if the argument is not one of them. */
   static @Nullable References of(Call call, int argument) {
     if (!call.acceptsLaterOptions()) {
       return null;

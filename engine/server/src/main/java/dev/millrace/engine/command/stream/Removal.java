@@ -9,8 +9,8 @@ import dev.millrace.engine.value.stream.StreamId;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * Removes entries with regard to the consumer groups that refer to them. Each step is propagated as
- * XACK, XDEL or XTRIM, which Redis 7.0 knows. The stream's key is argument 1.
+ * Removes entries, taking references from consumer groups into account. Each step is propagated as
+ * XACK, XDEL or XTRIM, which Redis 7.0 supports. The stream's key must be argument 1.
  *
  * <p>Owned by: executor thread.
  */
@@ -100,15 +100,16 @@ final class Removal {
     type.entriesDeleted(stream);
     StreamEffects.trimmed(call, KEY, left);
     if (call.client().isMasterOrInternal()) {
-      // Unlike the XDEL that this server propagates, Redis's trim does not record the deletions.
+      // Restore the max deleted ID: Redis's trim, unlike the XDEL that we propagate, does not
+      // update it.
       StreamHead.deleted(stream, deletedMillis, deletedSequence);
     }
     return before - left;
   }
 
   /**
-   * Deletes the removable entries after the first that must stay, and returns the length to trim
-   * to.
+   * Returns the length to trim to. Removable entries that follow a retained entry are deleted here
+   * individually.
    */
   private long select(Call call, long stream, TrimOptions options) {
     long before = StreamHead.length(stream);

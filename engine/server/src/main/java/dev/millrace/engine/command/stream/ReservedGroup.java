@@ -4,8 +4,8 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Effects;
 
 /**
- * The form of stream effects for which Redis 7.0 has no command: an XACK for a reserved group.
- * Other servers find no such group and do nothing, without parsing the rest.
+ * Encodes stream effects that have no Redis 7.0 command as an XACK on a reserved group name. Redis
+ * and Valkey find no such group and ignore the command without parsing the rest.
  *
  * <pre>
  * XACK key \\0idmp RECORD producer idempotent-id entry-id
@@ -28,7 +28,10 @@ public final class ReservedGroup {
 
   private ReservedGroup() {}
 
-  /** Begins an effect on the key in argument 1, with so many arguments after the kind. */
+  /**
+   * Starts an effect on the key in argument 1; {@code arguments} is the number of arguments after
+   * the kind.
+   */
   static Effects effect(Call call, String kind, int arguments) {
     return call.effect(FIRST + arguments)
         .argument("XACK")
@@ -37,7 +40,9 @@ public final class ReservedGroup {
         .argument(kind);
   }
 
-  /** Whether an XACK for an absent group is such an effect, from a master or the AOF. */
+  /**
+   * Whether an XACK for a missing group is a reserved effect of this kind from a master or the AOF.
+   */
   static boolean isEffect(Call call, byte[] kind, int arguments) {
     return call.client().isMasterOrInternal()
         && call.argc() == FIRST + arguments

@@ -12,8 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Reads what commands on streams have in common: IDs ({@code ms}, {@code ms-number}, {@code -},
- * {@code +}, an interval's end with a round bracket), and a key that must hold a stream.
+ * Argument parsing shared by the stream commands: IDs ({@code ms}, {@code ms-seq}, {@code -},
+ * {@code +}, and exclusive bounds that start with a parenthesis) and stream keys.
  */
 final class StreamArguments {
   static final CommandError INVALID_ID =
@@ -28,7 +28,7 @@ final class StreamArguments {
 
   private static final int ID_BYTES_MAX = 127;
 
-  /** What {@link #parse} answers. */
+  /** Result codes of {@link #parse}. */
   private static final int BAD = 0;
 
   private static final int GIVEN = 1;
@@ -54,7 +54,7 @@ final class StreamArguments {
         .toArray(Argument[]::new);
   }
 
-  /** Passes an entry on that is a stream or absent. */
+  /** Returns the entry if it is a stream or missing; otherwise throws WRONGTYPE. */
   static long require(long entry) {
     if (entry != 0 && Entry.type(entry) != Entry.STREAM) {
       throw CommandError.WRONG_TYPE;
@@ -62,18 +62,18 @@ final class StreamArguments {
     return entry;
   }
 
-  /** The stream's entry of a key argument, or 0, as a command that reads looks it up. */
+  /** Looks up a stream key for reading; returns its keyspace entry, or 0. */
   static long find(Call call, int key) {
     return require(call.database().find(call.address(key), call.length(key), call.keyHash(key)));
   }
 
-  /** The stream's entry of a key argument, or 0, as a command that writes looks it up. */
+  /** Looks up a stream key for writing; returns its keyspace entry, or 0. */
   static long findForWrite(Call call, int key) {
     return require(
         call.database().findForWrite(call.address(key), call.length(key), call.keyHash(key)));
   }
 
-  /** An argument as C shows it in an error: up to its first zero byte. */
+  /** An argument for an error message, truncated at the first NUL byte as in C. */
   static String shown(Call call, int argument) {
     String text = call.text(argument);
     int end = text.indexOf(0);
@@ -86,19 +86,19 @@ final class StreamArguments {
     return length == 1 && Memory.getByte(call.address(argument)) == character;
   }
 
-  /** Reads an ID of which every part but the number after the time is given. */
+  /** Parses an explicit ID. The sequence number is optional and defaults to 0. */
   static void id(Call call, int argument, StreamId into) {
     if (!isId(call, argument, into)) {
       throw INVALID_ID;
     }
   }
 
-  /** As {@link #id}; false when it is none. */
+  /** Like {@link #id}, but returns false for an invalid ID. */
   static boolean isId(Call call, int argument, StreamId into) {
     return parse(call.address(argument), call.length(argument), into, 0, true, false) == GIVEN;
   }
 
-  /** Reads an ID, or one of the marks for the first and the last. */
+  /** Parses an ID, also accepting {@code -} and {@code +}. */
   static void idOrMark(Call call, int argument, StreamId into) {
     if (parse(call.address(argument), call.length(argument), into, 0, false, false) != GIVEN) {
       throw INVALID_ID;
@@ -106,9 +106,9 @@ final class StreamArguments {
   }
 
   /**
-   * Reads the ID of a new entry, which may leave its number to the server ({@code ms-*}).
+   * Parses the ID of a new entry, whose sequence number may be auto-generated ({@code ms-*}).
    *
-   * @return whether the number is given
+   * @return false if the sequence number must be generated
    */
   static boolean newId(Call call, int argument, StreamId into) {
     int parsed = parse(call.address(argument), call.length(argument), into, 0, true, true);
@@ -132,7 +132,7 @@ final class StreamArguments {
     }
   }
 
-  /** Reads an interval's bound; whether the bound itself does not belong to it. */
+  /** Parses an interval bound; returns whether it is exclusive. */
   private static boolean bound(Call call, int argument, StreamId into, long sequence) {
     long address = call.address(argument);
     int length = call.length(argument);
@@ -202,9 +202,9 @@ final class StreamArguments {
     return end;
   }
 
-  // Numbers as Redis reads them: a canonical signed number that is not negative, or else whatever
-  // C's strtoull takes whole, which allows blanks, a plus, zeros in front, and a minus before
-  // those.
+  // Like Redis, accept a canonical non-negative integer, or any non-canonical form that strtoull
+  // fully consumes: leading whitespace, a plus sign, leading zeros, or a minus sign before leading
+  // zeros.
 
   private static boolean isUnsigned(long address, int length) {
     if (Decimal.isLong(address, length)) {
@@ -237,7 +237,7 @@ final class StreamArguments {
     return from > 0 && Memory.getByte(address + from - 1) == '-' ? -value : value;
   }
 
-  /** Where the digits begin, behind blanks and a sign. */
+  /** Offset of the first digit, after any whitespace and sign. */
   private static int digits(long address, int length) {
     int at = 0;
     while (at < length && isBlank(Memory.getByte(address + at))) {

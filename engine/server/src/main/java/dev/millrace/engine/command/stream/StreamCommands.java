@@ -17,9 +17,9 @@ public final class StreamCommands implements CommandGroup {
   private final Scratch scratch;
 
   /**
-   * Commands on values of that type.
+   * Creates the commands.
    *
-   * @param settings of which the limits of a node decide how much an approximate trim looks at
+   * @param settings supplies the node limits, which bound the work of an approximate trim
    */
   public StreamCommands(StreamType type, EncodingSettings settings, Scratch scratch) {
     this.scratch = scratch;

@@ -8,7 +8,7 @@ import dev.millrace.engine.value.stream.StreamId;
 import dev.millrace.engine.value.stream.StreamPending;
 import java.nio.charset.StandardCharsets;
 
-/** What reading and claiming in consumer groups sends to the replication stream. */
+/** Builds the commands that are propagated for consumer group reads and claims. */
 final class StreamEffects {
   private static final byte[] XCLAIM = bytes("XCLAIM");
   private static final byte[] XACK = bytes("XACK");
@@ -32,15 +32,18 @@ final class StreamEffects {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Who has a pending entry now, since when and how often: with the group's last ID. */
+  /**
+   * Propagates an XCLAIM with the entry's consumer, delivery time and count, and the group's last
+   * ID.
+   */
   static void claimed(Call call, int key, long group, long pending) {
     claimed(call, key, group, pending, 0);
   }
 
   /**
-   * The same for XCLAIM, which passes the ID on as it was given.
+   * Propagates an XCLAIM that keeps the ID exactly as the client wrote it.
    *
-   * @param idArgument index of the ID among the arguments, or 0
+   * @param idArgument argument index of the ID, or 0 to use the entry's ID
    */
   static void claimed(Call call, int key, long group, long pending, int idArgument) {
     long consumer = StreamPending.consumer(pending);
@@ -65,8 +68,8 @@ final class StreamEffects {
   }
 
   /**
-   * How far a group has read. A count that has wrapped, as XSETID can make it, is told as unknown:
-   * whoever follows would refuse it, and how far the group has read with it.
+   * Propagates the group's read position. An entries-read counter that has wrapped, which XSETID
+   * can cause, is sent as unknown; otherwise replicas would reject the whole command.
    */
   static void advanced(Call call, int key, long group) {
     call.effect(7)
@@ -79,7 +82,7 @@ final class StreamEffects {
         .argument(Math.max(StreamGroup.UNKNOWN, StreamGroup.entriesRead(group)));
   }
 
-  /** A consumer that a command made by naming it. */
+  /** Propagates the implicit creation of a consumer. */
   static void consumerCreated(Call call, int key, long group, long consumer) {
     call.effect(5)
         .argument(XGROUP)

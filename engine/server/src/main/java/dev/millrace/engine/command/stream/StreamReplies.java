@@ -6,7 +6,7 @@ import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.value.stream.StreamCursor;
 
 /**
- * Writes entries of streams.
+ * Writes stream entries to replies.
  *
  * <p>Owned by: executor thread.
  */
@@ -15,7 +15,6 @@ final class StreamReplies {
   private final Element name = new Element();
   private final Element value = new Element();
 
-  /** Writes what that cursor is on. */
   StreamReplies(StreamCursor cursor) {
     this.cursor = cursor;
   }
@@ -24,14 +23,15 @@ final class StreamReplies {
     return cursor;
   }
 
-  /** The entry the cursor is on: its ID, and its fields with their values. */
+  /** Writes the entry at the cursor: its ID and its field/value pairs. */
   void entry(ReplyWriter reply) {
     reply.array(2);
     idAndFields(reply);
   }
 
   /**
-   * The same as {@code XREADGROUP CLAIM} gives it, with its idle time and its earlier deliveries.
+   * Writes the entry in {@code XREADGROUP CLAIM} format, with its idle time and previous delivery
+   * count.
    */
   void entry(ReplyWriter reply, long idleMillis, long deliveries) {
     reply.array(4);
@@ -59,7 +59,7 @@ final class StreamReplies {
     }
   }
 
-  /** An array of the entries from the cursor on; {@code count} 0 for all of them. */
+  /** Writes an array of up to {@code count} entries from the cursor; 0 means all. */
   void entries(ReplyWriter reply, long count) {
     reply.begin();
     long written = 0;
@@ -70,7 +70,7 @@ final class StreamReplies {
     reply.endArray(written);
   }
 
-  /** The entry with this ID; false, and nothing written, when there is none. */
+  /** Writes the entry with this ID. If there is none, writes nothing and returns false. */
   boolean exactly(ReplyWriter reply, long stream, long millis, long sequence) {
     cursor.exactly(stream, millis, sequence);
     if (!cursor.next()) {
@@ -80,7 +80,7 @@ final class StreamReplies {
     return true;
   }
 
-  /** Writes what precedes the entries of one stream in the reply of XREAD or XREADGROUP. */
+  /** Writes the per-stream header in an XREAD or XREADGROUP reply. */
   static void beginStream(Call call, int key) {
     if (call.reply().protocol() == 2) {
       call.reply().array(2);
@@ -88,7 +88,7 @@ final class StreamReplies {
     call.reply().bulk(call.address(key), call.length(key));
   }
 
-  /** Ends a reply that was begun without its number of streams. */
+  /** Completes a deferred-length reply with the number of streams. */
   static void endStreams(ReplyWriter reply, int streams) {
     if (reply.protocol() == 2) {
       reply.endArray(streams);

@@ -12,8 +12,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of XADD and XTRIM. How much an approximate trim takes out depends on the server, so
- * the replication stream gets it as an exact one to what is left.
+ * The options of XADD and XTRIM. The result of an approximate trim depends on the server, so it is
+ * propagated as an exact trim to the resulting length or ID.
  *
  * <p>Owned by: executor thread.
  */
@@ -46,7 +46,7 @@ final class TrimOptions {
   private final EncodingSettings settings;
   private final IdempotentAdd idempotent;
 
-  /** The ID of a new entry, as far as it is given. */
+  /** The explicitly given parts of the new entry's ID. */
   final StreamId id = new StreamId();
 
   private final StreamId minId = new StreamId();
@@ -163,7 +163,7 @@ final class TrimOptions {
       throw NO_STRATEGY;
     }
     if (call.keyspace().expiryMode() == ExpiryMode.IGNORE) {
-      // From a master or the log: the threshold is what was left there.
+      // A command from a master or the AOF already has the exact threshold, so ignore LIMIT.
       limit = 0;
     } else if (limitGiven) {
       if (!approximate) {
@@ -177,17 +177,17 @@ final class TrimOptions {
     }
   }
 
-  /** Whether a trim is asked for. */
+  /** Whether MAXLEN or MINID was given. */
   boolean isGiven() {
     return byLength || byId;
   }
 
-  /** Whether no stream is to be made (NOMKSTREAM). */
+  /** Whether NOMKSTREAM was given. */
   boolean needsStream() {
     return noStream;
   }
 
-  /** Whether the new entry's time is given. */
+  /** Whether the milliseconds part of the new entry's ID was given. */
   boolean isTimeGiven() {
     return idGiven;
   }
@@ -197,7 +197,7 @@ final class TrimOptions {
     return idGiven && sequenceGiven;
   }
 
-  /** Whether the command must go to the replication stream as an exact trim. */
+  /** Whether the trim is approximate, and must therefore be rewritten for propagation. */
   boolean isApproximate() {
     return isGiven() && approximate;
   }
@@ -206,22 +206,22 @@ final class TrimOptions {
     return references == null ? References.KEEPREF : references;
   }
 
-  /** Whether an option is given that Redis 7.0 does not know. */
+  /** Whether an option newer than Redis 7.0 was given. */
   boolean hasLaterOption() {
     return references != null || idempotent.isGiven();
   }
 
-  /** Whether the trim reaches {@code entry} while the stream has {@code length} entries. */
+  /** Whether {@code entry} should be trimmed, given the stream's current {@code length}. */
   boolean reaches(long length, StreamId entry) {
     return byLength ? length > maxLength : entry.compareTo(minId) < 0;
   }
 
-  /** Whether LIMIT allows so many removals. */
+  /** Whether LIMIT allows removing this many entries. */
   boolean allowsRemoving(long entries) {
     return limit == 0 || entries <= limit;
   }
 
-  /** Trims; how many entries were taken out. */
+  /** Trims the stream; returns the number of entries removed. */
   long run(StreamType type, long stream) {
     return byLength
         ? type.trimToLength(stream, maxLength, approximate, limit)
@@ -229,9 +229,9 @@ final class TrimOptions {
   }
 
   /**
-   * The command as an effect: the trim exact, to what is left.
+   * Propagates the command, rewriting an approximate trim as an exact one.
    *
-   * @param idArgument index of the argument that {@link #id} takes the place of; 0 for none
+   * @param idArgument index of the argument to replace with {@link #id}; 0 for none
    */
   void propagate(Call call, StreamType type, long stream, int idArgument) {
     Effects effect = call.effect(call.argc());

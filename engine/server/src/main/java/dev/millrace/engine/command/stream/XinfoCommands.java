@@ -22,7 +22,7 @@ import dev.millrace.engine.value.stream.StreamType;
 import java.util.List;
 
 /**
- * XINFO: what there is to know of a stream, its groups, and their consumers.
+ * XINFO: describes a stream, its groups and their consumers.
  *
  * <p>Owned by: executor thread.
  */
@@ -180,7 +180,7 @@ final class XinfoCommands implements CommandGroup {
     reply.integer(value);
   }
 
-  /** The number of consumers, without the one that only holds released entries. */
+  /** The number of consumers, excluding the placeholder that holds released entries. */
   private long consumerCount(long stream, long group) {
     return StreamGroup.consumers(group)
         - (firstShown(stream, group) == groups.firstConsumer(stream, group) ? 0 : 1);

@@ -1,4 +1,4 @@
-/** Commands on streams: entries, ranges, readers that wait, consumer groups. */
+/** The stream commands: entries, ranges, blocking reads and consumer groups. */
 @NullMarked
 package dev.millrace.engine.command.stream;
 

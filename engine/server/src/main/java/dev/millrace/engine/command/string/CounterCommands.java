@@ -18,8 +18,8 @@ import dev.millrace.engine.memory.Memory;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Commands that count: INCR, DECR, INCRBY, DECRBY, INCRBYFLOAT. A sum of fractions goes to the
- * replication stream as the value that came out, lest another machine round it another way.
+ * Counter commands: INCR, DECR, INCRBY, DECRBY, INCRBYFLOAT. INCRBYFLOAT is propagated as its
+ * result, because another machine might round differently.
  *
  * <p>Owned by: executor thread.
  */
@@ -164,7 +164,7 @@ final class CounterCommands implements CommandGroup {
   }
 
   static void storeText(Call call, byte[] text, long expireAt) {
-    // Stored as text even when it is a whole number, which is what OBJECT ENCODING then tells.
+    // Store the result as text even if it is an integer; this is visible in OBJECT ENCODING.
     int encoding = text.length <= Entry.EMBSTR_BYTES ? Entry.EMBSTR : Entry.RAW;
     long changed =
         call.database()

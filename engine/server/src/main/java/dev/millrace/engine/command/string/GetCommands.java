@@ -20,8 +20,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Commands that read whole values: GET, MGET, and GETDEL and GETEX, which also change the key. What
- * those two do goes to the replication stream as the plain change: DEL, PEXPIREAT or PERSIST.
+ * Commands that read whole values: GET, MGET, GETDEL and GETEX. GETDEL and GETEX are propagated as
+ * DEL, PEXPIREAT or PERSIST.
  *
  * <p>Owned by: executor thread.
  */
@@ -160,7 +160,7 @@ final class GetCommands implements CommandGroup {
     }
   }
 
-  /** Only a master may conclude that time is over; a replica waits for its master to say so. */
+  /** Only a master deletes expired keys; a replica waits for the master's DEL. */
   private static boolean isPast(Call call, long expireAt) {
     return expireAt <= call.nowMillis() && call.keyspace().expiryMode() == ExpiryMode.DELETE;
   }

@@ -170,7 +170,7 @@ final class IncrementExCommand implements CommandGroup {
     return keeps ? Database.KEEP_EXPIRY : asked;
   }
 
-  /** Announces the change, and begins its effect up to the value. */
+  /** Signals the change and starts the SET effect. The caller adds the value. */
   private static Effects stored(Call call, String event, long expireAt, boolean hadExpiry) {
     call.changed();
     call.keyChanged(1);

@@ -6,7 +6,7 @@ import dev.millrace.engine.command.string.StringOptions.Expiry;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The options of INCREX. A field that names an argument is 0 when the option is absent.
+ * The options of INCREX. An argument index is 0 if its option is absent.
  *
  * <p>Owned by: executor thread.
  */

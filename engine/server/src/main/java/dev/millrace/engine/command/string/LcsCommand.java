@@ -17,8 +17,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.LongSupplier;
 
 /**
- * LCS: what two strings have in common, in order. Its work is refused where Redis would refuse the
- * memory for it, so the answer depends on the same limit.
+ * LCS: the longest common subsequence of two strings. Rejects the same inputs for which Redis's
+ * table would exceed its memory limit.
  *
  * <p>Owned by: executor thread.
  */
@@ -182,7 +182,7 @@ final class LcsCommand implements CommandGroup {
     return result;
   }
 
-  /** Writes the runs in common, the last one first; returns how many there were. */
+  /** Writes the matching ranges, last first; returns their number. */
   private long matches(
       ReplyWriter reply, LongestCommonSubsequence common, long aLength, long bLength) {
     long count = 0;

@@ -5,20 +5,20 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A number of the x87 extended format (64-bit significand, 15-bit exponent), which is what {@code
- * long double} means to the Redis builds people run: INCRBYFLOAT and HINCRBYFLOAT compute in it,
- * and its rounding shows in their replies. Parsing, addition and printing round to nearest, ties to
- * even, exactly as the hardware and the C library do.
+ * Emulates the x87 extended format (64-bit significand, 15-bit exponent), which is {@code long
+ * double} in common Redis builds. INCRBYFLOAT and HINCRBYFLOAT use it, and its rounding is visible
+ * in their replies. Parsing, addition and printing round to nearest, ties to even, exactly like the
+ * hardware and the C library.
  *
  * <p>A finite number is {@code ±significand · 2^exponent} with a significand below 2^64.
  *
  * <p>Immutable.
  */
 public final class LongDouble {
-  /** Digits after the point in the text form, before zeros at its end are dropped. */
+  /** Decimal places printed, before trailing zeros are removed. */
   public static final int FRACTION_DIGITS = 17;
 
-  /** A text of this length or more is no number to Redis. */
+  /** Redis rejects a number whose text has this length or more. */
   public static final int TEXT_BYTES_MAX = 5 * 1024;
 
   private static final int SIGNIFICAND_BITS = 64;
@@ -29,7 +29,7 @@ public final class LongDouble {
   /** Exponent of the lowest bit of the largest finite number. */
   private static final int EXPONENT_MAX = 16383 - 63;
 
-  /** Decimal exponents beyond it are zero or infinity for any digits a text can hold. */
+  /** Beyond this decimal exponent, any input within the length limit underflows or overflows. */
   private static final int DECIMAL_EXPONENT_MAX = 2 * TEXT_BYTES_MAX;
 
   private static final int EXPONENT_DIGITS_MAX = 8;
@@ -55,15 +55,15 @@ public final class LongDouble {
     this.exponent = exponent;
   }
 
-  /** The number equal to {@code value}, which the format always holds exactly. */
+  /** Converts a long, which is always exactly representable. */
   public static LongDouble of(long value) {
     return new LongDouble(value < 0, false, BigInteger.valueOf(value).abs(), 0);
   }
 
   /**
-   * Reads what strtold reads (decimal, hexadecimal, infinity) when it is the whole text.
+   * Parses the whole text with strtold's syntax (decimal, hexadecimal or infinity).
    *
-   * @return the number, or null when the text is none, is not-a-number, or is out of range
+   * @return the number, or null if the text is malformed, NaN or out of range
    */
   public static @Nullable LongDouble parse(byte[] text) {
     if (text.length == 0 || text.length >= TEXT_BYTES_MAX) {
@@ -72,7 +72,7 @@ public final class LongDouble {
     return new Text(new String(text, StandardCharsets.ISO_8859_1)).number();
   }
 
-  /** The sum, or null when it is no number (infinities of both signs). */
+  /** The sum, or null if it is NaN (infinities of opposite sign). */
   public @Nullable LongDouble plus(LongDouble other) {
     if (infinite || other.infinite) {
       boolean opposed = infinite && other.infinite && negative != other.negative;
@@ -105,8 +105,7 @@ public final class LongDouble {
   }
 
   /**
-   * The smallest whole number not below this one; {@link Long#MIN_VALUE} when a long cannot hold
-   * it, as the processor's conversion has it.
+   * Rounds up to an integer. Returns {@link Long#MIN_VALUE} on overflow, like the CPU's conversion.
    */
   public long ceiling() {
     if (infinite || significand.bitLength() + exponent > Long.SIZE) {
@@ -116,7 +115,7 @@ public final class LongDouble {
     if (exponent >= 0) {
       whole = signed(0);
     } else {
-      // Shifting a negative number right rounds down, so the ceiling is the floor turned around.
+      // A right shift rounds down, so compute ceil(x) as -floor(-x).
       BigInteger opposite = negative ? significand : significand.negate();
       whole = opposite.shiftRight(-exponent).negate();
     }
@@ -128,8 +127,7 @@ public final class LongDouble {
   }
 
   /**
-   * The number in decimal with up to 17 digits after the point and no zeros at its end; zero has no
-   * sign. Only for a finite number.
+   * Formats a finite number with up to 17 decimal places and no trailing zeros. Zero has no sign.
    */
   @Override
   public String toString() {
@@ -165,7 +163,8 @@ public final class LongDouble {
   /**
    * Rounds a positive number to the format.
    *
-   * @param inexact the true value is a little more than given, by less than its lowest bit
+   * @param inexact the sticky bit: the true value is greater, by less than one unit in the last
+   *     place
    */
   private static LongDouble rounded(
       boolean negative, BigInteger magnitude, int exponent, boolean inexact) {
@@ -196,7 +195,7 @@ public final class LongDouble {
     return aboveHalf || down.testBit(0) ? down.add(BigInteger.ONE) : down;
   }
 
-  /** A text being read. */
+  /** Parser state for one input string. */
   private static final class Text {
     private final String text;
     private int at;
@@ -257,7 +256,7 @@ public final class LongDouble {
       return lost ? null : result;
     }
 
-    /** Whether all that is left is a mark, perhaps a sign, and digits. */
+    /** Whether the remaining input is an exponent marker, an optional sign and digits. */
     private boolean exponentFollows() {
       int i = at + 1;
       if (i < text.length() && (text.charAt(i) == '-' || text.charAt(i) == '+')) {
@@ -290,7 +289,7 @@ public final class LongDouble {
     }
 
     private LongDouble binary(BigInteger value, int power) {
-      // Clamped so that shifts stay small; any digits a text holds are out of range either way.
+      // Clamp to keep the shifts small; beyond the bound, any input is out of range anyway.
       int bound = 2 * -EXPONENT_MIN + 4 * TEXT_BYTES_MAX;
       return rounded(negative, value, Math.max(-bound, Math.min(bound, power)), false);
     }
@@ -306,7 +305,7 @@ public final class LongDouble {
         return new LongDouble(negative, false, BigInteger.ZERO, 0);
       }
       BigInteger divisor = BigInteger.TEN.pow(-power);
-      // Two bits more than the format holds, and the remainder tells what lies below them.
+      // Compute two extra bits for rounding; the remainder supplies the sticky bit.
       int shift = Math.max(0, SIGNIFICAND_BITS + 2 + divisor.bitLength() - value.bitLength());
       BigInteger[] parts = value.shiftLeft(shift).divideAndRemainder(divisor);
       return rounded(negative, parts[0], -shift, parts[1].signum() != 0);

@@ -6,9 +6,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The longest common subsequence of two strings by the usual table of lengths of prefixes, of which
- * only one row is kept. For going back through the table, one bit a cell remembers which neighbour
- * was the longer, so that a table Redis spends four bytes a cell on takes a 32nd of that.
+ * Computes the longest common subsequence of two strings by dynamic programming, keeping only one
+ * row of the table. For backtracking, one bit per cell records which neighbour was longer. That is
+ * 1/32 of the memory of Redis's table, which uses four bytes per cell.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,9 +22,10 @@ final class LongestCommonSubsequence implements AutoCloseable {
   private final int length;
 
   /**
-   * Computes the length and, when {@code withPath}, what is needed to go back through the table.
+   * Computes the length and, if {@code withPath}, the backtracking table.
    *
-   * <p>The caller bounds the product of the lengths; the shorter one then fits an array.
+   * <p>The caller must bound the product of the lengths, so that the shorter string fits in an
+   * array.
    */
   LongestCommonSubsequence(long a, long aLength, long b, long bLength, boolean withPath) {
     this.a = a;
@@ -48,8 +49,8 @@ final class LongestCommonSubsequence implements AutoCloseable {
   }
 
   /**
-   * For prefixes of i bytes of a and j of b, whether the one of i - 1 has more in common with the
-   * other than the one of j - 1 has; only where {@link #matches} does not hold.
+   * Whether LCS(i - 1, j) is longer than LCS(i, j - 1), where i and j are prefix lengths of a and
+   * b. Valid only where {@link #matches} is false.
    */
   boolean isLongerWithoutLastOfA(long i, long j) {
     Region table = Objects.requireNonNull(bits, "computed without the path");
@@ -73,8 +74,8 @@ final class LongestCommonSubsequence implements AutoCloseable {
           row[c] = diagonal + 1;
         } else {
           row[c] = Math.max(above, left);
-          // Without its last byte the string across is the cell to the left, the other the one
-          // above.
+          // The left cell drops the last byte of the string across; the cell above drops that of
+          // the other string.
           if (bits != null && (rowOverA ? left > above : above > left)) {
             mark(bits, cell);
           }

@@ -174,7 +174,7 @@ final class RangeCommands implements CommandGroup {
     }
   }
 
-  /** What a master has accepted, its replica must accept too, whatever its own limit. */
+  /** A replica must accept any size that its master accepted, regardless of its own limit. */
   private void requireRoom(Call call, long before, long added) {
     long length = before + added;
     boolean overflows = length < before;

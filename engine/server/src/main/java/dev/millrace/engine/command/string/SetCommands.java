@@ -24,11 +24,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Commands that give keys whole new values: SET, SETNX, SETEX, PSETEX, GETSET, MSET, MSETNX.
+ * Commands that set whole values: SET, SETNX, SETEX, PSETEX, GETSET, MSET, MSETNX.
  *
- * <p>A time to live goes to the replication stream as a moment, for a replica or a recovery applies
- * it at another time: whatever set it, the effect is {@code SET key value PXAT milliseconds}. A
- * comparison such as IFEQ is not propagated, only its outcome.
+ * <p>A TTL is always propagated as {@code SET key value PXAT milliseconds}, because replicas and
+ * recovery apply the command later. For a comparison such as IFEQ, only the outcome is propagated.
  *
  * <p>Owned by: executor thread.
  */
@@ -37,7 +36,7 @@ final class SetCommands implements CommandGroup {
   private static final byte[] KEEPTTL = "KEEPTTL".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] PXAT = "PXAT".getBytes(StandardCharsets.US_ASCII);
 
-  /** Arguments of {@code SET key value PXAT milliseconds}. */
+  /** Argument count of {@code SET key value PXAT milliseconds}. */
   private static final int SET_PXAT_ARGC = 5;
 
   private final StringOptions options = new StringOptions();
@@ -215,14 +214,14 @@ final class SetCommands implements CommandGroup {
     }
   }
 
-  /** True for a command that is just what {@link #propagate} would make of it. */
+  /** Whether the command already has the form that {@link #propagate} would produce. */
   private boolean isOwnEffect(Call call) {
     return options.expiry == Expiry.PXAT
         && call.argc() == SET_PXAT_ARGC
         && Memory.equalAscii(call.address(3), call.length(3), PXAT);
   }
 
-  /** Checks the conditions, and replies unless it is the OK of a value that will be stored. */
+  /** Checks the conditions, and writes any reply other than the final OK. */
   private boolean mayStore(Call call) {
     boolean compares = options.comparison != Condition.NONE;
     long entry;
@@ -319,7 +318,7 @@ final class SetCommands implements CommandGroup {
     return StringValue.findForWrite(call, key) != 0;
   }
 
-  /** Whether an expiry to store has passed. A replica leaves that decision to its master. */
+  /** Whether the new expiry time is in the past. A replica leaves that decision to its master. */
   static boolean isPast(Call call, long expireAt) {
     return expireAt != Database.NO_EXPIRY
         && expireAt != Database.KEEP_EXPIRY
@@ -354,7 +353,7 @@ final class SetCommands implements CommandGroup {
         expireAt);
   }
 
-  /** Begins such an effect; its value and {@link #endEffect} follow. */
+  /** Starts a SET effect. The caller adds the value and calls {@link #endEffect}. */
   static Effects beginEffect(Call call, int key, long expireAt) {
     int argc =
         expireAt == Database.NO_EXPIRY ? 3 : expireAt == Database.KEEP_EXPIRY ? 4 : SET_PXAT_ARGC;
@@ -369,7 +368,7 @@ final class SetCommands implements CommandGroup {
     }
   }
 
-  /** The old value is for the client alone, so the stream carries SET without GET. */
+  /** Propagates SET without the GET option, which only affects the reply. */
   private static void propagateWithoutGet(Call call) {
     int argc = 0;
     for (int i = 0; i < call.argc(); i++) {

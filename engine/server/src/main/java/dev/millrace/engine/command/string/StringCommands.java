@@ -16,10 +16,10 @@ public final class StringCommands implements CommandGroup {
   private final ValueComparison comparison;
 
   /**
-   * The commands under a limit asked for at each use.
+   * Creates the commands.
    *
-   * @param valueBytesMax the setting {@code proto-max-bulk-len}: how long a string may grow, and
-   *     how large a table LCS may need
+   * @param valueBytesMax supplies the current {@code proto-max-bulk-len}, which limits the size of
+   *     strings and of the LCS table
    */
   public StringCommands(LongSupplier valueBytesMax, Scratch scratch) {
     this.comparison = new ValueComparison(scratch);

@@ -8,13 +8,13 @@ import dev.millrace.engine.keyspace.Database;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The options of SET, MSETEX and GETEX: a condition, what becomes of the expiry, and whether the
- * old value is wanted. One instance is used for call after call.
+ * The parsed options of SET, MSETEX and GETEX: the condition, the expiry, and whether to return the
+ * old value. One instance is reused for all calls.
  *
  * <p>Owned by: executor thread.
  */
 final class StringOptions {
-  /** How the number that gives an expiry is meant. */
+  /** The unit of an expiry argument, and whether it is relative or absolute. */
   enum Expiry {
     NONE(false, false),
     EX(true, true),
@@ -61,7 +61,7 @@ final class StringOptions {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Whether an argument is the word GET. */
+  /** Whether an argument is the GET keyword. */
   static boolean isGet(Call call, int argument) {
     return call.is(argument, GET);
   }
@@ -105,7 +105,8 @@ final class StringOptions {
     for (int i = from; i < call.argc(); i++) {
       Expiry kind = kind(call, i);
       if (kind != Expiry.NONE) {
-        // Of an option that MSETEX was given twice, a master rewrites only the last to PXAT.
+        // If MSETEX repeats an expiry option, a master rewrites only the last one to PXAT, so allow
+        // mixed kinds.
         boolean free =
             expiry == Expiry.NONE || expiry == kind || call.client().isMasterOrInternal();
         if (!free || keepsExpiry || persists || i + 1 == call.argc()) {
@@ -165,7 +166,9 @@ final class StringOptions {
     return call.is(i, PXAT) ? Expiry.PXAT : call.is(i, EXAT) ? Expiry.EXAT : Expiry.NONE;
   }
 
-  /** The expiry as {@link Database#setString} takes it: a moment, none, or the present one. */
+  /**
+   * The expiry argument for {@link Database#setString}: an absolute time, NO_EXPIRY or KEEP_EXPIRY.
+   */
   long expiryToStore(Call call) {
     if (expiry != Expiry.NONE) {
       return expireAtMillis(call);
@@ -173,16 +176,16 @@ final class StringOptions {
     return keepsExpiry ? Database.KEEP_EXPIRY : Database.NO_EXPIRY;
   }
 
-  /** When the value is to expire, in Unix milliseconds; only when {@link #expiry} is given. */
+  /** The expiry time in Unix milliseconds. Requires that {@link #expiry} is set. */
   long expireAtMillis(Call call) {
     assert expiry != Expiry.NONE;
     return expireAtMillis(call, expiryArgument, expiry);
   }
 
   /**
-   * The moment an argument names.
+   * Parses an expiry argument as Unix milliseconds.
    *
-   * @throws CommandError when it is no number, not positive, or beyond what 64 bits hold
+   * @throws CommandError if it is not a positive integer or overflows 64 bits
    */
   static long expireAtMillis(Call call, int argument, Expiry expiry) {
     long value = call.longArgument(argument);

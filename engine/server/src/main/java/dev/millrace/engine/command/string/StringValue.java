@@ -6,15 +6,18 @@ import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.protocol.ReplyWriter;
 
-/** What all string commands do with an entry. Stateless; executor thread. */
+/**
+ * Lookup, type check and reply helpers shared by the string commands. Stateless; executor thread
+ * only.
+ */
 public final class StringValue {
-  /** The network counts what it is given at once in 31 bits. */
+  /** Size limit for zero-copy replies, because the network layer uses 31-bit lengths. */
   private static final long LENT_BYTES_MAX = 1L << 30;
 
   private StringValue() {}
 
   /**
-   * Refuses an entry of another type; no entry (0) passes.
+   * Checks that an entry is a string or missing (0).
    *
    * @throws CommandError WRONGTYPE
    */
@@ -29,7 +32,7 @@ public final class StringValue {
     return call.database().findForWrite(call.address(key), call.length(key), call.keyHash(key));
   }
 
-  /** Replies the entry's string, or null for no entry. */
+  /** Replies with the entry's string, or with null if the entry is 0. */
   static void reply(Call call, long entry) {
     ReplyWriter reply = call.reply();
     if (entry == 0) {
@@ -43,7 +46,10 @@ public final class StringValue {
     }
   }
 
-  /** Without a copy, unless the server may read the reply itself: in scripts and transactions. */
+  /**
+   * Uses a zero-copy reply, except in scripts and transactions, where the server may read the reply
+   * itself.
+   */
   private static void replyLarge(Call call, long entry) {
     long length = Entry.valueLength(entry);
     boolean forSocket = call.client().connection() != null && !call.client().mayNotBlock();

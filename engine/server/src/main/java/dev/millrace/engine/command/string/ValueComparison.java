@@ -16,7 +16,7 @@ import java.util.List;
  * <p>Owned by: executor thread.
  */
 final class ValueComparison {
-  /** What must be true of the value. */
+  /** The comparison to apply to the current value. */
   enum Condition {
     NONE,
     IFEQ,

@@ -18,8 +18,7 @@ import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.memory.HeapShare;
 
 /**
- * MULTI, EXEC, DISCARD, WATCH, UNWATCH. The queueing in between, and the running of the queue, are
- * the dispatcher's.
+ * MULTI, EXEC, DISCARD, WATCH, UNWATCH. The dispatcher queues and runs the transaction's commands.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,7 +32,7 @@ public final class TransactionCommands implements CommandGroup {
 
   private final TransactionRunner runner;
 
-  /** The commands, whose EXEC is the runner's. */
+  /** Creates the commands. EXEC is delegated to {@code runner}. */
   public TransactionCommands(TransactionRunner runner) {
     this.runner = runner;
   }

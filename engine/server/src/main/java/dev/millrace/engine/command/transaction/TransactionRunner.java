@@ -3,15 +3,15 @@ package dev.millrace.engine.command.transaction;
 import dev.millrace.engine.command.Call;
 
 /**
- * Runs what a client queued since MULTI, as one unit of work.
+ * Atomically runs the commands that a client has queued since MULTI.
  *
  * <p>Runs on: executor thread.
  */
 @FunctionalInterface
 public interface TransactionRunner {
   /**
-   * Runs the open transaction of {@code call}'s client and writes EXEC's whole reply; afterwards
-   * the client is in no transaction and watches nothing.
+   * Runs the client's open transaction and writes the complete EXEC reply. Then closes the
+   * transaction and unwatches all keys.
    */
   void exec(Call call);
 }

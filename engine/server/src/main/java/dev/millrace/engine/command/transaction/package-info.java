@@ -1,4 +1,4 @@
-/** MULTI, EXEC, DISCARD, WATCH and UNWATCH as a client sees them. */
+/** The handlers of MULTI, EXEC, DISCARD, WATCH and UNWATCH. */
 @NullMarked
 package dev.millrace.engine.command.transaction;
 

@@ -6,13 +6,13 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buffers in which one thread passes the replication stream to the executor. They are reused,
- * because a buffer that waits for the executor survives a young collection: new ones would fill the
- * old generation, and the Java heap would grow to its limit (decision 0016).
+ * A pool of buffers for passing the replication stream to the executor. A queued buffer survives a
+ * young GC, so allocating new buffers would fill the old generation and grow the Java heap to its
+ * limit (decision 0016).
  *
- * <p>L7: at most {@value #CHUNKS_MAX} are in use; then the reading thread waits.
+ * <p>L7: at most {@value #CHUNKS_MAX} are in use; beyond that the reading thread blocks.
  *
- * <p>Any thread.
+ * <p>Thread-safe.
  */
 public final class ChunkPool {
   public static final int CHUNK_BYTES = 64 << 10;
@@ -33,7 +33,7 @@ public final class ChunkPool {
     return used == null ? new byte[CHUNK_BYTES] : used;
   }
 
-  /** Takes back a buffer whose content is no longer needed. */
+  /** Returns a buffer to the pool. */
   public void release(byte[] chunk) {
     free.offer(chunk);
     room.release();

@@ -6,11 +6,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where in which history a dataset stands that a master is about to send; and the words by which a
- * master that sends it by a second connection is asked for it, which {@code RdbChannels} shows from
- * the other side.
+ * The replication ID and offset of the dataset that a master is about to send. Also implements the
+ * replica side of the RDB channel handshake; {@code RdbChannels} is the master side.
  *
- * @param offset replication offset of the stream's first byte after it
+ * @param offset the offset of the first stream byte after the dataset
  */
 record DatasetPoint(ReplicationId id, long offset) {
   private static final Pattern FULLRESYNC =
@@ -18,7 +17,7 @@ record DatasetPoint(ReplicationId id, long offset) {
   private static final Pattern ENDOFF =
       Pattern.compile("\\$ENDOFF:(\\d{1,18}) ([0-9a-f]{40}) (-?\\d{1,9}) (\\d{1,18})");
 
-  /** As {@code +FULLRESYNC history offset} says it. */
+  /** Parses {@code +FULLRESYNC replid offset}. */
   static DatasetPoint announcedBy(String answer) throws IOException {
     Matcher matcher = FULLRESYNC.matcher(answer);
     if (!matcher.matches()) {
@@ -29,11 +28,10 @@ record DatasetPoint(ReplicationId id, long offset) {
   }
 
   /**
-   * Asks for the dataset by a second connection, after which it comes by that one, and the stream
-   * by the first one.
+   * Requests the RDB on the second connection. The replication stream then arrives on the first.
    *
-   * @param invitation what the master answered to PSYNC on the first one
-   * @param listeningPort of ours, for the master's reports
+   * @param invitation the master's reply to PSYNC on the first connection
+   * @param listeningPort our port, for the master's reports
    */
   static DatasetPoint askedFor(
       MasterConnection first, MasterConnection second, String invitation, int listeningPort)
@@ -45,7 +43,7 @@ record DatasetPoint(ReplicationId id, long offset) {
     if (words.length != 2) {
       throw new IOException("the master replied to PSYNC with " + invitation);
     }
-    // Else a master writes the dataset to its disk first, for its length must be known.
+    // Without this capability, the master would write the RDB to disk first to learn its length.
     require(second, "+", "REPLCONF", "capa", "eof");
     require(second, "+", "REPLCONF", "rdb-channel", "1", "main-ch-client-id", words[1]);
     return announcedBy(second.ask("PSYNC", "?", "-1"));
@@ -72,7 +70,7 @@ record DatasetPoint(ReplicationId id, long offset) {
     if (!matcher.matches()) {
       throw new IOException("the master replied to SYNC on the RDB channel with " + answer);
     }
-    // The dataset itself names the database that the stream has selected.
+    // Ignore the database number in the reply, because the RDB contains it too.
     String id = matcher.group(2);
     long offset = Long.parseLong(matcher.group(1));
     require(first, "+", "REPLCONF", "set-rdb-client-id", matcher.group(4));

@@ -13,14 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the datasets of one link's full syncs, and passes them to the follower uncompressed.
+ * Receives the RDBs of a link's full syncs, and passes them to the follower decompressed.
  *
- * <p>Owned by: the link's thread; the byte counts are for any thread.
+ * <p>Owned by: the master link thread; any thread may read the byte counts.
  */
 final class DatasetReceiver {
   private static final Logger LOG = LoggerFactory.getLogger(MasterLink.class);
 
-  /** After so many datasets that could not be loaded, the pause between attempts stops doubling. */
+  /** Maximum number of times that the retry delay doubles after failed loads. */
   private static final int DOUBLINGS_MAX = 5;
 
   private final MasterLink link;
@@ -32,7 +32,7 @@ final class DatasetReceiver {
   private @Nullable BasePart offered;
 
   /**
-   * Receives nothing yet.
+   * Creates the receiver.
    *
    * @param heard called after each read
    */
@@ -47,17 +47,20 @@ final class DatasetReceiver {
     return bytes;
   }
 
-  /** How much of it has arrived. */
+  /** Bytes of the current dataset received so far. */
   long bytesRead() {
     return bytesRead;
   }
 
-  /** The pause before the next attempt: each full sync in vain costs the master a snapshot. */
+  /**
+   * The retry delay, with exponential backoff because each failed full sync costs the master a
+   * snapshot.
+   */
   long retryMillis(long usualMillis) {
     return usualMillis << Math.clamp(unloadableInARow - 1, 0, DOUBLINGS_MAX);
   }
 
-  /** Tells the master, before PSYNC, which part of a base is held here, if any. */
+  /** Before PSYNC, reports any partially received base to the master. */
   void offerResumption(MasterConnection open) throws IOException, InterruptedException {
     BaseResumer resumer = follower.resumer();
     offered = resumer == null ? null : resumer.heldPart();
@@ -100,7 +103,8 @@ final class DatasetReceiver {
     try (MasterLink.Copy copy = resumer.copy(link, point.id(), start)) {
       RdbPayload payload = RdbPayload.announcedBy(from.line(), from, _ -> heard.run());
       try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
-        // The header tells the format: the middle of a base may well look like an envelope.
+        // Use the header to detect compression: a resumed base could happen to start with envelope
+        // bytes.
         ReadableByteChannel plain = payload.bytes() < 0 ? decoded : payload;
         copy.receive(new BaseInput(plain, start, this::progressed));
         copy.install();

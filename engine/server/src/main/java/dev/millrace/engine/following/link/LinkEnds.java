@@ -1,8 +1,8 @@
 package dev.millrace.engine.following.link;
 
 /**
- * The two ends of a connection to a master. Immutable, for any thread.
+ * The endpoints of a master connection. Immutable and thread-safe.
  *
- * @param sinceMillis since when the stream comes by it, in milliseconds since the epoch
+ * @param sinceMillis when streaming started on this connection, in Unix milliseconds
  */
 public record LinkEnds(String remoteAddress, String localAddress, long sinceMillis) {}

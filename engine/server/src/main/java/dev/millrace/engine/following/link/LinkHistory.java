@@ -3,7 +3,7 @@ package dev.millrace.engine.following.link;
 import dev.millrace.engine.admin.info.InfoWriter;
 
 /**
- * When the link to one master was up and down, and how often it tried to connect.
+ * Uptime, downtime and connection attempts of the link to one master.
  *
  * <p>Threads: the link's thread writes, any thread reads.
  */

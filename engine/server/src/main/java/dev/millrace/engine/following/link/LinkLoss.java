@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Why the link to a master was lost, for the log and for INFO.
+ * Records why the master link was lost, for the server log and INFO.
  *
- * <p>Owned by: the link's thread; {@link #brokenOff} and {@link #reason} are for any thread.
+ * <p>Owned by: the master link thread; any thread may call {@link #brokenOff} and {@link #reason}.
  */
 final class LinkLoss {
   private static final Logger LOG = LoggerFactory.getLogger(MasterLink.class);
@@ -18,17 +18,20 @@ final class LinkLoss {
   private volatile String reason = "";
   private volatile @Nullable String brokenOff;
 
-  /** We end the connection, for this reason: that it ends then says nothing. */
+  /**
+   * Records why we are closing the connection. This reason is reported instead of the resulting
+   * socket error.
+   */
   void brokenOff(String why) {
     brokenOff = why;
   }
 
-  /** Why the link was lost last, or could not be made; empty when it never was. */
+  /** The reason for the last disconnect or failed attempt; empty if there was none. */
   String reason() {
     return reason;
   }
 
-  /** Says it in the words that Redis's operators look for. */
+  /** Logs the failure with Redis's wording, which operators search for. */
   void report(ReplicaOf master, MasterLink.State state, Exception end) {
     String what = "Replication error with master";
     if (end instanceof SocketTimeoutException) {

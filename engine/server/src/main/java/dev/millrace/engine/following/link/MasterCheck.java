@@ -15,9 +15,9 @@ public interface MasterCheck {
   MasterCheck NONE = _ -> {};
 
   /**
-   * Returns if the link may sync with this server.
+   * Returns normally if the link may sync with this server.
    *
-   * @throws IOException with the reason if it may not; the link logs it and connects again later
+   * @throws IOException with the reason otherwise; the link logs it and reconnects later
    */
   void verify(MasterConnection master) throws IOException;
 }

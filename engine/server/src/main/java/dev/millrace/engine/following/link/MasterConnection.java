@@ -25,11 +25,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connection to a master: commands out, lines and bytes in. A master that is busy sends empty
- * lines between its replies, and the RDB and the replication stream follow them unframed.
+ * A connection to a master, which sends commands and reads lines or raw bytes. A busy master sends
+ * empty keepalive lines between replies. The RDB and the replication stream follow the replies
+ * without framing.
  *
- * <p>One thread at a time reads: the link's, or one that reads ahead for it. {@link #send} is for
- * any thread, one command at a time.
+ * <p>Only one thread reads at a time: the link thread or its read-ahead thread. Any thread may call
+ * {@link #send}.
  */
 public final class MasterConnection implements AutoCloseable {
   private static final int BUFFER_BYTES = 64 << 10;
@@ -37,7 +38,7 @@ public final class MasterConnection implements AutoCloseable {
   private static final int INFO_BYTES_MAX = 1 << 20;
   private static final byte[] EMPTY_LINE = {'\n'};
 
-  /** So often a silent connection asks how long it may be silent. */
+  /** How often a blocked read rechecks the configured timeout. */
   private static final int LOOK_MILLIS = 500;
 
   private final Environment environment;
@@ -50,13 +51,12 @@ public final class MasterConnection implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * Connects.
+   * Connects to the master.
    *
-   * @param from the address of ours to connect from; empty for any
-   * @param timeoutSeconds how long connecting, and later the master's silence, may last; asked
-   *     again and again while the master is silent
-   * @param layer what is spoken there
-   * @param counters told what is read
+   * @param from the local address to bind; empty for any
+   * @param timeoutSeconds the connect and read timeout; polled while a read is blocked
+   * @param layer plain TCP or TLS
+   * @param counters counts the bytes received
    */
   public MasterConnection(
       Machine machine,
@@ -95,7 +95,7 @@ public final class MasterConnection implements AutoCloseable {
         counters);
   }
 
-  /** Between which addresses the stream comes from now on. */
+  /** The connection's addresses, stamped with the current time. */
   LinkEnds ends() {
     return new LinkEnds(
         NetUtil.toSocketAddressString(client.remoteAddress()),
@@ -113,14 +113,14 @@ public final class MasterConnection implements AutoCloseable {
     requests.flush();
   }
 
-  /** Sends an empty line, which means nothing but that we are here, busy with a dataset. */
+  /** Sends an empty line as a keepalive during a full sync. */
   synchronized void keepAlive() throws IOException {
     requests.raw(EMPTY_LINE, 0, EMPTY_LINE.length);
     requests.flush();
   }
 
   /**
-   * Says who we are, where a password is set.
+   * Sends AUTH if a password is set.
    *
    * @param user empty for the default user
    */
@@ -140,7 +140,9 @@ public final class MasterConnection implements AutoCloseable {
     }
   }
 
-  /** Allows the master to compress what it sends after PSYNC. One that cannot ignores this. */
+  /**
+   * Offers zstd compression for the data after PSYNC. A master without support ignores the offer.
+   */
   void offerZstd() throws IOException {
     String _ = ask("REPLCONF", "capa", "zstd", "capa", "millrace");
     hasOfferedZstd = true;
@@ -150,16 +152,16 @@ public final class MasterConnection implements AutoCloseable {
     return hasOfferedZstd;
   }
 
-  /** Sends one command and reads the line that answers it. */
+  /** Sends a command and returns the first line of its reply. */
   public String ask(String... words) throws IOException {
     send(words);
     return line();
   }
 
   /**
-   * Sends one command whose answer is a text.
+   * Sends a command that returns a bulk string.
    *
-   * @return null when it is an error, something else, or longer than {@code bytesMax}
+   * @return null for an error, another reply type, or a string longer than {@code bytesMax}
    */
   public @Nullable String askForText(int bytesMax, String... words) throws IOException {
     String head = ask(words);
@@ -197,15 +199,15 @@ public final class MasterConnection implements AutoCloseable {
     return fields;
   }
 
-  /** The latest reply that {@link #askForText} got in place of a text. */
+  /** The last reply to {@link #askForText} that was not a bulk string. */
   String lastRefusal() {
     return lastRefusal;
   }
 
   /**
-   * Sends one command whose answer is an array of short words and numbers.
+   * Sends a command that returns an array of short strings and integers.
    *
-   * @return those; none when it is something else
+   * @return the elements; empty for any other reply
    */
   List<String> askForLines(String... words) throws IOException {
     String head = ask(words);
@@ -225,15 +227,18 @@ public final class MasterConnection implements AutoCloseable {
     return lines;
   }
 
-  /** The string after its header; empty for a null. An empty line here is not a keepalive. */
+  /**
+   * Reads a bulk string's body; returns empty for a null. An empty line here is data, not a
+   * keepalive.
+   */
   private String bulk(String header) throws IOException {
     return header.equals("$-1") ? "" : replies.line();
   }
 
   /**
-   * Sends one command whose reply is an array of short words.
+   * Sends a command that returns an array of short strings.
    *
-   * @throws IOException also when it answers something else: what
+   * @throws IOException on an I/O error or any other reply, which the message includes
    */
   public List<String> askForWords(String... words) throws IOException {
     String head = ask(words);
@@ -244,13 +249,14 @@ public final class MasterConnection implements AutoCloseable {
     return lines(head);
   }
 
-  /** The address of this side. */
+  /** The local IP address. */
   public String localHost() {
     return NetUtil.toAddressString(client.localAddress().getAddress());
   }
 
   /**
-   * The next line that is not empty, without its end: a master that is still busy sends empty ones.
+   * Reads the next line without its terminator, skipping the empty keepalive lines of a busy
+   * master.
    */
   public String line() throws IOException {
     String line = "";
@@ -260,14 +266,14 @@ public final class MasterConnection implements AutoCloseable {
     return line;
   }
 
-  /** Reads what is there, at least one byte and at most {@code length}. */
+  /** Reads between 1 and {@code length} bytes. */
   int read(byte[] into, int offset, int length) throws IOException {
     int n = replies.read(into, offset, length);
     counters.received(n);
     return n;
   }
 
-  /** False once this side has closed it. Any thread. */
+  /** False once we have closed the connection. May be called from any thread. */
   boolean isOpen() {
     return !closed;
   }

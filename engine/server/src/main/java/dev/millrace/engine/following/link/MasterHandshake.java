@@ -9,10 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a replica says before it asks by PSYNC: who it is, where it listens, and what it
- * understands.
+ * The replica's handshake before PSYNC: authentication, listening address and capabilities.
  *
- * <p>Owned by: the link's thread.
+ * <p>Owned by: the master link thread.
  */
 final class MasterHandshake {
   private static final Logger LOG = LoggerFactory.getLogger(MasterHandshake.class);
@@ -20,11 +19,11 @@ final class MasterHandshake {
   private MasterHandshake() {}
 
   /**
-   * Says it.
+   * Performs the handshake.
    *
    * @param resumesBases whether the follower keeps a partial base between connections
-   * @return whether the master was asked for no dataset, and will send none
-   * @throws IOException also when the master does not want us: what it said
+   * @return whether the master agreed to skip the dataset (repl-sync-less)
+   * @throws IOException on an I/O error, or with the master's reply if it rejects us
    */
   static boolean shakeHands(
       MasterConnection open, MasterLinkSettings settings, boolean resumesBases) throws IOException {
@@ -39,7 +38,7 @@ final class MasterHandshake {
     }
     open.authenticate(settings.user(), settings.password());
     settings.masterCheck().verify(open);
-    // Old masters do not know REPLCONF; what it says is useful and not needed.
+    // REPLCONF errors are ignored: old masters lack the command, and the information is optional.
     tell(open, "REPLCONF", "listening-port", Integer.toString(settings.listeningPort()));
     if (!settings.announcedAddress().isEmpty()) {
       tell(open, "REPLCONF", "ip-address", settings.announcedAddress());
@@ -54,7 +53,7 @@ final class MasterHandshake {
     boolean withoutDataset = settings.syncLess() && askForNoDataset(open);
     List<String> words = new ArrayList<>(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
     if (settings.rdbChannel()) {
-      // As Redis 8 calls it and we do, and as Valkey does.
+      // The first name is used by Redis 8 and Millrace, the second by Valkey.
       words.addAll(List.of("capa", "rdb-channel-repl", "capa", "dual-channel"));
     }
     if (resumesBases) {

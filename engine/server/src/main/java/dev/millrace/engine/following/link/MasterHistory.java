@@ -13,45 +13,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a master tells of its stream before it is asked for it, so that a replica which is ahead
- * finds where the two part. A stock server tells of one ID before its own, in INFO; one of ours of
- * all it has had, by {@code MILLRACE HISTORY}.
+ * A master's replication history, queried before PSYNC so that a replica that is ahead can find the
+ * divergence point. A stock server reports one previous ID in INFO; Millrace reports all of them
+ * through {@code MILLRACE HISTORY}.
  *
- * @param history the IDs of its stream
- * @param heldFrom from which offset on it can send it
- * @param offset where it ends
- * @param isReplica whether it follows another master, and so may only be behind
+ * @param history the master's replication IDs
+ * @param heldFrom the oldest offset that the master can serve
+ * @param offset the master's current offset
+ * @param isReplica whether the master is itself a replica, and so may merely be lagging
  */
 public record MasterHistory(
     ReplicationHistory history, long heldFrom, long offset, boolean isReplica) {
   private static final Logger LOG = LoggerFactory.getLogger(MasterHistory.class);
 
-  /** How many IDs INFO itself tells. */
+  /** Number of replication IDs that INFO reports. */
   private static final int IDS_IN_INFO = 2;
 
-  /** Who makes use of it. Called on the link's thread. */
+  /** Callbacks that run before PSYNC, on the master link thread. */
   public interface Reader {
     /**
-     * May send requests of its own before PSYNC.
+     * Checks the master before PSYNC, and may send its own requests.
      *
-     * @throws IOException with the reason if the link is to try again later
+     * @throws IOException with the reason if the link should retry later
      */
     default void vet(MasterLink link, MasterLink.Position here, MasterConnection open)
         throws IOException, InterruptedException {}
 
     /**
-     * What is to be asked for of a master with this past: where our stream is ahead of it, it goes
-     * back first to where the two part, which may take long.
+     * Returns the position to request from a master with this history. If we are ahead, first rolls
+     * back to the divergence point, which may take a long time.
      *
-     * @param here where our stream stands
-     * @return null when the master is to be asked again later
+     * @param here our current position
+     * @return null to retry later
      */
     MasterLink.@Nullable Position meet(
         MasterLink link, MasterLink.Position here, MasterHistory master)
         throws InterruptedException;
   }
 
-  /** What is to be asked for of this master; null when that is to be seen later. */
+  /** Determines the position to request in PSYNC; null means retry later. */
   static MasterLink.@Nullable Position positionBeside(
       MasterConnection open, MasterLink link, MasterLink.Follower follower)
       throws IOException, InterruptedException {
@@ -68,9 +68,9 @@ public record MasterHistory(
   }
 
   /**
-   * Asks.
+   * Queries the master's history.
    *
-   * @return null where the master does not tell, or has no stream of its own to speak of yet
+   * @return null if the master does not report it, or has no usable replication stream yet
    */
   public static @Nullable MasterHistory askedOf(MasterConnection open) throws IOException {
     Map<String, String> fields = open.askForInfo();
@@ -88,7 +88,10 @@ public record MasterHistory(
     return all == null ? told : new MasterHistory(all, told.heldFrom, told.offset, told.isReplica);
   }
 
-  /** What INFO's fields say; null when they make no sense, or its own link is down. */
+  /**
+   * Parses the INFO fields; returns null if they are invalid, or if the master is a replica whose
+   * link is down.
+   */
   static @Nullable MasterHistory of(Map<String, String> fields) {
     ReplicationId id = ReplicationId.tryParse(fields.getOrDefault("master_replid", ""));
     long offset = number(fields, "master_repl_offset");
@@ -97,7 +100,7 @@ public record MasterHistory(
       return null;
     }
     ReplicationId second = ReplicationId.tryParse(fields.getOrDefault("master_replid2", ""));
-    // Redis counts from 1, and names the first byte that is not shared.
+    // Redis reports the 1-based offset of the first byte that is not shared.
     long shared = number(fields, "second_repl_offset") - 1;
     List<Earlier> earlier =
         second == null || shared < 0 || second.equals(id)
@@ -107,7 +110,7 @@ public record MasterHistory(
     return new MasterHistory(history, heldFrom(fields), offset, isReplica);
   }
 
-  /** A stock server has a backlog only, or none; one of ours a log as well. */
+  /** The oldest offset in the master's backlog, if it has one, or in a Millrace master's AOF. */
   private static long heldFrom(Map<String, String> fields) {
     long memory = number(fields, "repl_backlog_first_byte_offset") - 1;
     long log = number(fields, "log_first_byte_offset") - 1;
@@ -121,9 +124,9 @@ public record MasterHistory(
   }
 
   /**
-   * What {@code MILLRACE HISTORY} answers: an ID and an offset in turn, the present one first.
+   * Parses the reply to {@code MILLRACE HISTORY}: ID/offset pairs, starting with the current ID.
    *
-   * @return null when it is something else
+   * @return null if it is malformed
    */
   static @Nullable ReplicationHistory historyOf(List<String> lines) {
     List<Earlier> all = new ArrayList<>();

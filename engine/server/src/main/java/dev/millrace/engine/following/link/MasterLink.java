@@ -16,24 +16,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The link to a master: connects, shakes hands, asks by PSYNC for what is missing, receives a whole
- * dataset when the master answers so, then hands the stream to the executor as it comes; and begins
- * again whenever the link breaks.
+ * The link to a master. It connects, performs the handshake, sends PSYNC, receives a full sync if
+ * required, and then passes the replication stream to the executor. It reconnects whenever the
+ * connection breaks.
  *
  * <pre>
  *   CONNECT → CONNECTING → HANDSHAKE ─┬─ +CONTINUE ──────────────────────────────┬→ CONNECTED
  *                                     ├─ +FULLRESYNC → SYNC (received, installed) ┤
  *                                     └─ +RDBCHANNELSYNC, +DUALCHANNELSYNC → SYNC ┘
- *                    (the same, by a second connection; the stream is kept meanwhile)
+ *                    (RDB on a second connection while the stream is buffered)
  * </pre>
  *
- * <p>L7: the executor has at most {@value ChunkPool#CHUNKS_MAX} chunks of the stream waiting; then
- * reading stops, and the master sees a full socket.
+ * <p>L7: at most {@value ChunkPool#CHUNKS_MAX} chunks are queued for the executor. Beyond that,
+ * reading stops, which applies TCP backpressure to the master.
  *
- * <p>Owned by: its own thread; the accessors and {@link #close} any thread.
+ * <p>Owned by: its own thread; any thread may call the accessors and {@link #close}.
  */
 public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
-  /** How far the link has come. */
+  /** The connection state. */
   public enum State {
     CONNECT("connect"),
     CONNECTING("connecting"),
@@ -49,61 +49,70 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /**
-   * Where our stream stands, and under which name the master knows what came before.
+   * The replication ID and offset to request in PSYNC.
    *
-   * @param nothing that there is nothing to continue: the whole dataset is wanted
+   * @param nothing true if there is no history to continue, so a full sync is requested
    */
   public record Position(ReplicationId id, long offset, boolean nothing) {}
 
   /** A dataset that is being received. */
   public interface Copy extends AutoCloseable {
     /**
-     * Takes the RDB, which ends where the channel does.
+     * Reads the RDB up to the end of the channel.
      *
-     * @throws UnloadableCopyException when it is whole and cannot be loaded
+     * @throws UnloadableCopyException if it is complete but cannot be loaded
      */
     void receive(ReadableByteChannel rdb) throws IOException, InterruptedException;
 
-    /** It is complete: it replaces the dataset and the stream goes on from it (L5). */
+    /**
+     * Replaces the live dataset with the complete copy, from whose offset replication continues
+     * (L5).
+     */
     void install() throws IOException, InterruptedException;
 
-    /** Gives it up when it was not installed. */
+    /** Discards the copy unless it was installed. */
     @Override
     void close() throws IOException;
   }
 
-  /** What the link needs of its server. Called on the link's thread. */
+  /** The link's callbacks into the server. Called on the master link thread. */
   public interface Follower extends MasterHistory.Reader {
-    /** What is to be asked for, once everything received has been applied. */
+    /** Applies everything received so far, and returns the position to request. */
     Position position(MasterLink link) throws InterruptedException;
 
-    /** A failover skips {@link #vet}: whether the link must connect again to make up for that. */
+    /**
+     * Whether the link must reconnect after a failover in order to run {@link #vet}, which a
+     * failover skips.
+     */
     default boolean mustVetAfterFailover(MasterConnection open) throws IOException {
       return false;
     }
 
-    /** What the master said to PSYNC … FAILOVER: whether it is one now. */
+    /** Reports whether the target accepted PSYNC … FAILOVER and became the master. */
     void failoverAnswered(MasterLink link, boolean accepted) throws InterruptedException;
 
-    /** The master goes on from there; {@code id} is the name it has now, null when unchanged. */
+    /**
+     * Called after a successful partial resync. {@code id} is the master's current ID, or null if
+     * unchanged.
+     */
     void continued(MasterLink link, @Nullable ReplicationId id) throws InterruptedException;
 
     /**
-     * The master sends its whole dataset as of {@code offset}.
+     * Starts receiving a full sync at {@code offset}.
      *
-     * @param bytes its length, -1 when the master did not say
+     * @param bytes the RDB size, or -1 if unknown
      */
     Copy copy(MasterLink link, ReplicationId id, long offset, long bytes)
         throws IOException, InterruptedException;
 
-    /** Null if every full sync begins at its first byte. */
+    /** Returns null if full syncs cannot be resumed. */
     default @Nullable BaseResumer resumer() {
       return null;
     }
 
     /**
-     * The next bytes of the stream; {@code done} is run once they are applied, and frees the array
-     * for reuse.
+     * Delivers the next stream bytes. {@code done} must run once they are applied; it releases the
+     * array for reuse.
      */
     void apply(MasterLink link, byte[] bytes, int length, Runnable done);
   }
@@ -119,7 +128,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final Thread thread;
   private final Wakeup closing;
 
-  // Until the replica that is to be the master has answered.
+  // True until the failover target has replied to PSYNC FAILOVER.
   private volatile boolean failover;
   private volatile State state = State.CONNECT;
   private volatile boolean closed;
@@ -136,17 +145,18 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final Acknowledgements acks;
   private final AtomicReference<@Nullable Map<String, String>> fullSync = new AtomicReference<>();
 
-  // The master knows nothing of acknowledgements, and would answer them in the stream.
+  // Set after a legacy SYNC. Such a master does not understand ACKs, and would reply to them in the
+  // stream.
   private volatile boolean bySync;
 
-  // The master sends no dataset where it would send one.
+  // Set if the master agreed to send an empty dataset in a full sync (repl-sync-less).
   private volatile boolean withoutDataset;
 
-  // Bytes were applied whose frame then turned out to be corrupt (L5), or the follower requires it.
-  // The link's thread only.
+  // Set if we applied bytes from a frame that proved corrupt (L5), or on the follower's request.
+  // Link thread only.
   private boolean needsFullSync;
 
-  /** A link that is not connected yet; {@link #start} begins. */
+  /** Creates an unconnected link; call {@link #start} to connect. */
   public MasterLink(
       ReplicaOf master,
       Follower follower,
@@ -170,17 +180,19 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     environment.newThread("master-ack", this::acknowledgeRegularly).start();
   }
 
-  /** Asks the replica we connect to to be the master; before {@link #start}. */
+  /**
+   * Makes the link request its peer's promotion with PSYNC FAILOVER. Call before {@link #start}.
+   */
   public void askForFailover() {
     failover = true;
   }
 
-  /** Rules out a partial resync. The link's thread. */
+  /** Forces the next sync to be a full sync. Link thread only. */
   public void requireFullSync() {
     needsFullSync = true;
   }
 
-  /** Whether it is still to be asked. */
+  /** Whether PSYNC FAILOVER is still pending. */
   public boolean asksForFailover() {
     return failover;
   }
@@ -205,7 +217,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return linked && heardOf ? environment.nanoTime() - lastIoNanos : -1;
   }
 
-  /** Between which addresses the stream comes; null while it does not. */
+  /** The connection's endpoints, or null unless the link is connected. */
   public @Nullable LinkEnds ends() {
     return state == State.CONNECTED ? ends : null;
   }
@@ -219,12 +231,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return history;
   }
 
-  /** Length of the dataset that is being received; -1 when the master did not say. */
+  /** Size of the RDB being received, or -1 if unknown. */
   public long copyBytes() {
     return datasets.bytes();
   }
 
-  /** How much of it has come. */
+  /** Bytes of the RDB received so far. */
   public long copyBytesRead() {
     return datasets.bytesRead();
   }
@@ -234,7 +246,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return heardOf ? lastIoNanos : 0;
   }
 
-  /** A full sync with these auxiliary RDB fields has replaced the dataset. */
+  /** Records a completed full sync and its auxiliary RDB fields. */
   public void fullSynced(Map<String, String> fields) {
     fullSync.set(fields);
   }
@@ -248,12 +260,12 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return acks;
   }
 
-  /** Ends the link for good; what it has handed over and was not applied is dropped. */
+  /** Closes the link permanently. Data that was delivered but not applied is discarded. */
   @Override
   public void close() {
     closed = true;
     breakOff();
-    // While clients are paused, the executor gives back no chunk.
+    // Wake the reader, because the executor releases no chunks while clients are paused.
     chunks.close();
     closing.signal();
     acks.sendSoon();
@@ -269,7 +281,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return closed;
   }
 
-  /** Whether a dataset that comes by this link is one of no keys, as was asked for. */
+  /** Whether a full sync on this link carries no keys, as requested by repl-sync-less. */
   public boolean isWithoutDataset() {
     return withoutDataset;
   }
@@ -280,24 +292,24 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return input != null && input.isCompressed();
   }
 
-  /** How many bytes of the stream wait for the dataset before them. */
+  /** Stream bytes buffered until the full sync has been loaded. */
   public long streamAheadBytes() {
     StreamAhead kept = channel.streamAhead();
     return kept == null ? 0 : kept.bytesKept();
   }
 
-  /** Breaks the connection for a reason that {@link #downReason} is to tell. */
+  /** Drops the connection and records the reason for {@link #downReason}. */
   public void breakOff(String reason) {
     loss.brokenOff(reason);
     breakOff();
   }
 
-  /** Why the link was lost last, or could not be made; empty when it never was. */
+  /** The reason for the last disconnect or failed attempt; empty if there was none. */
   public String downReason() {
     return loss.reason();
   }
 
-  /** Breaks the connection; the link begins again. */
+  /** Drops the connection; the link then reconnects. */
   public void breakOff() {
     ends = null;
     close(connection);
@@ -354,7 +366,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     }
   }
 
-  /** Waits so long, or until the signal; false when interrupted. */
+  /** Waits for the signal or the timeout; returns false if interrupted. */
   private static boolean pause(Wakeup until, long millis) {
     try {
       boolean _ = until.await(millis);
@@ -395,14 +407,17 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     }
   }
 
-  /** What came while the dataset did is applied: until then this replica lacks old writes. */
+  /**
+   * Marks the link as up. Called only after the stream buffered during a full sync is drained,
+   * because the replica lacks old writes until then.
+   */
   private void connected(MasterConnection open) {
     if (state != State.CONNECTED) {
       ends = open.ends();
       history.up(environment.currentTimeMillis());
       state = State.CONNECTED;
       LOG.info("replicating from master {}:{}", master.host(), master.port());
-      // A master that sent its dataset without a file waits for this before it sends more.
+      // After a diskless sync, the master waits for this ACK before it starts streaming.
       acks.sendSoon();
     }
   }
@@ -411,7 +426,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     return MasterConnection.to(master, settings, counters);
   }
 
-  /** Asks for what is missing; false when the master cannot say yet. */
+  /** Sends PSYNC and handles the reply; returns false if the link should retry later. */
   private boolean resync(MasterConnection open, StreamInput input)
       throws IOException, InterruptedException {
     Position position = MasterHistory.positionBeside(open, this, follower);
@@ -466,9 +481,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /**
-   * The way of masters before Redis 2.8, which have neither IDs nor offsets and know no
-   * acknowledgements: the dataset, and the stream after it. The history is named by us, and never
-   * continued.
+   * Falls back to SYNC for masters before Redis 2.8, which have no replication IDs, offsets or
+   * ACKs. We generate a random ID, so a partial resync is never possible.
    */
   private void receiveByOldSync(MasterConnection open) throws IOException, InterruptedException {
     LOG.info("Retrying with SYNC...");
@@ -495,7 +509,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     needsFullSync = false;
   }
 
-  /** Hands the stream over until it ends, or for as long as the link lasts. */
+  /** Passes the stream to the follower until it ends or the link is closed. */
   private void receive(StreamAhead.Source from) throws IOException, InterruptedException {
     while (!closed) {
       byte[] chunk = chunks.take();
@@ -535,7 +549,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
             open.keepAlive();
           }
         } catch (IOException e) {
-          // The reading side meets the same end and says so.
+          // The reading thread will hit the same failure and report it.
           LOG.debug("acknowledging: {}", e.toString());
         }
       }
